@@ -247,7 +247,9 @@ class Process(Service):
         while True:
             try:
                 await self._cluster.inventory.call("get_inventory", {}, resend=True)
-            except ApiError:
+            except ApiError as error:
+                if error.code == "too_large":
+                    return
                 await deferLater(self._clock, LEADER_POLL_SECONDS)
             else:
                 return

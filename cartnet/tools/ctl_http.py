@@ -62,9 +62,14 @@ class HttpInventory:
         except ApiError as error:
             if error.code not in {"not_found", "unavailable", "bad_request"}:
                 raise
+            refusal = error
         # Release 0.1.0 can only replace a whole item. The same goes for an inventory
         # that is still being upgraded from it.
-        inventory = await self._console.call("get_inventory", {})
+        try:
+            inventory = await self._console.call("get_inventory", {})
+        except ApiError as error:
+            # A shop with a large catalogue is not that old, so the first error stands.
+            raise (refusal if error.code == "too_large" else error) from None
         for fields in inventory["items"]:
             if fields.pop("id") == item:
                 return await self._console.call("put_item", fields | change)

@@ -16,7 +16,8 @@ from cartnet.shop.api.admin_commands import (
     REPLICA_CONTROLS,
     RUN_REPLICA,
 )
-from cartnet.shop.catalogue.results import Inventory
+from cartnet.shop.api.field_types import ItemId, is_valid
+from cartnet.shop.catalogue.results import Inventory, Item
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Sequence
@@ -187,9 +188,34 @@ class AdminCommandRunner:
             raise ApiError("unavailable", f"{group} has no leader at the moment")
         return _text_reply(leader)
 
+    async def _read_items(self, item: str | None) -> tuple[Item, ...]:
+        """Read all items; of a large catalogue, only the given one."""
+        inventory = self._cluster.inventory
+        try:
+            # Release 0.1.0 has no other way to read an item.
+            response = await inventory.call("get_inventory", {}, resend=True)
+        except ApiError as error:
+            if error.code != "too_large":
+                raise
+        else:
+            return msgspec.json.decode(response, type=Inventory).items
+        if item is None:
+            raise ApiError(
+                "too_large",
+                "the catalogue is too large to list: name an item, or export it",
+            )
+        if not is_valid(item, ItemId):
+            return ()
+        try:
+            response = await inventory.call("get_item", {"item": item}, resend=True)
+        except ApiError as error:
+            if error.code != "not_found":
+                raise
+            return ()
+        return (msgspec.json.decode(response, type=Item),)
+
     async def _stock(self, item: str | None) -> AdminReply:
-        response = await self._cluster.inventory.call("get_inventory", {}, resend=True)
-        items = msgspec.json.decode(response, type=Inventory).items
+        items = await self._read_items(item)
         if item is not None:
             items = tuple(each for each in items if each.id == item)
             if not items:

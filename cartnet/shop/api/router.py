@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 from msgspec.structs import replace
-from twisted.internet.defer import Deferred, ensureDeferred, fail
+from twisted.internet.defer import Deferred, ensureDeferred, fail, maybeDeferred
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
@@ -26,6 +26,7 @@ from cartnet.shop.api.release_gate import ReleaseGate
 from cartnet.shop.api.request_context import Handler, RequestContext
 from cartnet.shop.api.shop_info import shop_info
 from cartnet.shop.carts.results import PricedCart
+from cartnet.shop.catalogue.cache_tracker import ItemTracker
 from cartnet.shop.catalogue.routes import CatalogueRoutes
 from cartnet.shop.discounts.guess_limit import GuessLimit
 from cartnet.shop.orders.feed import OrderFeed
@@ -35,7 +36,7 @@ from cartnet.shop.overview.routes import OverviewRoutes
 from cartnet.shop.payments.records import PaymentRecords
 from cartnet.shop.payments.routes import PaymentRoutes
 from cartnet.shop.payments.stripe.service import make_stripe_service
-from cartnet.shop.pricing.cart_prices import price_cart
+from cartnet.shop.pricing.cart_prices import decode_cart, price_cart
 from cartnet.shop.pricing.routes import QuoteRoutes
 from cartnet.shop.pricing.shop_currency import ShopCurrency, first_version_from
 from cartnet.shop.settings.cache import SettingsCache
@@ -52,12 +53,15 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.shard_locator import LocalLookup
     from cartnet.shop.api.missing_shards import ShardCheck
     from cartnet.shop.catalogue.cache import CatalogueCache
+    from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.pricing.cart_prices import ShardCart
 
 
 class Router:
     """Validates each call, and routes it to the Raft group that has the data.
 
     :ivar users: A cache of the username behind each recently seen session.
+    :ivar tracker: Follows the items of the catalogue that callers are waiting for.
     :ivar stripe: The service for card payments, or None if the shop takes none.
     :param groups: A client for each configured group, by name.
     :param catalogue: This balancer's cache of the catalogue.
@@ -102,8 +106,9 @@ class Router:
         self._feed = OrderFeed(
             forwarder.inventory, ids, environment.clock, request_timeout
         )
+        self.tracker = ItemTracker(catalogue, forwarder.inventory, self._clock)
         self._items = CatalogueRoutes(
-            forwarder, rights, catalogue, environment.clock, logger
+            forwarder, rights, self.tracker, environment.clock, logger
         )
         accounts = AccountRoutes(
             forwarder, rights, settings, environment.clock, locate_locally
@@ -180,6 +185,7 @@ class Router:
         """End all subscriptions. This does not stop the clients or catalogue cache."""
         self._items.stop()
         self._feed.stop()
+        self.tracker.stop()
 
     def shard_of(self, request: Request) -> Client:
         """Return the shard that issued the request's session."""
@@ -209,45 +215,85 @@ class Router:
         )
         if call.response is not PricedCart:
             return response
-        if self._settings.is_loading:
-            return ensureDeferred(self._price_cart_when_loaded(response))
-        return response.addCallback(self.price_cart)
+        return response.addCallback(self._price_response, context.deadline)
 
     # --- Carts and orders --------------------------------------------------------
 
-    def price_cart(self, cart: msgspec.Raw) -> PricedCart:
-        """Add names, prices and the total to a cart that a shard returned."""
-        items = self._catalogue.items
-        return price_cart(cart, items, self._settings.current, self._version())
-
-    async def _price_cart_when_loaded(
-        self, response: Deferred[msgspec.Raw]
+    def price_cart(
+        self, cart: ShardCart, items: Mapping[str, Item | None], *, stale: bool = False
     ) -> PricedCart:
-        cart = await response
-        await self._settings.get()
-        return self.price_cart(cart)
+        """Add names, prices and the total to a cart that a shard returned."""
+        settings = self._settings.current
+        return price_cart(cart, items, settings, self._version(), stale=stale)
+
+    def _price_response(
+        self, response: msgspec.Raw | bytes, deadline: float
+    ) -> PricedCart | Deferred[PricedCart]:
+        cart = decode_cart(response)
+        if not self._settings.is_loading:
+            if self._catalogue.complete:
+                return self.price_cart(cart, self._catalogue.items)
+            items = self._catalogue.lookup(cart.item_ids)
+            if len(items) == len(cart.items):
+                return self.price_cart(cart, items)
+        return ensureDeferred(self._load_and_price(cart, deadline))
+
+    async def _load_and_price(self, cart: ShardCart, deadline: float) -> PricedCart:
+        """Price a cart after fetching its items.
+
+        The cart may just have been changed, so a failed fetch must not cause an error
+        (S10). It marks the cart as stale.
+        """
+        if self._settings.is_loading:
+            await self._settings.get()
+        items = await self.tracker.load(cart.item_ids, deadline)
+        return self.price_cart(cart, items, stale=len(items) < len(cart.items))
 
     def _add_items(self, context: RequestContext) -> Deferred[PricedCart]:
         """Forward a call that adds one item, or a list of items, to a cart."""
-        for line in getattr(context.args, "items", (context.args,)):
-            if line.quantity and not self._catalogue.has_item(line.item):
-                # The item may be newer than the cache, so have the shard check with the
-                # inventory.
-                unchecked = {**msgspec.to_builtins(context.args), "unchecked": True}
-                return self._forward_by_session(context, unchecked)
+        catalogue = self._catalogue
+        lines = getattr(context.args, "items", (context.args,))
+        for line in lines:
+            if line.quantity and not catalogue.has_item(line.item):
+                ids = [line.item for line in lines if line.quantity]
+                return ensureDeferred(self._add_uncached(context, ids))
         return self._forward_by_session(context)
+
+    async def _add_uncached(
+        self, context: RequestContext, ids: list[str]
+    ) -> PricedCart:
+        self._forwarder.shard_of(context.request)  # Fetch nothing without a session.
+        args = None
+        items: Mapping[str, Item | None] = {}
+        if self._catalogue.ready:
+            # Leave the shard at least half of the time.
+            halfway = (self._clock.seconds() + context.deadline) / 2
+            items = await self.tracker.load(ids, halfway)
+        if any((item := items.get(each)) is None or item.hidden for each in ids):
+            # The item may be newer than the cache, so have the shard check with the
+            # inventory. The shard also recognises a retry of an add that succeeded.
+            args = {**msgspec.to_builtins(context.args), "unchecked": True}
+        cart: PricedCart = await self._forward_by_session(context, args)
+        return cart
 
     def _checkout(self, context: RequestContext) -> Deferred[msgspec.Raw]:
         shard = self._forwarder.shard_of(context.request)
         response = self._forwarder.forward(context, shard, write=True)
-        return response.addErrback(self._price_cart_in_error)
+        return response.addErrback(self._price_cart_in_error, context.deadline)
 
-    def _price_cart_in_error(self, failure: Failure) -> Failure:
+    def _price_cart_in_error(self, failure: Failure, deadline: float) -> Any:
         error = failure.value
-        if isinstance(error, ApiError) and (cart := error.details.get("cart")):
-            bare = msgspec.Raw(msgspec.json.encode(cart))
-            error.details["cart"] = msgspec.to_builtins(self.price_cart(bare))
-        return failure
+        if not (isinstance(error, ApiError) and (bare := error.details.get("cart"))):
+            return failure
+
+        def raise_with(cart: PricedCart) -> Failure:
+            error.details["cart"] = msgspec.to_builtins(cart)
+            return failure
+
+        priced = maybeDeferred(
+            self._price_response, msgspec.json.encode(bare), deadline
+        )
+        return priced.addCallback(raise_with)
 
     # --- Settings ----------------------------------------------------------------
 

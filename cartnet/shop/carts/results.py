@@ -37,7 +37,10 @@ class CartFrozen(msgspec.Struct, frozen=True):
 
 
 class PricedLine(msgspec.Struct):
-    """A cart line. Name and price are null if the item has left the catalogue."""
+    """A cart line. Name and price are null if the item has left the catalogue.
+
+    In a ``stale`` cart, they are also null if the item could not be looked up.
+    """
 
     item: str
     name: str | None

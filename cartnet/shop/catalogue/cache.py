@@ -2,20 +2,31 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from collections import OrderedDict
+from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 import msgspec
 from twisted.internet import defer
 
-from cartnet.base.limits import CATALOGUE_ITEMS_MAX
+from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.shop.catalogue.results import CatalogueChanges, Inventory, Item
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Collection, Iterable
 
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.client.interfaces import Client, WatchHandle
+
+    Listener: TypeAlias = Callable[[Collection[str] | None], None]
+
+CACHED_ITEMS_MAX: Final = 50_000
+"""The most items of a large catalogue that a balancer or web server keeps in memory."""
+
+CACHED_ABSENCES_MAX: Final = 5_000
+"""The most ids for which a balancer or web server remembers that no item has them. They
+are counted separately, so that requests for unknown ids evict no items.
+"""
 
 STALE_EVENTS_MAX = 2
 """The number of consecutive events marked stale after which the cache subscribes to
@@ -36,31 +47,40 @@ _EVENT = msgspec.json.Decoder(InventoryEvent)
 
 
 class CatalogueCache:
-    """A copy of the catalogue as of :attr:`revision`.
+    """The whole of a small catalogue, or the recently used items of a large one.
 
-    After each event, the copy equals the inventory's table at the event's revision.
-    During an outage of the inventory group, it keeps serving the last known state.
+    Every cached value is at least as recent as :attr:`revision`, and a complete cache
+    equals the inventory's table at that revision. During an outage of the inventory
+    group, the cache keeps serving the last known state.
 
-    :ivar items: The items, by id.
+    :ivar items: The cached items by id, least recently used first.
     :ivar revision: The inventory's revision; 0 before the first event.
     :ivar ready: Whether the first event has arrived.
-    :ivar stale: Whether the copy may be outdated, because the feed is disconnected or
+    :ivar complete: Whether ``items`` is the whole catalogue.
+    :ivar stale: Whether the values may be outdated, because the feed is disconnected or
         its replica knows no leader.
+    :param capacity: The most items that an incomplete cache keeps.
     """
 
-    def __init__(self, inventory: Client) -> None:
-        self.items: dict[str, Item] = {}
+    def __init__(self, inventory: Client, capacity: int = CACHED_ITEMS_MAX) -> None:
+        self.items: OrderedDict[str, Item] = OrderedDict()
         self.revision = 0
         self.ready = False
+        self.complete = False
         self.stale = True
         self._inventory = inventory
+        self._capacity = capacity
+        self._absent: OrderedDict[str, None] = OrderedDict()
+        # The revisions of fetched values that the feed has not reached yet.
+        self._ahead: dict[str, int] = {}
         self._watch: WatchHandle | None = None
         self._stale_events = 0
-        self._listeners: dict[Callable[[], None], None] = {}
-        # The revision of each item's last change is tracked, for watches that resume.
-        self._complete_since = 0
-        self._resumed_from = 0
+        self._listeners: dict[Listener, None] = {}
+        # The revision of each item's last change since `_tracked_since`. It is needed
+        # for watches that resume, and to detect fetched values that are outdated.
         self._changed_at: dict[str, int] = {}
+        self._tracked_since = 0
+        self._resumed_from = 0
 
     def start(self) -> None:
         """Start following the inventory group's feed."""
@@ -85,11 +105,50 @@ class CatalogueCache:
         found = self.items.get(item)
         return found is not None and (hidden or not found.hidden)
 
+    def lookup(self, ids: Iterable[str]) -> dict[str, Item | None]:
+        """Return the cached values by id, with None for an item that does not exist.
+
+        Ids about which the cache knows nothing are left out.
+        """
+        if self.complete:
+            return {item: self.items.get(item) for item in ids}
+        found: dict[str, Item | None] = {}
+        for item in ids:
+            if item in self.items:
+                self.items.move_to_end(item)
+                found[item] = self.items[item]
+            elif item in self._absent:
+                self._absent.move_to_end(item)
+                found[item] = None
+        return found
+
+    def add_fetched(self, ids: Iterable[str], response: Inventory) -> None:
+        """Cache the response to ``get_items``, except for values that may be outdated.
+
+        A response from before the cache's revision is valid for those items that the
+        feed shows to be unchanged since.
+        """
+        revision = response.revision
+        if self.complete or not self.ready or revision < self._tracked_since:
+            return
+        values = {item.id: item for item in response.items}
+        valid = [
+            item
+            for item in ids
+            if max(self._changed_at.get(item, 0), self._ahead.get(item, 0)) <= revision
+        ]
+        for item in valid:
+            self._put(item, values.get(item))
+            if revision > self.revision:
+                self._ahead[item] = revision
+        self._announce(valid)
+
     def inventory(self, *, hidden: bool = True) -> Inventory:
-        """Return all cached items, sorted by id.
+        """Return all items of a complete cache, sorted by id.
 
         :param hidden: Whether to include hidden items.
         """
+        assert self.complete
         ids = sorted(self.items)
         items = [self.items[item] for item in ids]
         shown = [item for item in items if hidden or not item.hidden]
@@ -98,14 +157,14 @@ class CatalogueCache:
     def changes(
         self, from_revision: int | None, *, hidden: bool = True
     ) -> CatalogueChanges:
-        """Return the changes since ``from_revision``.
+        """Return the changes to a complete cache since ``from_revision``.
 
         Return the full catalogue if that revision is None, ahead of the cache or too
-        old, or if there are more changes than a catalogue can have items.
+        old, or if there are more changes than a small catalogue can have items.
         """
         if (
             from_revision is None
-            or not self._complete_since <= from_revision <= self.revision
+            or not self._tracked_since <= from_revision <= self.revision
         ):
             return self._full_update(hidden=hidden)
         if from_revision == self.revision:
@@ -113,7 +172,7 @@ class CatalogueCache:
         changed = sorted(
             item for item, at in self._changed_at.items() if at > from_revision
         )
-        if len(changed) > CATALOGUE_ITEMS_MAX:
+        if len(changed) > SMALL_CATALOGUE_ITEMS_MAX:
             return self._full_update(hidden=hidden)
         visible = [item for item in changed if self.has_item(item, hidden=hidden)]
         removed_ids = [
@@ -127,8 +186,12 @@ class CatalogueCache:
             self.revision, True, self.inventory(hidden=hidden).items, ()
         )
 
-    def listen(self, listener: Callable[[], None]) -> Callable[[], object]:
-        """Call ``listener`` after each change. Return a function to remove it."""
+    def listen(self, listener: Listener) -> Callable[[], object]:
+        """Call ``listener`` after each change. Return a function to remove it.
+
+        The listener gets the ids of the new values, none of which has been evicted yet.
+        It gets None if any item may have changed.
+        """
         self._listeners[listener] = None
         return lambda: self._listeners.pop(listener, None)
 
@@ -136,7 +199,7 @@ class CatalogueCache:
         """Wait for the first event, and return whether it arrived by the deadline."""
         if not self.ready:
             first: defer.Deferred[None] = defer.Deferred()
-            unlisten = self.listen(lambda: first.callback(None))
+            unlisten = self.listen(lambda _: first.callback(None))
             first.addTimeout(max(0, deadline - clock.seconds()), clock)
             try:
                 await first
@@ -154,7 +217,7 @@ class CatalogueCache:
     def _resume_arguments(self) -> dict[str, Any]:
         self._resumed_from = self.revision
         known = {"from_revision": self.revision} if self.ready else {}
-        return {**known, "all": True}
+        return {**known, "all": True, "reloads": True}
 
     def _on_connection_change(self, is_connected: bool) -> None:
         if not is_connected:
@@ -171,36 +234,67 @@ class CatalogueCache:
             self._watch.fail_over()
 
     def apply(self, event: InventoryEvent) -> None:
-        # If a replica was given our revision and still sends an older full catalogue,
+        """Apply an event, unless it is a duplicate or a keep-alive."""
+        # If a replica was given our revision and still starts afresh at an older one,
         # the inventory has been recreated. Accept its state.
-        rolled_back = event.full and event.revision < self._resumed_from
-        if self.ready and event.revision <= self.revision and not rolled_back:
-            return  # The event is a duplicate or a keep-alive.
-        if event.full:
-            self._replace(event)
+        is_fresh_start = event.full or event.reload
+        rolled_back = is_fresh_start and event.revision < self._resumed_from
+        is_newer = event.revision > self.revision
+        if self.ready and not is_newer and not rolled_back:
+            return
+        self.revision, self.ready = event.revision, True
+        if not is_fresh_start:
+            self._update(event)
+        elif event.full and self.complete and is_newer:
+            self._update(self._difference(event))
         else:
-            for item in event.items:
-                self.items[item.id] = item
-                self._changed_at[item.id] = event.revision
-            for removed in event.removed:
-                self.items.pop(removed, None)
-                self._changed_at[removed] = event.revision
-        self.revision = event.revision
-        self.ready = True
-        if len(self._changed_at) > 2 * CATALOGUE_ITEMS_MAX:
-            self._changed_at.clear()
-            self._complete_since = self.revision
-        for listener in list(self._listeners):
-            listener()
+            self._reset(event)
 
-    def _replace(self, event: InventoryEvent) -> None:
-        """Replace all items. If the revision advances, record which of them changed."""
-        items = {item.id: item for item in event.items}
-        if self.ready and event.revision > self.revision:
-            for item in items.keys() | self.items.keys():
-                if items.get(item) != self.items.get(item):
-                    self._changed_at[item] = event.revision
-        else:
+    def _difference(self, full: InventoryEvent) -> InventoryEvent:
+        """Convert a full event into the changes that it makes to a complete cache."""
+        ids = {item.id for item in full.items}
+        changed = [item for item in full.items if item != self.items.get(item.id)]
+        removed = [item for item in self.items if item not in ids]
+        return InventoryEvent(full.revision, False, tuple(changed), tuple(removed))
+
+    def _update(self, event: InventoryEvent) -> None:
+        values: dict[str, Item | None] = dict.fromkeys(event.removed)
+        values.update({item.id: item for item in event.items})
+        self._changed_at.update(dict.fromkeys(values, self.revision))
+        if len(self._changed_at) > 2 * SMALL_CATALOGUE_ITEMS_MAX:
             self._changed_at.clear()
-            self._complete_since = event.revision
-        self.items = items
+            self._tracked_since = self.revision
+        if self._ahead:
+            self._ahead = {i: at for i, at in self._ahead.items() if at > self.revision}
+        changed = [item for item in values if item not in self._ahead]
+        for item in changed:
+            self._put(item, values[item])
+        self._announce(changed)
+
+    def _reset(self, event: InventoryEvent) -> None:
+        self.items = OrderedDict({item.id: item for item in event.items})
+        self.complete = event.full
+        self._absent.clear()
+        self._ahead.clear()
+        self._changed_at.clear()
+        self._tracked_since = self.revision
+        self._announce(None)
+
+    def _put(self, item: str, value: Item | None) -> None:
+        if value is not None:
+            self.items[item] = value
+            self._absent.pop(item, None)
+        else:
+            self.items.pop(item, None)
+            if not self.complete:
+                self._absent[item] = None
+
+    def _announce(self, changed: Collection[str] | None) -> None:
+        """Call the listeners, and then evict what exceeds the limits."""
+        for listener in list(self._listeners):
+            if listener in self._listeners:  # An earlier one may have removed it.
+                listener(changed)
+        while not self.complete and len(self.items) > self._capacity:
+            self._ahead.pop(self.items.popitem(last=False)[0], None)
+        while len(self._absent) > CACHED_ABSENCES_MAX:
+            self._ahead.pop(self._absent.popitem(last=False)[0], None)

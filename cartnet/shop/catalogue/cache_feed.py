@@ -7,8 +7,9 @@ from typing import TYPE_CHECKING
 import msgspec
 from typing_extensions import override
 
-from cartnet.base.limits import WATCH_KEEPALIVE_SECONDS
+from cartnet.base.limits import LINE_BYTES_MAX, WATCH_KEEPALIVE_SECONDS
 from cartnet.shop.api.feeds import Feed, FeedSubscription
+from cartnet.shop.catalogue.feed import too_large_to_watch
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -22,6 +23,13 @@ TICK_SECONDS = (5 - WATCH_KEEPALIVE_SECONDS) / 2
 """The interval at which keep-alives are checked, short enough that every subscriber
 gets an event at least every 5 s.
 """
+
+QUIET_SECONDS_MAX = WATCH_KEEPALIVE_SECONDS - TICK_SECONDS / 2
+"""A subscriber that has had no event for this long gets a keep-alive at the next tick.
+"""
+
+EVENT_BYTES_MAX = LINE_BYTES_MAX - 1024
+"""The size of an event that leaves room in its line for the request's id."""
 
 _ENCODER = msgspec.json.Encoder()
 
@@ -39,6 +47,8 @@ class _CacheSubscription(FeedSubscription):
 
 class CachedCatalogueFeed(Feed[_CacheSubscription]):
     """Sends the cache's changes to all subscribers, and encodes each event only once.
+
+    Subscriptions end with ``too_large`` when the catalogue becomes large.
 
     :param hidden: Whether the subscribers see hidden items.
     """
@@ -72,16 +82,26 @@ class CachedCatalogueFeed(Feed[_CacheSubscription]):
 
     @override
     def wake(self, subscription: _CacheSubscription) -> None:
+        if not self._catalogue.complete:
+            subscription.sink.end(too_large_to_watch())
+            subscription.cancel()
+            return
         old, new = subscription.revision, self._catalogue.revision
         if not subscription.sink.writable or old == new:
             return
         if self._encoded is None or self._encoded[:2] != (old, new):
-            changes = self._catalogue.changes(old, hidden=self._hidden)
-            self._encoded = (old, new, _ENCODER.encode(changes))
+            event = self._encode_changes(old)
+            if len(event) > EVENT_BYTES_MAX:
+                # With many removed ids, the changes can be longer than the catalogue.
+                event = self._encode_changes(None)
+            self._encoded = (old, new, event)
         subscription.revision = new
         self._send(subscription, self._encoded[2])
 
-    def _on_change(self) -> None:
+    def _encode_changes(self, since: int | None) -> bytes:
+        return _ENCODER.encode(self._catalogue.changes(since, hidden=self._hidden))
+
+    def _on_change(self, _: object) -> None:
         for subscription in self.subscriptions:
             self.wake(subscription)
 
@@ -97,7 +117,7 @@ class CachedCatalogueFeed(Feed[_CacheSubscription]):
         if self._catalogue.stale:
             empty["stale"] = True
         event = _ENCODER.encode(empty)
-        oldest = self._clock.seconds() - (WATCH_KEEPALIVE_SECONDS - TICK_SECONDS / 2)
+        oldest = self._clock.seconds() - QUIET_SECONDS_MAX
         for subscription in self.subscriptions:
             self.wake(subscription)
             if subscription.sink.writable and subscription.sent_at <= oldest:

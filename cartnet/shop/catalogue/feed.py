@@ -11,6 +11,7 @@ from typing_extensions import override
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN
 from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
+from cartnet.shop.catalogue import size
 from cartnet.shop.catalogue.results import CatalogueChanges
 from cartnet.shop.machines.inventory import changes
 
@@ -34,19 +35,31 @@ catalogue revision share a query.
 _encode = msgspec.json.Encoder().encode
 
 
+def too_large_to_watch() -> ApiError:
+    """Return the error for a subscriber that would need all of a large catalogue."""
+    return ApiError(
+        "too_large", "the catalogue is too large to watch as a whole: use watch_items"
+    )
+
+
 class _CatalogueSubscription(FeedSubscription):
     """A subscription to the catalogue, with the revision that the subscriber has.
 
     :ivar revision: None until the first event, unless the subscriber gave a revision to
         resume from.
+    :ivar reloads: Whether the subscriber understands ``reload``. Otherwise it needs the
+        whole catalogue, and can only follow a small one.
     :ivar has_first_event: Whether an event has been sent, which means that this replica
         has reached ``revision``.
     :ivar catch_up_timer: Limits the wait for this replica to catch up with
         ``revision``.
     """
 
-    def __init__(self, feed: CatalogueFeed, sink: Sink, revision: int | None) -> None:
+    def __init__(
+        self, feed: CatalogueFeed, sink: Sink, revision: int | None, reloads: bool
+    ) -> None:
         super().__init__(feed, sink)
+        self.reloads = reloads
         self.revision = revision
         self.has_first_event = False
         self.catch_up_timer: IDelayedCall | None = None
@@ -87,9 +100,14 @@ class CatalogueFeed(StoreFeed[_CatalogueSubscription]):
         self._deltas: dict[int | None, _Delta] = {}
         self._is_retrying = False
 
-    def subscribe(self, from_revision: int | None, sink: Sink) -> FeedSubscription:
-        """Send ``sink`` all past and future changes after ``from_revision``."""
-        return self._add(_CatalogueSubscription(self, sink, from_revision))
+    def subscribe(
+        self, from_revision: int | None, sink: Sink, *, reloads: bool = False
+    ) -> FeedSubscription:
+        """Send ``sink`` all past and future changes after ``from_revision``.
+
+        :param reloads: Whether the subscriber can follow a large catalogue.
+        """
+        return self._add(_CatalogueSubscription(self, sink, from_revision, reloads))
 
     @override
     def on_applied(self) -> None:
@@ -148,18 +166,21 @@ class CatalogueFeed(StoreFeed[_CatalogueSubscription]):
     async def _query(
         self, revisions: tuple[int | None, ...], *, stale: bool
     ) -> dict[int | None, _Delta]:
-        def query(tables: Tables) -> list[CatalogueChanges]:
-            return [changes(tables, each, hidden=self._hidden) for each in revisions]
+        def query(tables: Tables) -> tuple[bool, list[CatalogueChanges]]:
+            results = [changes(tables, each, hidden=self._hidden) for each in revisions]
+            return size.is_small(tables), results
 
-        results = await self._read(query, stale=stale)
+        is_small, results = await self._read(query, stale=stale)
         found = {
-            revision: _Delta(result)
+            revision: _Delta(result, is_small)
             for revision, result in zip(revisions, results, strict=True)
         }
         # After these events every subscriber is at the latest revision, so cache that
         # too.
         latest = results[0].revision
-        found.setdefault(latest, _Delta(CatalogueChanges(latest, False, (), ())))
+        found.setdefault(
+            latest, _Delta(CatalogueChanges(latest, False, (), ()), is_small)
+        )
         return found
 
     def _send(self, subscription: _CatalogueSubscription, delta: _Delta) -> None:
@@ -174,6 +195,10 @@ class CatalogueFeed(StoreFeed[_CatalogueSubscription]):
                 and subscription.catch_up_timer.active()
             ):
                 return
+        if not (delta.is_small or subscription.reloads):
+            subscription.sink.end(too_large_to_watch())
+            subscription.cancel()
+            return
         if subscription.revision == latest and subscription.has_first_event:
             return
         subscription.cancel_catch_up_timer()
@@ -212,12 +237,14 @@ class CatalogueFeed(StoreFeed[_CatalogueSubscription]):
 class _Delta:
     """The catalogue's changes since one revision, encoded at most once.
 
+    :ivar is_small: Whether the catalogue is small after the changes.
     :ivar is_linearizable: Whether the changes come from a linearizable read. If so, a
         subscriber that claims a newer revision is wrong, and not just ahead of this
         replica.
     """
 
-    def __init__(self, changed: CatalogueChanges) -> None:
+    def __init__(self, changed: CatalogueChanges, is_small: bool) -> None:
+        self.is_small = is_small
         self.changes = changed
         self.is_linearizable = False
 

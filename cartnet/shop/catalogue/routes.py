@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 
@@ -13,45 +13,56 @@ from cartnet.shop.api.definitions import CALLS
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
-from cartnet.shop.catalogue.results import Inventory, Items
+from cartnet.shop.catalogue.cache_item_feed import ItemFeed
+from cartnet.shop.catalogue.feed import too_large_to_watch
+from cartnet.shop.catalogue.results import (
+    Inventory,
+    InventoryChanged,
+    Items,
+    SelectedItems,
+)
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
+    from collections.abc import Awaitable, Callable, Iterable, Mapping
 
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
+    from cartnet.replication.replica.interfaces import Sink, Subscription
     from cartnet.shop.accounts.rights import RightsChecker
     from cartnet.shop.api.forwarder import Forwarder
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.catalogue.cache import CatalogueCache
+    from cartnet.shop.catalogue.cache_tracker import ItemTracker
+    from cartnet.shop.catalogue.results import Item
 
 
 class CatalogueRoutes:
     """Serves reads of the catalogue, and forwards changes to the inventory group.
 
     :ivar handlers: The handlers, by call name.
-    :param catalogue: This balancer's cache of the catalogue.
+    :param tracker: Gives access to this balancer's cache of the catalogue.
     """
 
     def __init__(
         self,
         forwarder: Forwarder,
         rights: RightsChecker,
-        catalogue: CatalogueCache,
+        tracker: ItemTracker,
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
         self._logger = logger
         self._forwarder = forwarder
         self._rights = rights
-        self._catalogue = catalogue
+        self._tracker = tracker
+        self._catalogue = catalogue = tracker.cache
         self._clock = clock
         # One feed for the public, and one for staff that includes hidden items.
         self._feeds = {
             each: CachedCatalogueFeed(catalogue, clock, hidden=each)
             for each in (False, True)
         }
+        self._item_feed = ItemFeed(tracker, clock)
         self._shared_reads = {
             each: SharedRead(clock, partial(self._read_items, each))
             for each in (False, True)
@@ -60,12 +71,15 @@ class CatalogueRoutes:
             "get_inventory": self._get_inventory,
             "watch_inventory": self._watch_inventory,
             "get_item": self._get_item,
+            "get_items": self._get_items,
+            "watch_items": self._watch_items,
         }
 
     def stop(self) -> None:
         """End all subscriptions. This does not stop the catalogue cache."""
         for feed in self._feeds.values():
             feed.stop()
+        self._item_feed.stop()
 
     async def _include_hidden(self, context: RequestContext) -> bool:
         """Return whether hidden items were requested; raise if the caller may not see
@@ -78,7 +92,7 @@ class CatalogueRoutes:
 
     async def _get_inventory(self, context: RequestContext) -> object:
         hidden = await self._include_hidden(context)
-        if context.request.stale and self._catalogue.ready:
+        if context.request.stale and self._catalogue.complete:
             copy = self._catalogue.inventory(hidden=hidden)
             return {"revision": copy.revision, "items": copy.items, "stale": True}
         if context.request.stale:
@@ -99,20 +113,73 @@ class CatalogueRoutes:
         await self._include_hidden(context)
         return await self._forwarder.forward(context, self._forwarder.inventory)
 
-    async def _watch_inventory(self, context: RequestContext) -> WatchResult:
-        from_revision = context.args.from_revision
-        timeout_seconds = context.deadline - self._clock.seconds()
-        feed = self._feeds[await self._include_hidden(context)]
+    async def _get_items(self, context: RequestContext) -> object:
+        hidden = await self._include_hidden(context)
+        if context.request.stale:
+            revision = self._catalogue.revision
+            found = await self._load(context)
+            return SelectedItems(revision, _visible(found.values(), hidden), stale=True)
+        try:
+            return await self._forwarder.forward(context, self._forwarder.inventory)
+        except ApiError as error:
+            if error.code != "bad_request":
+                raise
+        # An older inventory does not know the call, but its catalogue is small.
+        response = await self._shared_reads[hidden].get(context.deadline)
+        inventory = msgspec.json.decode(response, type=Inventory)
+        ids = set(context.args.ids)
+        items = [item for item in inventory.items if item.id in ids]
+        return SelectedItems(inventory.revision, tuple(items))
+
+    async def _load(self, context: RequestContext) -> Mapping[str, Item | None]:
+        """Return the values of the request's ``ids``, or raise ``unavailable``."""
+        await self._require_ready(context)
+        found = await self._tracker.load(context.args.ids, context.deadline)
+        if any(item not in found for item in context.args.ids):
+            raise ApiError(
+                "unavailable", "cannot read the items from the inventory: try again"
+            )
+        return found
+
+    async def _require_ready(self, context: RequestContext) -> None:
         if not await self._catalogue.wait_until_ready(self._clock, context.deadline):
             raise ApiError(
                 "unavailable",
                 "the catalogue has not been loaded from the inventory yet: try "
                 "again later",
             )
-        if from_revision is not None and from_revision > self._catalogue.revision:
+
+    async def _watch_items(self, context: RequestContext) -> WatchResult:
+        timeout_seconds = context.deadline - self._clock.seconds()
+        hidden = await self._include_hidden(context)
+        ids = context.args.ids
+        await self._load(context)
+        self._item_feed.require_room(ids)
+        subscribe = partial(self._item_feed.subscribe, ids, hidden=hidden)
+        return self._watch(context, subscribe, timeout_seconds)
+
+    async def _watch_inventory(self, context: RequestContext) -> WatchResult:
+        from_revision = context.args.from_revision
+        timeout_seconds = context.deadline - self._clock.seconds()
+        catalogue = self._catalogue
+        feed = self._feeds[await self._include_hidden(context)]
+        await self._require_ready(context)
+        if not catalogue.complete or (from_revision or 0) > catalogue.revision:
             await self._catch_up(context)
+        if not catalogue.complete:
+            raise too_large_to_watch()
+        subscribe = partial(feed.subscribe, from_revision)
+        return self._watch(context, subscribe, timeout_seconds)
+
+    def _watch(
+        self,
+        context: RequestContext,
+        subscribe: Callable[[Sink], Subscription],
+        timeout_seconds: float,
+    ) -> WatchResult:
+        """Start a watch. If it shows hidden items, it ends with the caller's right."""
         if not context.args.all:
-            return WatchResult(lambda sink: feed.subscribe(from_revision, sink))
+            return WatchResult(subscribe)
 
         async def confirm() -> None:
             deadline = self._clock.seconds() + timeout_seconds
@@ -128,19 +195,17 @@ class CatalogueRoutes:
 
         return WatchResult(
             lambda sink: SessionCheckedSubscription(
-                sink,
-                feed.subscribe(from_revision, sink),
-                confirm,
-                self._clock,
-                self._logger,
+                sink, subscribe(sink), confirm, self._clock, self._logger
             )
         )
 
     async def _catch_up(self, context: RequestContext) -> None:
-        """Refresh the cache, because a subscriber has a newer revision."""
+        """Refresh the cache, because a subscriber may know a newer catalogue."""
         try:
             response = await self._shared_reads[True].get(context.deadline)
-        except ApiError:
+        except ApiError as error:
+            if error.code == "too_large":
+                raise too_large_to_watch() from None
             return  # The subscriber then gets the full catalogue from the cache.
         self._catalogue.advance(msgspec.json.decode(response, type=Inventory))
 
@@ -164,11 +229,37 @@ class CatalogueRoutes:
         if CALLS[context.request.call].response is not Items:
             return response
         try:
-            # Concurrent changes share one read.
-            return await self._shared_reads[True].get(context.deadline)
+            return await self._read_back(context, response)
         except ApiError as error:
             raise ApiError(
                 "timeout",
                 "the change was applied, but the updated inventory could not "
                 "be read: call get_inventory",
             ) from error
+
+    async def _read_back(self, context: RequestContext, result: Any) -> object:
+        """Read the catalogue after a change; if it is large, only the changed item."""
+        try:
+            # Concurrent changes share one read.
+            return await self._shared_reads[True].get(context.deadline)
+        except ApiError as error:
+            if error.code != "too_large":
+                raise
+        item = getattr(context.args, "item", None)
+        if item is None:
+            changed = msgspec.json.decode(result, type=InventoryChanged)
+            return Items(changed.revision, (), partial=True)
+        response = await self._forwarder.inventory.call(
+            "get_items",
+            {"ids": [item], "all": True},
+            resend=True,
+            deadline=context.deadline,
+        )
+        found = msgspec.json.decode(response, type=Inventory)
+        return Items(found.revision, found.items, partial=True)
+
+
+def _visible(values: Iterable[Item | None], hidden: bool) -> tuple[Item, ...]:
+    """Return the items that exist and that the caller may see, sorted by id."""
+    items = [item for item in values if item and (hidden or not item.hidden)]
+    return tuple(sorted(items, key=lambda item: item.id))

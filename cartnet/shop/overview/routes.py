@@ -24,6 +24,7 @@ from cartnet.shop.overview.results import (
     SalesPart,
     Subtotal,
 )
+from cartnet.shop.search.results import StockSummary
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -45,7 +46,7 @@ T = TypeVar("T")
 
 
 class OverviewRoutes:
-    """Combines the shards' figures with the stock in this balancer's catalogue cache.
+    """Combines the shards' figures with the items that are low in stock.
 
     :ivar handlers: The handlers, by call name.
     """
@@ -101,8 +102,21 @@ class OverviewRoutes:
             refunds_due,
             settings.timezone,
             _sales_by_currency(subtotals, dates[:-1], midnights),
-            _low_stock(self._catalogue.items.values(), settings.low_stock),
+            await self._read_low_stock(settings.low_stock, deadline),
         )
+
+    async def _read_low_stock(self, threshold: int, deadline: float) -> LowStock:
+        if self._catalogue.complete:
+            return _low_stock(self._catalogue.items.values(), threshold)
+        response = await self._forwarder.inventory.call(
+            "get_stock_summary",
+            {"threshold": threshold},
+            stale=True,
+            resend=True,
+            deadline=deadline,
+        )
+        summary = msgspec.json.decode(response, type=StockSummary)
+        return LowStock(threshold, summary.low, _listed(summary.lowest))
 
 
 async def _read_shard(
@@ -158,9 +172,16 @@ def _sales_by_currency(
 
 
 def _low_stock(items: Iterable[Item], threshold: int) -> LowStock:
-    low = [item for item in items if item.stock <= threshold and not item.hidden]
+    low = [
+        item
+        for item in items
+        if item.stock <= threshold and item.track_stock and not item.hidden
+    ]
+    return LowStock(threshold, len(low), _listed(low))
+
+
+def _listed(low: Iterable[Item]) -> tuple[LowItem, ...]:
     lowest = heapq.nsmallest(
         LOW_ITEMS_LISTED_MAX, low, key=lambda item: (item.stock, item.id)
     )
-    listed = [LowItem(item.id, item.name, item.stock) for item in lowest]
-    return LowStock(threshold, len(low), tuple(listed))
+    return tuple([LowItem(item.id, item.name, item.stock) for item in lowest])

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -17,25 +17,34 @@ if TYPE_CHECKING:
     from cartnet.shop.settings.model import Settings
 
 
-class _ShardCart(Cart, frozen=True):
+class ShardCart(Cart, frozen=True):
+    """A cart in a shard's response."""
+
     stale: bool = False
 
+    @property
+    def item_ids(self) -> list[str]:
+        return [line.item for line in self.items]
 
-_CART = msgspec.json.Decoder(_ShardCart)
+
+decode_cart: Final = msgspec.json.Decoder(ShardCart).decode
 
 
 def price_cart(
-    response: msgspec.Raw,
-    catalogue: Mapping[str, Item],
+    cart: ShardCart,
+    catalogue: Mapping[str, Item | None],
     settings: Settings,
     version: int,
+    *,
+    stale: bool = False,
 ) -> PricedCart:
     """Add names, prices and the checkout total to a cart that a shard returned.
 
+    :param catalogue: The items by id. Other lines get no name and no price.
     :param version: The format version of the processes that may get the user's next
         call.
+    :param stale: Whether ``catalogue`` may be outdated, or lack items that exist.
     """
-    cart = _CART.decode(response)
     lines = []
     for_sale = []
     for line in cart.items:
@@ -54,5 +63,11 @@ def price_cart(
     if accepted != offered:
         accepted = tuple([name for name in accepted if name in offered])
     return PricedCart(
-        cart.version, lines, total, cart.pending, cart.stale, accepted, shipping
+        cart.version,
+        lines,
+        total,
+        cart.pending,
+        cart.stale or stale,
+        accepted,
+        shipping,
     )

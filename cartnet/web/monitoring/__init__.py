@@ -11,5 +11,6 @@ Read in this order::
     stock_check.py    whether stock is conserved
     load.py           this console's call rate and latency
     timeline.py       derives events from consecutive reports
+    stock_levels.py   supplies the stock levels for the history
     history.py        stores charts and events in files
 """

@@ -41,6 +41,8 @@ HISTORY_SAMPLES_BYTES_MAX: Final = 4 * 1024 * 1024
 HISTORY_EVENTS_BYTES_MAX: Final = 256 * 1024
 """The size at which the file of a console's timeline events is rotated."""
 
+TOTAL: Final = ""
+"""The key under which a sample holds the total stock. No item has this id."""
 
 T = TypeVar("T")
 
@@ -53,7 +55,8 @@ class ConsoleHistory:
     ) -> None:
         """:param name: distinguishes this console's files from others in the same
             folder.
-        :param stock: returns the current stock of all items, by id.
+        :param stock: returns the current stock by item id. If it leaves items out, it
+            must include the total under the key ``TOTAL``.
         :raises OSError: a file cannot be opened.
         """
         self._samples = LogFile(
@@ -119,13 +122,14 @@ class ConsoleHistory:
     def _write_sample(self) -> None:
         if not self._pending_values:
             return
-        stock = self._stock()
+        stock = dict(self._stock())
+        total = stock.pop(TOTAL, sum(stock.values()) if stock else None)
         lowest = heapq.nsmallest(
             HISTORY_ITEMS_MAX, stock, lambda id_: (stock[id_], id_)
         )
         kept = {item: stock[item] for item in lowest}
-        if stock:
-            kept[""] = sum(stock.values())
+        if total is not None:
+            kept[TOTAL] = total
         sample = Sample(
             self._sample_started_at,
             self._last_report_at,

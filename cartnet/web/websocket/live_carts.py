@@ -5,25 +5,24 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import msgspec
-from msgspec.structs import replace
 from twisted.internet import defer
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.catalogue.cache import STALE_EVENTS_MAX
+from cartnet.shop.catalogue.cache_tracker import FETCH_SECONDS_MAX, Interest
+from cartnet.shop.pricing.cart_prices import ShardCart, decode_cart
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Iterable
 
-    from twisted.internet.interfaces import IReactorTime
+    from twisted.internet.interfaces import IDelayedCall, IReactorTime
 
     from cartnet.replication.client.interfaces import Client, WatchHandle
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.api.router import Router
-    from cartnet.shop.carts.results import PricedCart
     from cartnet.shop.catalogue.cache import CatalogueCache
-    from cartnet.shop.catalogue.results import Item
 
 _encode = msgspec.json.Encoder().encode
 
@@ -50,14 +49,9 @@ class LiveCarts:
     ) -> None:
         """:param router: finds the shard of a session."""
         self._router = router
-        self._catalogue = catalogue
         self._clock = clock
         # A dict serves as an insertion-ordered set.
         self._live: dict[_LiveCart, None] = {}
-        self._unlisten: Callable[[], object] | None = None
-        # Each item without its stock, to detect the changes that can affect carts.
-        self._item_details: dict[str, Item] = {}
-        self._revision: int | None = None
 
     async def watch(self, context: RequestContext) -> WatchResult:
         """Start watching the session's cart and wait for its first event.
@@ -68,10 +62,8 @@ class LiveCarts:
         session = context.request.session
         shard = self._router.shard_of(context.request)
         assert session is not None, "a request with a shard has a session"
-        live = _LiveCart(self, self._router.price_cart, shard, session)
+        live = _LiveCart(self, self._router, self._clock, shard, session)
         self._live[live] = None
-        if self._unlisten is None:
-            self._unlisten = self._catalogue.listen(self._on_catalogue_change)
         seconds = max(0.0, context.deadline - self._clock.seconds())
         try:
             await live.first.addTimeout(seconds, self._clock)
@@ -99,26 +91,6 @@ class LiveCarts:
 
     def forget(self, live: _LiveCart) -> None:
         self._live.pop(live, None)
-        if not self._live and self._unlisten is not None:
-            self._unlisten()
-            self._unlisten = None
-            self._revision = None
-
-    def _on_catalogue_change(self) -> None:
-        """Resend the carts if an item has changed in anything but its stock."""
-        changes = self._catalogue.changes(self._revision, hidden=False)
-        self._revision = changes.revision
-        if changes.full:
-            self._item_details.clear()
-        affects_carts = changes.full
-        for item in changes.items:
-            details = replace(item, stock=0)
-            affects_carts |= self._item_details.get(item.id) != details
-            self._item_details[item.id] = details
-        for removed_id in changes.removed:
-            affects_carts |= self._item_details.pop(removed_id, None) is not None
-        if affects_carts:
-            self.resend()
 
 
 class _LiveCart:
@@ -130,16 +102,21 @@ class _LiveCart:
     def __init__(
         self,
         carts: LiveCarts,
-        priced: Callable[[msgspec.Raw], PricedCart],
+        router: Router,
+        clock: IReactorTime,
         shard: Client,
         session: str,
     ) -> None:
         self.first: defer.Deferred[None] = defer.Deferred()
         self._carts = carts
-        self._priced = priced
+        self._router = router
+        self._tracker = router.tracker
+        self._clock = clock
         self._sink: Sink | None = None
-        self._cart = msgspec.Raw()
-        self._version = -1
+        self._cart = ShardCart(-1, (), None)
+        self._interest = Interest((), self._on_items_change)
+        # Limits the wait for the cart's items. It stays set after it has fired.
+        self._fetch_timer: IDelayedCall | None = None
         self._sent = b""
         self._stale_events = 0
         self._watch: WatchHandle = shard.watch(
@@ -152,10 +129,22 @@ class _LiveCart:
         return self
 
     def wake(self) -> None:
-        """Send the cart if it differs from the one sent last."""
+        """Send the cart if it differs from the one sent last.
+
+        If some of its items are still being fetched, wait for them. When that takes too
+        long, send the cart with the last known prices, marked as stale.
+        """
         if self._sink is None or not self._sink.writable:
             return
-        event = _encode(self._priced(self._cart))
+        stale = not self._tracker.is_current(self._interest)
+        if not stale:
+            self._cancel_fetch_timer()
+        elif self._fetch_timer is None:
+            self._fetch_timer = self._clock.callLater(FETCH_SECONDS_MAX, self.wake)
+        if self._fetch_timer is not None and self._fetch_timer.active():
+            return
+        items = self._tracker.values
+        event = _encode(self._router.price_cart(self._cart, items, stale=stale))
         if event != self._sent:
             self._sent = event
             self._sink.send(event)
@@ -164,7 +153,24 @@ class _LiveCart:
         """End the subscription."""
         self._watch.stop()
         self._sink = None
+        self._track(())
+        self._cancel_fetch_timer()
         self._carts.forget(self)
+
+    def _track(self, ids: Iterable[str]) -> None:
+        previous = self._interest
+        self._interest = Interest(ids, self._on_items_change, ignore_stock=True)
+        # Add before removing, to keep the values of the items that stay in the cart.
+        self._tracker.add(self._interest)
+        self._tracker.remove(previous)
+
+    def _on_items_change(self, _: object) -> None:
+        self.wake()
+
+    def _cancel_fetch_timer(self) -> None:
+        timer, self._fetch_timer = self._fetch_timer, None
+        if timer is not None and timer.active():
+            timer.cancel()
 
     def cancel_if_unsubscribed(self) -> None:
         """Stop following the cart if the client left before its subscription began."""
@@ -179,10 +185,10 @@ class _LiveCart:
             self._stale_events = 0
             self._watch.fail_over()
         # A replica may lag, so never go back to an older version of the cart.
-        if event.version is None or event.version < self._version:
+        if event.version is None or event.version < self._cart.version:
             return
-        self._version = event.version
-        self._cart = raw.copy()
+        self._cart = decode_cart(raw)
+        self._track(self._cart.item_ids)
         if not self.first.called:
             self.first.callback(None)
         self.wake()

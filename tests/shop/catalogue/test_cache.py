@@ -8,7 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import CATALOGUE_ITEMS_MAX, WATCH_KEEPALIVE_SECONDS
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX, WATCH_KEEPALIVE_SECONDS
 from cartnet.shop.catalogue.cache import CatalogueCache, InventoryEvent
 from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
 from cartnet.shop.catalogue.results import Inventory, Item
@@ -28,6 +29,10 @@ class CatalogueSink:
         self.events: list[dict[str, Any]] = []
         self.revision = 0
         self.table: dict[str, int] = {}
+        self.ended: list[str] = []
+
+    def end(self, error: ApiError) -> None:
+        self.ended.append(error.code)
 
     def send(self, event: bytes) -> None:
         received = json.loads(event)
@@ -93,7 +98,9 @@ class CatalogueTests(CacheTestCase):
 
     def test_listeners_are_called_on_changes_until_removed(self) -> None:
         received: list[int] = []
-        leave = self.catalogue.listen(lambda: received.append(self.catalogue.revision))
+        leave = self.catalogue.listen(
+            lambda _: received.append(self.catalogue.revision)
+        )
         self.push(4, full=True)
         self.push(4)
         self.push(5, [item("A")])
@@ -158,9 +165,11 @@ class CatalogueTests(CacheTestCase):
 
     def test_too_many_changes_become_a_full_update(self) -> None:
         self.push(5, [item("A")], full=True)
-        gone = [f"i{at}" for at in range(CATALOGUE_ITEMS_MAX)]
+        gone = [f"i{at}" for at in range(SMALL_CATALOGUE_ITEMS_MAX)]
         self.push(6, removed=gone)
-        self.assertEqual(len(self.catalogue.changes(5).removed), CATALOGUE_ITEMS_MAX)
+        self.assertEqual(
+            len(self.catalogue.changes(5).removed), SMALL_CATALOGUE_ITEMS_MAX
+        )
 
         self.push(7, [item("A", 2)])
 
@@ -245,6 +254,29 @@ class FeedTests(CacheTestCase):
 
         self.assertEqual(len(self.watcher.events), 2)
         self.assertEqual(self.watcher.table, {"A": 19})
+
+    def test_subscriptions_end_when_the_catalogue_becomes_large(self) -> None:
+        slow = CatalogueSink()
+        self.feed.subscribe(None, self.watcher)
+        self.feed.subscribe(None, slow)
+        slow.writable = False
+        self.push(5, reload=True)
+        self.push(6, [item("A", 8)])
+        self.clock.run_for(5)
+
+        for watcher in (self.watcher, slow):
+            self.assertEqual((len(watcher.events), watcher.ended), (1, ["too_large"]))
+
+    def test_changes_that_exceed_a_line_are_sent_as_a_full_event(self) -> None:
+        watching = self.feed.subscribe(None, self.watcher)
+        self.watcher.writable = False
+        self.push(5, removed=[f"{at:064}" for at in range(2000)])
+        self.push(6, [{**item(f"i{at}"), "name": "n" * 450} for at in range(1900)])
+        self.watcher.writable = True
+        watching.wake()
+
+        self.assertTrue(self.watcher.events[-1]["full"])
+        self.assertEqual(len(self.watcher.table), 1902)
 
     def test_nothing_is_sent_after_cancel(self) -> None:
         watching = self.feed.subscribe(None, self.watcher)

@@ -7,9 +7,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
 from cartnet.config.shop import ShopConfig, Terms
-from cartnet.shop.carts.results import Cart, CartLine, PricedCart
+from cartnet.shop.carts.results import CartLine, PricedCart
 from cartnet.shop.catalogue.results import Item
-from cartnet.shop.pricing.cart_prices import price_cart
+from cartnet.shop.pricing.cart_prices import ShardCart, price_cart
 from cartnet.shop.settings.model import settings_from_file
 from tests import examples
 from tests.shop.api import groups_fixture
@@ -24,9 +24,8 @@ def cart_of(
 ) -> PricedCart:
     """Return a priced cart with ``quantity`` units of one item."""
     lines = (CartLine(item, quantity),) if quantity else ()
-    bare = msgspec.Raw(msgspec.json.encode(Cart(1, lines, None)))
     return price_cart(
-        bare,
+        ShardCart(1, lines, None),
         {"LAMP": LAMP},
         settings_from_file(ShopConfig(terms=terms)),
         versions.NEWEST,
@@ -70,9 +69,9 @@ class OrderedTests(ShardTestCase):
         line = {"item": "A", "quantity": quantity}
         bare = self.ok("add_to_cart", line, session=session)
         items = {"A": Item("A", "Item A", 100, 100)}
-        raw = msgspec.Raw(msgspec.json.encode(bare))
+        stored = msgspec.convert(bare, ShardCart)
         cart = price_cart(
-            raw, items, settings_from_file(ShopConfig(terms=terms)), versions.NEWEST
+            stored, items, settings_from_file(ShopConfig(terms=terms)), versions.NEWEST
         )
 
         expected = {"expected_total": cart.total}

@@ -1,0 +1,173 @@
+"""Serves ``watch_items`` at a balancer, from its catalogue cache."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from typing_extensions import override
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.api.feeds import Feed, FeedSubscription
+from cartnet.shop.catalogue.cache_feed import (
+    EVENT_BYTES_MAX,
+    QUIET_SECONDS_MAX,
+    TICK_SECONDS,
+)
+from cartnet.shop.catalogue.cache_tracker import ITEMS_PER_MESSAGE, Interest
+from cartnet.shop.catalogue.results import Item
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.replication.replica.interfaces import Sink
+    from cartnet.shop.catalogue.cache_tracker import ItemTracker
+
+WATCHED_ITEMS_MAX: Final = 50_000
+"""The most different items that the clients of one balancer or web server can watch.
+Beyond it, ``watch_items`` fails with ``overloaded``.
+"""
+
+WATCHED_IDS_MAX: Final = 500_000
+"""The most ids in all ``watch_items`` subscriptions of one balancer or web server,
+counting repetitions. Beyond it, the call fails with ``overloaded``.
+"""
+
+_encode = msgspec.json.Encoder().encode
+
+
+class ItemsEvent(msgspec.Struct, omit_defaults=True):
+    """One event of ``watch_items``. All values are at least as recent as ``revision``.
+
+    :ivar removed: The ids of items that do not exist, or that the subscriber may not
+        see.
+    """
+
+    revision: int
+    items: list[Item]
+    removed: list[str]
+    stale: bool = False
+
+
+class _ItemSubscription(FeedSubscription):
+    """A subscription to some items.
+
+    :ivar unsent: The ids whose value the subscriber lacks, as an ordered set.
+    :ivar removed: The ids that the subscriber was last told are removed.
+    :ivar revision: The revision in the last event; None before the first one.
+    :ivar stale: Whether the last event was marked as stale.
+    """
+
+    def __init__(
+        self, feed: ItemFeed, sink: Sink, ids: Sequence[str], hidden: bool
+    ) -> None:
+        super().__init__(feed, sink)
+        self.hidden = hidden
+        self.interest = Interest(ids, self._on_change)
+        self.unsent = dict.fromkeys(ids)
+        self.removed: set[str] = set()
+        self.revision: int | None = None
+        self.stale = False
+        self.sent_at = float("-inf")
+
+    def _on_change(self, ids: Sequence[str]) -> None:
+        self.unsent.update(dict.fromkeys(ids))
+        self.wake()
+
+
+class ItemFeed(Feed[_ItemSubscription]):
+    """Sends each subscriber the values of its items, and then their changes."""
+
+    keep_alive_seconds = TICK_SECONDS
+
+    def __init__(self, tracker: ItemTracker, clock: IReactorTime) -> None:
+        super().__init__(clock)
+        self._tracker = tracker
+
+    def subscribe(
+        self, ids: Sequence[str], sink: Sink, *, hidden: bool = False
+    ) -> FeedSubscription:
+        """Start sending events to ``sink``.
+
+        :param hidden: Whether the subscriber sees hidden items.
+        """
+        subscription = _ItemSubscription(self, sink, ids, hidden)
+        if not self._stopped:
+            self._tracker.add(subscription.interest)
+        return self._add(subscription)
+
+    def require_room(self, ids: Sequence[str]) -> None:
+        """Raise ``overloaded`` if a subscription to ``ids`` would exceed a limit."""
+        tracked = self._tracker.values
+        new = [item for item in ids if item not in tracked]
+        if (new and len(tracked) + len(new) > WATCHED_ITEMS_MAX) or (
+            self._tracker.interest_size + len(ids) > WATCHED_IDS_MAX
+        ):
+            raise ApiError(
+                "overloaded", "too many items are being watched: try again later"
+            )
+
+    @override
+    def remove(self, subscription: _ItemSubscription) -> None:
+        if subscription in self._subscriptions:
+            self._tracker.remove(subscription.interest)
+        super().remove(subscription)
+
+    @override
+    def wake(self, subscription: _ItemSubscription) -> None:
+        # After a reload, wait for all values, so that an import arrives as one change.
+        if not (
+            subscription in self._subscriptions
+            and subscription.sink.writable
+            and self._tracker.is_current(subscription.interest)
+        ):
+            return
+        unsent, subscription.unsent = subscription.unsent, {}
+        items, removed = [], []
+        for item_id in unsent:
+            item = self._tracker.values[item_id]
+            if item is not None and (subscription.hidden or not item.hidden):
+                subscription.removed.discard(item_id)
+                items.append(item)
+            elif item_id not in subscription.removed:
+                subscription.removed.add(item_id)
+                removed.append(item_id)
+        if items or removed or subscription.revision is None:
+            self._send(subscription, items, removed)
+
+    @override
+    def _keep_alive(self) -> None:
+        """Send an empty event after a quiet time, or when ``stale`` has changed."""
+        oldest = self._clock.seconds() - QUIET_SECONDS_MAX
+        for subscription in self.subscriptions:
+            self.wake(subscription)
+            is_due = (
+                subscription.sent_at <= oldest
+                or subscription.stale != self._is_stale(subscription)
+            )
+            has_begun = subscription.revision is not None
+            if is_due and has_begun and subscription.sink.writable:
+                self._send(subscription, [], [])
+
+    def _is_stale(self, subscription: _ItemSubscription) -> bool:
+        tracker = self._tracker
+        return tracker.cache.stale or not tracker.is_current(subscription.interest)
+
+    def _send(
+        self, subscription: _ItemSubscription, items: list[Item], removed: list[str]
+    ) -> None:
+        revision = subscription.revision
+        if revision is None or self._tracker.is_current(subscription.interest):
+            revision = subscription.revision = self._tracker.cache.revision
+        stale = subscription.stale = self._is_stale(subscription)
+        subscription.sent_at = self._clock.seconds()
+        event = _encode(ItemsEvent(revision, items, removed, stale))
+        if len(event) <= EVENT_BYTES_MAX:
+            subscription.sink.send(event)
+            return
+        for at in range(0, len(items), ITEMS_PER_MESSAGE):
+            part = items[at : at + ITEMS_PER_MESSAGE]
+            event = _encode(ItemsEvent(revision, part, [] if at else removed, stale))
+            subscription.sink.send(event)

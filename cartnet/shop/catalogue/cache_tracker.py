@@ -1,0 +1,233 @@
+"""Keeps the items that carts and watchers need up to date, fetching them on a miss."""
+
+from __future__ import annotations
+
+from collections import OrderedDict
+from itertools import islice
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from msgspec.structs import replace
+from twisted.internet.defer import Deferred
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.catalogue.results import Inventory, Item
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+
+    from twisted.internet.interfaces import IDelayedCall, IReactorTime
+
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.catalogue.cache import CatalogueCache
+
+FETCH_SECONDS_MAX: Final = 2.0
+"""The longest that a request waits for items that are not in the catalogue cache."""
+
+ITEMS_PER_MESSAGE: Final = 50
+"""This many items always fit into one protocol line."""
+
+FETCHES_IN_FLIGHT_MAX: Final = 4
+"""The most requests for uncached items that one process has in flight. Further misses
+are combined into the next request.
+"""
+
+FETCH_RETRY_SECONDS: Final = 0.25
+
+_decode = msgspec.json.Decoder(Inventory).decode
+
+
+class Interest:
+    """A set of item ids whose values an :class:`ItemTracker` keeps up to date.
+
+    :ivar on_change: Called with the ids whose value has changed. It is also called,
+        possibly with no ids, when a value that was in doubt has been confirmed.
+    :ivar ignore_stock: Whether to skip changes that affect only the stock.
+    """
+
+    def __init__(
+        self,
+        ids: Iterable[str],
+        on_change: Callable[[Sequence[str]], None],
+        *,
+        ignore_stock: bool = False,
+    ) -> None:
+        self.ids = tuple(dict.fromkeys(ids))
+        self.on_change = on_change
+        self.ignore_stock = ignore_stock
+
+
+class ItemTracker:
+    """Follows the items that somebody is interested in, whatever the cache evicts.
+
+    Each missing item is fetched once, however many interests contain it. A complete
+    cache lacks nothing, so the inventory of a small shop never gets a request.
+
+    :ivar values: The last known value of each tracked id; None if there is no such
+        item. An id is absent until its first value has arrived.
+    :ivar interest_size: The total number of ids in all interests.
+    """
+
+    def __init__(
+        self, cache: CatalogueCache, inventory: Client, clock: IReactorTime
+    ) -> None:
+        self.cache = cache
+        self.values: dict[str, Item | None] = {}
+        self.interest_size = 0
+        self._inventory = inventory
+        self._clock = clock
+        # The inner dicts serve as ordered sets, to keep callbacks deterministic.
+        self._interests: dict[str, dict[Interest, None]] = {}
+        # The ids that have no value or one from before a reload, most urgent first.
+        self._missing: OrderedDict[str, None] = OrderedDict()
+        self._requested: set[str] = set()
+        self._workers = 0
+        self._reloads = 0
+        self._retry: IDelayedCall | None = None
+        self._stopped = False
+        self._unlisten = cache.listen(self._on_cache_change)
+
+    def stop(self) -> None:
+        """Stop following the cache, and send no more requests."""
+        self._stopped = True
+        self._unlisten()
+        if self._retry is not None and self._retry.active():
+            self._retry.cancel()
+
+    def add(self, interest: Interest) -> None:
+        """Start tracking an interest's items. Cached ones get their value at once."""
+        self.interest_size += len(interest.ids)
+        cached = self.cache.lookup(interest.ids)
+        for item in interest.ids:
+            if item in cached and item not in self._interests:
+                self.values[item] = cached[item]
+            self._interests.setdefault(item, {})[interest] = None
+            if item not in self.values or item in self._missing:
+                # A caller is waiting, so go ahead of the refresh after a reload.
+                self._missing[item] = None
+                self._missing.move_to_end(item, last=False)
+        self._start_workers()
+
+    def remove(self, interest: Interest) -> None:
+        """Stop tracking an interest that was added."""
+        self.interest_size -= len(interest.ids)
+        for item in interest.ids:
+            interests = self._interests[item]
+            del interests[interest]
+            if not interests:
+                del self._interests[item]
+                self.values.pop(item, None)
+                self._missing.pop(item, None)
+
+    def is_current(self, interest: Interest) -> bool:
+        """Return whether all of an interest's values are as recent as the cache."""
+        return not self._missing or self._missing.keys().isdisjoint(interest.ids)
+
+    async def load(
+        self, ids: Collection[str], deadline: float
+    ) -> Mapping[str, Item | None]:
+        """Return current values by id, with None for an item that does not exist.
+
+        Ids that could not be fetched in time are left out.
+        """
+        loaded: Deferred[None] = Deferred()
+
+        def finish() -> None:
+            if not loaded.called:
+                loaded.callback(None)
+
+        interest = Interest(
+            ids, lambda _: finish() if self.is_current(interest) else None
+        )
+        self.add(interest)
+        try:
+            seconds = min(FETCH_SECONDS_MAX, deadline - self._clock.seconds())
+            if seconds > 0 and not self.is_current(interest):
+                timer = self._clock.callLater(seconds, finish)
+                try:
+                    await loaded
+                finally:
+                    if timer.active():
+                        timer.cancel()
+            return {i: self.values[i] for i in interest.ids if i not in self._missing}
+        finally:
+            self.remove(interest)
+
+    def _on_cache_change(self, changed: Collection[str] | None) -> None:
+        if changed is None:
+            self._reloads += 1
+            changed = self._interests
+            self._missing.update(dict.fromkeys(changed))
+        found = self.cache.lookup([i for i in changed if i in self._interests])
+        notices: dict[Interest, list[str]] = {}
+        for item, new in found.items():
+            is_first, old = item not in self.values, self.values.get(item)
+            was_missing = item in self._missing
+            self._missing.pop(item, None)
+            self.values[item] = new
+            differs = is_first or new != old
+            only_stock = differs and not was_missing and _same_but_for_stock(old, new)
+            for interest in self._interests[item]:
+                if differs and not (only_stock and interest.ignore_stock):
+                    notices.setdefault(interest, []).append(item)
+                elif was_missing:
+                    notices.setdefault(interest, [])
+        for interest, ids in notices.items():
+            # An earlier callback may have removed this interest.
+            if interest in self._interests.get(interest.ids[0], ()):
+                interest.on_change(ids)
+        self._start_workers()
+
+    def _start_workers(self) -> None:
+        for _ in range(FETCHES_IN_FLIGHT_MAX):
+            if self._workers == FETCHES_IN_FLIGHT_MAX or not self._next_batch():
+                return
+            Deferred.fromCoroutine(self._work())
+
+    def _next_batch(self) -> list[str]:
+        if self._stopped or not self._missing or not self.cache.ready:
+            return []
+        waiting = (item for item in self._missing if item not in self._requested)
+        return list(islice(waiting, ITEMS_PER_MESSAGE))
+
+    async def _work(self) -> None:
+        """Fetch batches until none is left or one fails."""
+        self._workers += 1
+        try:
+            while (ids := self._next_batch()) and await self._fetch(ids):
+                pass
+        finally:
+            self._workers -= 1
+            if self._next_batch() and not (self._retry and self._retry.active()):
+                self._retry = self._clock.callLater(
+                    FETCH_RETRY_SECONDS, self._start_workers
+                )
+
+    async def _fetch(self, ids: list[str]) -> bool:
+        """Fetch items into the cache, and return whether none is still missing."""
+        self._requested.update(ids)
+        try:
+            # Any replica may answer. If it is too far behind, ask the leader.
+            for stale in (True, False):
+                reloads = self._reloads
+                response = await self._inventory.call(
+                    "get_items",
+                    {"ids": ids, "all": True},
+                    stale=stale,
+                    resend=True,
+                    deadline=self._clock.seconds() + FETCH_SECONDS_MAX,
+                )
+                # After a reload, revisions may belong to a recreated inventory.
+                if reloads == self._reloads:
+                    self.cache.add_fetched(ids, _decode(response))
+                if self._missing.keys().isdisjoint(ids):
+                    return True
+        except ApiError:
+            pass
+        finally:
+            self._requested.difference_update(ids)
+        return False
+
+
+def _same_but_for_stock(old: Item | None, new: Item | None) -> bool:
+    return old is not None and new is not None and replace(old, stock=new.stock) == new

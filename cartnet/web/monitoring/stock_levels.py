@@ -1,0 +1,72 @@
+"""Supplies the stock levels for a console's history."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from twisted.internet.defer import Deferred
+from twisted.internet.task import LoopingCall
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.search.results import StockSummary
+from cartnet.web.monitoring.history import HISTORY_SAMPLE_SECONDS, TOTAL
+
+if TYPE_CHECKING:
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.catalogue.cache import CatalogueCache
+    from cartnet.shop.settings.cache import SettingsCache
+
+SUMMARY_SECONDS: Final = HISTORY_SAMPLE_SECONDS / 2
+
+
+class StockLevels:
+    """Reads a small catalogue's stock from the cache, and polls for a large one's."""
+
+    def __init__(
+        self,
+        catalogue: CatalogueCache,
+        settings: SettingsCache,
+        inventory: Client,
+        clock: IReactorTime,
+    ) -> None:
+        self._catalogue = catalogue
+        self._settings = settings
+        self._inventory = inventory
+        self._summary: dict[str, int] = {}
+        self._loop = LoopingCall(lambda: Deferred.fromCoroutine(self._poll()))
+        self._loop.clock = clock
+
+    def start(self) -> None:
+        self._loop.start(SUMMARY_SECONDS)
+
+    def stop(self) -> None:
+        if self._loop.running:
+            self._loop.stop()
+
+    def read(self) -> dict[str, int]:
+        """Return the tracked stock by item id.
+
+        Of a large catalogue, return only the items low in stock and the total.
+        """
+        if not self._catalogue.complete:
+            return self._summary
+        items = self._catalogue.items.values()
+        return {item.id: item.stock for item in items if item.track_stock}
+
+    async def _poll(self) -> None:
+        if self._catalogue.complete or not self._catalogue.ready:
+            self._summary = {}
+            return
+        args = {"threshold": self._settings.current.low_stock}
+        try:
+            response = await self._inventory.call(
+                "get_stock_summary", args, stale=True, resend=True
+            )
+        except ApiError:
+            return  # Keep the last known levels, as the cache does.
+        summary = msgspec.json.decode(response, type=StockSummary)
+        self._summary = {item.id: item.stock for item in summary.lowest}
+        self._summary[TOTAL] = summary.units
