@@ -193,7 +193,8 @@ class Configuration:
     :ivar metrics_token: the bearer token with which other machines may read
         ``/metrics``.
     :ivar proxies: the addresses and networks of trusted reverse proxies.
-    :ivar pictures: the folder of item pictures, which several consoles may share.
+    :ivar pictures: the folder in which earlier releases kept item pictures.
+    :ivar picture_cache_mib: the size of the console's picture cache on disk.
     :ivar tls: the TLS settings, or None if TLS is off. The three ``tls_`` fields keep
         the file names as written, even then.
     :ivar engine: a PostgreSQL connection URI, or None to store data in replicas.
@@ -232,6 +233,7 @@ class Configuration:
     )
     proxies: Annotated[tuple[str, ...], _PROXIES.at("console")] = ()
     pictures: Annotated[Path | None, PATH.at("console")] = None
+    picture_cache_mib: Annotated[int, integer(64, 1024**2).at("console")] = 1024
 
     admin_listen: Annotated[str | None, ENDPOINT.at("admin", "listen")] = None
     admin_password: Annotated[str | None, SECRET.at("admin", "password")] = field(
@@ -269,7 +271,7 @@ class Configuration:
 
     @property
     def picture_folder(self) -> Path:
-        """The folder of item pictures, with the default applied."""
+        """The picture folder of earlier releases, with the default applied."""
         return self.pictures or self.data / "pictures"
 
     @property

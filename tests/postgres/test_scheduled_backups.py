@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from cartnet.web.files.pictures import stem_of
+from cartnet.shop.pictures.names import stem_of
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.probes import metrics

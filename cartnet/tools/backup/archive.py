@@ -29,8 +29,8 @@ from cartnet.ops.errors import ToolError
 from cartnet.replication.storage import digest
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.shop.machines.tables import TABLES
+from cartnet.shop.pictures.names import NAME, stem_of
 from cartnet.tools.backup.completeness import Coverage
-from cartnet.web.files.pictures import NAME, stem_of
 
 if TYPE_CHECKING:
     from pathlib import Path

@@ -28,6 +28,7 @@ from cartnet.replication.storage import owner
 from cartnet.server import command_reactor
 from cartnet.server.clients import group_clients
 from cartnet.shop.api.missing_shards import describe_missing, shards_with_files
+from cartnet.shop.pictures.names import NAME
 from cartnet.tools.backup.archive import BackupWriter, create_archive
 from cartnet.tools.backup.file_reader import open_group
 from cartnet.tools.backup.working_copy import (
@@ -36,7 +37,6 @@ from cartnet.tools.backup.working_copy import (
     tables_of,
 )
 from cartnet.verification.report import count
-from cartnet.web.files.pictures import NAME
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator

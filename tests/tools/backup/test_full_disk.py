@@ -13,10 +13,10 @@ import pytest
 from cartnet.base import versions
 from cartnet.config.configuration import Configuration
 from cartnet.replication.raft.messages import Upgrade
+from cartnet.shop.pictures.names import stem_of
 from cartnet.tools.backup import backup as backing_up
 from cartnet.tools.backup import recover
 from cartnet.tools.backup.restore import restore
-from cartnet.web.files.pictures import stem_of
 from tests.tools.backup.small_disk import errors_until_space, quiet
 from tests.tools.backup.test_restore import NOW, elsewhere
 from tests.verification.offline.cluster_files import ClusterFiles, GroupFiles, topology

@@ -25,11 +25,11 @@ from cartnet.replication.replica.backup_source import (
 from cartnet.replication.storage import join_marker
 from cartnet.shop.checkout.commands import Restock
 from cartnet.shop.orders.commands import AssignOffsets
+from cartnet.shop.pictures.names import stem_of
 from cartnet.tools.backup.archive import BackupWriter, create_archive
 from cartnet.tools.backup.restore import restore
 from cartnet.tools.backup.working_copy import groups_in_copy_order
 from cartnet.verification.offline import check
-from cartnet.web.files.pictures import stem_of
 from tests.replication.storage.doubles import sqlite
 from tests.verification.offline.cluster_files import ClusterFiles, topology
 

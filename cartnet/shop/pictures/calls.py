@@ -1,0 +1,82 @@
+"""The internal calls that transfer pictures. Any inventory replica serves them."""
+
+from __future__ import annotations
+
+from typing import Annotated, Final
+
+import msgspec
+from msgspec import Meta
+
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.replication.rpc.field_types import Hash, Index
+from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.pictures.names import NAME
+
+NAMES_PER_CALL_MAX: Final = 1_000
+
+PictureName = Annotated[
+    str, Meta(pattern=rf"\A{NAME.pattern}\Z", description="the name of a picture")
+]
+Bucket = Annotated[
+    str, Meta(pattern=r"\A[0-9a-f]{2}\Z", description="two hexadecimal digits")
+]
+
+
+class CheckPicture(Arguments, frozen=True):
+    """Asks a replica to check its copy against the hash, and to replace a bad one."""
+
+    name: PictureName
+
+
+class ReadPicture(CheckPicture, frozen=True):
+    offset: Index
+
+
+class WritePicture(ReadPicture, frozen=True):
+    """One chunk of a picture. The replica checks and syncs the file after the last.
+
+    :ivar transfer: a random id that all chunks of this transfer share.
+    """
+
+    transfer: Hash
+    data: Annotated[bytes, Meta(description="bytes in base64")]
+    last: bool
+
+
+class FindPictures(Arguments, frozen=True):
+    names: Annotated[
+        list[PictureName],
+        Meta(max_length=NAMES_PER_CALL_MAX, description="a list of picture names"),
+    ]
+
+
+class ListPictures(Arguments, frozen=True):
+    bucket: Bucket
+    after: PictureName | None = None
+
+
+class Chunk(msgspec.Struct):
+    """Part of a picture. A chunk that is shorter than ``CHUNK_BYTES`` is the last."""
+
+    data: bytes
+
+
+class Names(msgspec.Struct):
+    names: list[str]
+
+
+class Digests(msgspec.Struct):
+    """A hash of the names in each bucket that is not empty."""
+
+    digests: dict[str, str]
+
+
+INTERNAL_CALLS: Final = by_name(
+    Call("write_picture", WritePicture, "replica"),
+    Call("read_picture", ReadPicture, "replica"),
+    Call("check_picture", CheckPicture, "replica"),
+    Call("find_pictures", FindPictures, "replica"),
+    Call("list_pictures", ListPictures, "replica"),
+    Call("get_picture_digests", NoArguments, "replica"),
+)

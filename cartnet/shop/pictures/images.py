@@ -1,0 +1,147 @@
+"""Checks uploads and makes thumbnails with Pillow. Runs only in a child process."""
+
+from __future__ import annotations
+
+import warnings
+from contextlib import suppress
+from io import BytesIO
+from typing import Any, Final
+
+from PIL import AvifImagePlugin, ExifTags, Image, ImageOps
+
+from cartnet.shop.pictures import metadata
+from cartnet.shop.pictures.image_process import (
+    PICTURE_PIXELS_MAX,
+    Converted,
+    RefusedPicture,
+)
+from cartnet.shop.pictures.names import extension_of
+
+UNCHECKED_PICTURE_BYTES_MAX: Final = 1024 * 1024
+"""An upload of up to this size is accepted with a warning if it cannot be decoded,
+because release 0.5.0 accepted it.
+"""
+
+PHOTO_QUALITY: Final = 90
+THUMBNAIL_QUALITY: Final = 82
+
+_FORMATS: Final = {
+    "png": "PNG",
+    "jpg": "JPEG",
+    "webp": "WEBP",
+    "gif": "GIF",
+    "avif": "AVIF",
+}
+_WEBP_SIDE_MAX: Final = 16_383
+_DAMAGED: Final = "the picture is incomplete or damaged: save or export it again"
+_TOO_MANY_PIXELS: Final = (
+    f"the picture has more than {PICTURE_PIXELS_MAX // 10**6} megapixels: scale it down"
+)
+
+
+def configure() -> None:
+    """Set Pillow's limits for this process."""
+    warnings.simplefilter("ignore")
+    warnings.simplefilter("error", Image.DecompressionBombWarning)
+    Image.MAX_IMAGE_PIXELS = PICTURE_PIXELS_MAX
+    AvifImagePlugin.DEFAULT_MAX_THREADS = 1  # Each thread takes address space.
+
+
+def prepare_upload(data: bytes) -> Converted:
+    """Turn a picture upright and remove its metadata, re-encoding only if necessary.
+
+    :raises RefusedPicture: if it is damaged or has too many pixels.
+    """
+    extension = extension_of(data)
+    assert extension is not None, "the caller has checked the format"
+    image = _decode(data, extension)
+    if image is None:
+        has_metadata = extension == "avif" and (b"Exif" in data or b"rdf+xml" in data)
+        if has_metadata or len(data) > UNCHECKED_PICTURE_BYTES_MAX:
+            raise RefusedPicture(_DAMAGED)
+        return Converted(metadata.strip(data, extension), _DAMAGED)
+    if _must_encode(image, extension):
+        is_animated = extension == "avif" and getattr(image, "is_animated", False)
+        if not is_animated:
+            ImageOps.exif_transpose(image, in_place=True)
+        data = _encode(image, extension, PHOTO_QUALITY, save_all=is_animated)
+    return Converted(metadata.strip(data, extension))
+
+
+def make_thumbnail(data: bytes, width: int) -> Converted:
+    """Return an upright picture without metadata that is at most ``width`` wide.
+
+    A JPEG gives a JPEG, and other formats give WebP. A picture that is narrow enough,
+    or cannot be decoded, keeps its encoding.
+    """
+    extension, image = extension_of(data), None
+    if extension is None:
+        return Converted(data)
+    with suppress(RefusedPicture):  # Earlier releases stored pictures of any size.
+        image = _decode(data, extension, at_least=width + 1)
+    if image is None or (image.width <= width and not _must_encode(image, extension)):
+        return Converted(metadata.strip(data, extension))
+    ImageOps.exif_transpose(image, in_place=True)
+    if extension != "jpg":
+        extension, image = "webp", _to_rgb(image)
+    image.thumbnail((width, _WEBP_SIDE_MAX), Image.Resampling.LANCZOS)
+    encoded = _encode(image, extension, THUMBNAIL_QUALITY)
+    return Converted(metadata.strip(encoded, extension))
+
+
+def _decode(data: bytes, extension: str, at_least: int = 0) -> Image.Image | None:
+    """Decode the first frame of a picture, or return None if it is damaged.
+
+    :param at_least: lets a JPEG be decoded at a smaller scale, with sides this long.
+    """
+    try:
+        image = Image.open(BytesIO(data), formats=[_FORMATS[extension]])
+        if at_least:
+            image.draft(None, (at_least, at_least))
+        image.load()
+    except (Image.DecompressionBombError, Image.DecompressionBombWarning):
+        raise RefusedPicture(_TOO_MANY_PIXELS) from None
+    except MemoryError:
+        raise
+    except Exception:  # Pillow's decoders raise many kinds.
+        return None
+    return image
+
+
+def _must_encode(image: Image.Image, extension: str) -> bool:
+    """Return whether a picture has to be turned, or has metadata that only encoding
+    removes.
+    """
+    if extension == "avif":
+        return bool(image.info.get("exif") or image.info.get("xmp"))
+    if extension != "jpg" and getattr(image, "is_animated", False):
+        return False
+    try:
+        return image.getexif().get(ExifTags.Base.Orientation) in range(2, 9)
+    except Exception:  # Browsers also ignore EXIF data that they cannot read.
+        image.info.pop("exif", None)
+        return False
+
+
+def _to_rgb(image: Image.Image) -> Image.Image:
+    if image.mode.startswith("I"):  # Converting would clip 16-bit greys to white.
+        image = image.point(lambda grey: grey / 256).convert("L")
+    if image.mode in ("1", "L", "LA"):
+        image.info.pop("icc_profile", None)  # A grey profile is invalid for RGB.
+    mode = "RGBA" if image.has_transparency_data else "RGB"
+    return image if image.mode == mode else image.convert(mode)
+
+
+def _encode(image: Image.Image, extension: str, quality: int, **options: Any) -> bytes:
+    encoded = BytesIO()
+    image.save(
+        encoded,
+        _FORMATS[extension],
+        quality=quality,
+        speed=9,  # AVIF's default takes a minute for a large photo.
+        icc_profile=image.info.get("icc_profile"),
+        exif=b"",
+        xmp=b"",
+        **options,
+    )
+    return encoded.getvalue()

@@ -1,0 +1,72 @@
+"""The folder in which releases up to 0.5.0 kept a console's pictures."""
+
+from __future__ import annotations
+
+import os
+from contextlib import suppress
+from tempfile import mkstemp
+from typing import TYPE_CHECKING
+
+from cartnet.replication.storage.folders import sync_folder
+from cartnet.shop.pictures.names import NAME, is_intact
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from pathlib import Path
+
+
+class LegacyFolder:
+    """A flat folder of pictures. Every method blocks.
+
+    :param is_configured: whether the configuration names the folder.
+    """
+
+    def __init__(self, path: Path, *, is_configured: bool = False) -> None:
+        self.path = path
+        self._is_configured = is_configured
+
+    def is_in_use(self) -> bool:
+        """Return whether consoles of an earlier release may serve from the folder."""
+        return self._is_configured or os.path.isdir(self.path)
+
+    def modified_at(self) -> int | None:
+        """Return when a file was last added, or None if there is no folder."""
+        try:
+            return self.path.stat().st_mtime_ns
+        except OSError:
+            return None
+
+    def names(self) -> Iterator[str]:
+        """Yield the names of the pictures, in no particular order."""
+        with suppress(FileNotFoundError), os.scandir(self.path) as entries:
+            yield from (each.name for each in entries if NAME.fullmatch(each.name))
+
+    def has(self, name: str) -> bool:
+        return os.path.exists(self.path / name)
+
+    def read(self, name: str) -> bytes | None:
+        """Return a picture, or None if it is missing, unreadable or damaged."""
+        try:
+            data = (self.path / name).read_bytes()
+        except OSError:
+            return None
+        return data if is_intact(name, data) else None
+
+    def write(self, name: str, data: bytes) -> None:
+        """Store a picture durably.
+
+        :raises OSError: if it cannot be written.
+        """
+        self.path.mkdir(parents=True, exist_ok=True)
+        descriptor, part = mkstemp(dir=self.path)
+        try:
+            with open(descriptor, "wb") as file:
+                file.write(data)
+                file.flush()
+                os.fchmod(descriptor, 0o644)  # Other hosts may share the folder.
+                os.fsync(descriptor)
+            os.replace(part, self.path / name)
+        except OSError:
+            os.unlink(part)
+            raise
+        sync_folder(self.path)

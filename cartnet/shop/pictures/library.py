@@ -1,0 +1,225 @@
+"""Uploads and serves pictures for a console (web server)."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from io import BytesIO
+from itertools import islice
+from typing import TYPE_CHECKING, Any, BinaryIO, Final, TypeVar
+
+import msgspec
+from twisted.internet.defer import CancelledError, Deferred
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import IterativeSemaphore, pause
+from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX
+from cartnet.shop.pictures.image_process import ImageProcess, RefusedPicture
+from cartnet.shop.pictures.names import extension_of, stem_of
+from cartnet.shop.pictures.store import StoreNotUpgraded
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from twisted.logger import Logger
+
+    from cartnet.base.environment import Environment
+    from cartnet.shop.pictures.cache import DiskCache
+    from cartnet.shop.pictures.legacy_folder import LegacyFolder
+    from cartnet.shop.pictures.store import PictureStore
+
+PICTURE_FETCHES_MAX: Final = 3
+"""The most pictures that a console fetches from the store at once."""
+
+PICTURE_MISSES_MAX: Final = 512
+"""The most uncached pictures that a console looks for at once. Requests for further
+ones get ``overloaded``.
+"""
+
+LEGACY_POLL_SECONDS: Final = 5.0
+"""The interval between checks for new files in the folder of earlier releases."""
+
+LEGACY_PAUSE_FACTOR: Final = 20
+"""After listing that folder, a console waits this many times as long as it took."""
+
+THREADS_MAX: Final = 4
+
+T = TypeVar("T")
+
+
+class Uploaded(msgspec.Struct, omit_defaults=True):
+    """The name of an uploaded picture, for use in an item's ``pictures``.
+
+    ``warning`` is present if the file was stored although it cannot be decoded.
+    """
+
+    picture: str
+    warning: str | None = None
+
+
+class PictureLibrary:
+    """A console's access to the pictures, through its cache."""
+
+    def __init__(
+        self,
+        store: PictureStore,
+        cache: DiskCache,
+        legacy: LegacyFolder,
+        environment: Environment,
+        logger: Logger,
+    ) -> None:
+        self._store = store
+        self._cache = cache
+        self._legacy = legacy
+        self._environment = environment
+        self._logger = logger
+        # Separate, so that shoppers and staff never wait for each other.
+        self._upload_process = ImageProcess(environment)
+        self._thumbnail_process = ImageProcess(environment)
+        self._threads = IterativeSemaphore(THREADS_MAX)
+        self._fetches = IterativeSemaphore(PICTURE_FETCHES_MAX)
+        self._misses: dict[str, list[Deferred[bytes | None]]] = {}
+        self._adoption: Deferred[None] | None = None
+
+    def start(self) -> None:
+        """Start copying the pictures of earlier releases into the store."""
+        self._adoption = Deferred.fromCoroutine(self._watch_legacy_folder())
+
+    def stop(self) -> None:
+        """Stop the background work and the child processes."""
+        if self._adoption is not None:
+            self._adoption.cancel()
+        self._upload_process.stop()
+        self._thumbnail_process.stop()
+
+    async def _in_thread(self, function: Callable[..., T], *args: Any) -> T:
+        async with self._threads:
+            result: T = await self._environment.in_thread(function, *args)
+            return result
+
+    # --- Uploads ---------------------------------------------------------------------
+
+    async def add(self, upload: bytes) -> Uploaded:
+        """Turn a picture upright, remove its metadata and store it.
+
+        :param upload: a file that :func:`extension_of` recognises.
+        :raises ApiError: ``bad_request`` for an unusable picture, or ``unavailable``.
+        """
+        try:
+            data, warning = await self._upload_process.convert(upload)
+        except RefusedPicture as error:
+            raise ApiError("bad_request", str(error)) from None
+        name = f"{await self._in_thread(stem_of, data)}.{extension_of(upload)}"
+        try:
+            await self._store.put(name, data)
+        except StoreNotUpgraded:
+            await self._write_legacy(name, data)
+        else:
+            if await self._in_thread(self._legacy.is_in_use):
+                with suppress(ApiError):
+                    await self._write_legacy(name, data)
+        return Uploaded(name, warning)
+
+    async def _write_legacy(self, name: str, data: bytes) -> None:
+        try:
+            await self._in_thread(self._legacy.write, name, data)
+        except OSError as error:
+            raise ApiError(
+                "unavailable",
+                f"the picture cannot be stored: {error.strerror or 'disk error'}",
+            ) from None
+
+    # --- Downloads -------------------------------------------------------------------
+
+    async def open(self, name: str, width: int | None = None) -> BinaryIO | None:
+        """Return a picture or its thumbnail, or None if there is no such picture.
+
+        The caller reads the file from its current position, and closes it.
+
+        :raises ApiError: ``unavailable`` or ``overloaded``.
+        """
+        key = name if width is None else f"{width}-{name}"
+        if file := await self._in_thread(self._cache.open, key):
+            return file
+        if key not in self._misses and len(self._misses) >= PICTURE_MISSES_MAX:
+            raise ApiError("overloaded", "too many pictures are being fetched")
+        loaded: Deferred[bytes | None] = Deferred()
+        waiting = self._misses.setdefault(key, [])
+        waiting.append(loaded)
+        if len(waiting) == 1:
+            loading = Deferred.fromCoroutine(self._load(key, name, width))
+            loading.addBoth(self._on_loaded, key)
+        data = await loaded
+        if data is None:
+            return None
+        # Prefer the file, so that a slow download holds no memory.
+        return await self._in_thread(self._cache.open, key) or BytesIO(data)
+
+    def _on_loaded(self, outcome: Any, key: str) -> None:
+        for loaded in self._misses.pop(key):
+            loaded.callback(outcome)
+
+    async def _load(self, key: str, name: str, width: int | None) -> bytes | None:
+        is_legacy = await self._in_thread(self._legacy.has, name)
+        # Unknown names end here, without waiting for a turn to fetch.
+        if not is_legacy and not await self._store.has(name):
+            return None
+        async with self._fetches:
+            data = await self._in_thread(self._legacy.read, name) if is_legacy else None
+            data = data or await self._store.get(name)
+            if data is None:
+                return None
+            if width is not None:
+                with suppress(RefusedPicture):  # The picture then stands in for it.
+                    data, _ = await self._thumbnail_process.convert(data, width)
+            await self._in_thread(self._cache.put, key, data)
+            return data
+
+    # --- Pictures of earlier releases ------------------------------------------------
+
+    async def _watch_legacy_folder(self) -> None:
+        clock = self._environment.clock
+        adopted_at = previous = last_error = None
+        with suppress(CancelledError):
+            while True:
+                seconds = 0.0
+                modified_at = await self._in_thread(self._legacy.modified_at)
+                try:
+                    if modified_at not in (None, adopted_at):
+                        seconds = await self.adopt_legacy_pictures()
+                        # Pass twice: two quick writes may leave the same time.
+                        adopted_at, previous = previous, modified_at
+                except ApiError:
+                    pass  # The store is down or not upgraded yet.
+                except OSError as error:
+                    if (why := error.strerror) != last_error:
+                        last_error, path = why, str(self._legacy.path)
+                        self._logger.error(
+                            "cannot read {path}: {why}", path=path, why=why
+                        )
+                await pause(clock, LEGACY_POLL_SECONDS + LEGACY_PAUSE_FACTOR * seconds)
+
+    async def adopt_legacy_pictures(self) -> float:
+        """Copy the folder's pictures into the store, unless the store has them.
+
+        Return the seconds that it took to find out which those are.
+        """
+        clock, names = self._environment.clock, self._legacy.names()
+        count, seconds, since = 0, 0.0, clock.seconds()
+        while batch := await self._in_thread(list, islice(names, NAMES_PER_CALL_MAX)):
+            lacking = await self._store.lacking(batch)
+            seconds += clock.seconds() - since
+            for name in lacking:
+                if data := await self._in_thread(self._legacy.read, name):
+                    await self._store.put(name, data)
+                    count += 1
+                else:
+                    path = str(self._legacy.path / name)
+                    self._logger.warn("{path} is damaged or unreadable", path=path)
+            since = clock.seconds()
+        if count:
+            self._logger.info(
+                "all pictures in {path} are now replicated ({count} copied)",
+                path=str(self._legacy.path),
+                count=count,
+            )
+        return seconds

@@ -1,0 +1,223 @@
+"""Serves one inventory replica's copy of the pictures, and keeps it complete.
+
+Repair compares a hash of each bucket's names with those of the other members, and
+fetches what is missing. The scrub rereads the files, and sets damaged ones aside so
+that repair replaces them.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+from twisted.internet.defer import CancelledError, Deferred
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import IterativeSemaphore, pause
+from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX, Chunk, Digests, Names
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    from twisted.logger import Logger
+
+    from cartnet.base.environment import Environment
+    from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.pictures.folder import PictureFolder
+    from cartnet.shop.pictures.replicated_store import ReplicatedStore
+
+PICTURE_REPAIR_SECONDS: Final = 5.0
+"""The interval at which a replica compares its pictures with those of its peers."""
+
+PICTURE_REPAIR_BYTES_PER_SECOND: Final = 32 * 1024**2
+"""The highest rate at which a replica fetches the pictures that it lacks."""
+
+PICTURE_SCRUB_SECONDS: Final = 24 * 3600.0
+"""The pause between two checks of all of a replica's pictures."""
+
+PICTURE_SCRUB_BYTES_PER_SECOND: Final = 2 * 1024**2
+"""The highest rate at which a replica rereads its pictures to find damage."""
+
+THREADS_MAX: Final = 2
+
+T = TypeVar("T")
+
+
+class PictureReplica:
+    """One replica's part in the picture store.
+
+    :ivar handlers: the handlers of the internal calls, by name.
+    :param name: the replica's name.
+    :param peers: the client through which it reaches the other members.
+    """
+
+    def __init__(
+        self,
+        name: str,
+        folder: PictureFolder,
+        peers: ReplicatedStore,
+        environment: Environment,
+        logger: Logger,
+    ) -> None:
+        self._name = name
+        self._folder = folder
+        self._peers = peers
+        self._environment = environment
+        self._logger = logger
+        self._threads = IterativeSemaphore(THREADS_MAX)
+        self._tasks: list[Deferred[None]] = []
+        self._stopped = False
+        # The two digests at which a peer's bucket was last found to have nothing new.
+        self._compared: dict[tuple[str, str], tuple[str, str | None]] = {}
+        self._fetched_count = 0
+        self.handlers: dict[str, Handler] = {
+            "write_picture": self._write,
+            "read_picture": self._read,
+            "check_picture": self._check_on_request,
+            "find_pictures": self._find,
+            "list_pictures": self._list,
+            "get_picture_digests": self._get_digests,
+        }
+
+    def start(self) -> None:
+        """Start the repair and the scrub."""
+        self._tasks = [
+            Deferred.fromCoroutine(self._repeat(self.repair, PICTURE_REPAIR_SECONDS)),
+            Deferred.fromCoroutine(self._repeat(self.scrub, PICTURE_SCRUB_SECONDS)),
+        ]
+
+    def stop(self) -> None:
+        """Stop the background work, and close the connections to the peers."""
+        self._stopped = True
+        for task in self._tasks:
+            task.cancel()
+        self._peers.stop()
+
+    async def _on_disk(self, function: Callable[..., T], *args: Any) -> T:
+        try:
+            async with self._threads:
+                result: T = await self._environment.in_thread(function, *args)
+                return result
+        except OSError as error:
+            raise _DiskError(self._name, error) from None
+
+    # --- Calls -----------------------------------------------------------------------
+
+    async def _write(self, context: RequestContext) -> object:
+        args = context.args
+        chunk = args.name, args.transfer, args.offset, args.data, args.last
+        await self._on_disk(self._folder.write_chunk, *chunk)
+        return {}
+
+    async def _read(self, context: RequestContext) -> object:
+        name, offset = context.args.name, context.args.offset
+        return Chunk(await self._on_disk(self._folder.read_chunk, name, offset))
+
+    async def _check_on_request(self, context: RequestContext) -> object:
+        await self._check(context.args.name)
+        return {}
+
+    async def _find(self, context: RequestContext) -> object:
+        return Names(await self._on_disk(self._folder.find, context.args.names))
+
+    async def _list(self, context: RequestContext) -> object:
+        names = await self._on_disk(self._folder.names, context.args.bucket)
+        start = bisect_right(names, context.args.after or "")
+        return Names(names[start : start + NAMES_PER_CALL_MAX])
+
+    async def _get_digests(self, _: RequestContext) -> object:
+        return Digests(await self._on_disk(self._folder.digests))
+
+    # --- Background work -------------------------------------------------------------
+
+    async def _repeat(
+        self, step: Callable[[], Awaitable[None]], seconds: float
+    ) -> None:
+        last_error = None
+        with suppress(CancelledError):
+            await pause(self._environment.clock, PICTURE_REPAIR_SECONDS)
+            while not self._stopped:
+                try:
+                    await step()
+                    last_error = None
+                except CancelledError:
+                    raise
+                except Exception as error:
+                    if str(error) != last_error:
+                        last_error = str(error)
+                        self._logger.error(
+                            "pictures cannot be repaired: {why}", why=last_error
+                        )
+                await pause(self._environment.clock, seconds)
+
+    async def repair(self) -> None:
+        """Fetch every picture that a reachable member has and this replica lacks."""
+        self._fetched_count = 0
+        for peer in self._peers.members:
+            if peer != self._name:
+                try:
+                    await self._repair_from(peer)
+                except _DiskError:
+                    raise
+                except ApiError:
+                    continue  # The peer is down or not upgraded yet.
+        if self._fetched_count:
+            self._logger.info(
+                "pictures fetched from other replicas: {count}",
+                count=self._fetched_count,
+            )
+
+    async def _repair_from(self, peer: str) -> None:
+        theirs = await self._peers.digests_at(peer)
+        ours = await self._on_disk(self._folder.digests)
+        for bucket, digest in theirs.items():
+            both = digest, ours.get(bucket)
+            if digest == ours.get(bucket) or self._compared.get((peer, bucket)) == both:
+                continue
+            missing = set(await self._peers.list_at(peer, bucket))
+            missing.difference_update(await self._on_disk(self._folder.names, bucket))
+            if not missing:
+                self._compared[peer, bucket] = both
+            for name in sorted(missing):
+                await self._fetch(peer, name)
+
+    async def _fetch(self, peer: str, name: str) -> None:
+        try:
+            data = await self._peers.read_from(peer, name)
+        except ApiError:
+            await self._peers.find_at(peer, [])  # Go on if only this file is at fault.
+            return
+        if data is not None:
+            await self._on_disk(self._folder.write, name, data)
+            self._fetched_count += 1
+            seconds = len(data) / PICTURE_REPAIR_BYTES_PER_SECOND
+            await pause(self._environment.clock, seconds)
+
+    async def scrub(self) -> None:
+        """Check every file against its hash."""
+        await self._on_disk(self._folder.delete_abandoned, self._environment.wall())
+        buckets = list(await self._on_disk(self._folder.digests))
+        # A replica that restarts often still checks every bucket sooner or later.
+        self._environment.random.shuffle(buckets)
+        for bucket in buckets:
+            for name in await self._on_disk(self._folder.names, bucket):
+                seconds = await self._check(name) / PICTURE_SCRUB_BYTES_PER_SECOND
+                await pause(self._environment.clock, seconds)
+
+    async def _check(self, name: str) -> int:
+        """Set a picture aside if it is damaged, and otherwise return its size."""
+        size = await self._on_disk(self._folder.check, name)
+        if size is None:
+            self._logger.warn(
+                "{path} is damaged, and will be replaced from another replica",
+                path=str(self._folder.file(name)),
+            )
+        return size or 0
+
+
+class _DiskError(ApiError):
+    """This replica's own disk failed."""
+
+    def __init__(self, replica: str, error: OSError) -> None:
+        super().__init__("unavailable", f"{replica}: {error.strerror or 'disk error'}")

@@ -1,0 +1,237 @@
+"""The picture store on the inventory's replicas, as its clients see it.
+
+A picture never changes and its name proves its content, so the store needs no leader
+and no log. Writes go to all voters, and one intact copy satisfies a read.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+import msgspec
+from twisted.internet.defer import Deferred
+from twisted.python.failure import Failure
+
+from cartnet.base.errors import ApiError
+from cartnet.replication.raft.quorum import majority
+from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX, Chunk, Digests, Names
+from cartnet.shop.pictures.names import is_intact
+from cartnet.shop.pictures.store import CHUNK_BYTES, StoreNotUpgraded
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Coroutine, Iterable, Sequence
+
+    from cartnet.base.environment import Environment
+    from cartnet.replication.client.interfaces import GroupCalls
+    from cartnet.replication.cluster.membership_view import MembershipView
+
+FIND_SECONDS_MAX: Final = 3.0
+"""The longest wait for a replica to say whether it has a picture."""
+
+CHUNK_SECONDS_MAX: Final = 15.0
+"""The longest wait for a replica to read or write one chunk of a picture."""
+
+T = TypeVar("T")
+
+
+class ReplicatedStore:
+    """Implements :class:`~cartnet.shop.pictures.store.PictureStore`.
+
+    :param client: a client of the inventory group. It should carry nothing else, so
+        that no other call waits behind a picture.
+    """
+
+    def __init__(
+        self, client: GroupCalls, membership: MembershipView, environment: Environment
+    ) -> None:
+        self._client = client
+        self._membership = membership
+        self._environment = environment
+
+    @property
+    def members(self) -> Sequence[str]:
+        """The names of the inventory's current members, including learners."""
+        return self._membership.topology.inventory.names
+
+    @property
+    def _voters(self) -> Sequence[str]:
+        return self._membership.topology.inventory.voters
+
+    def stop(self) -> None:
+        """Close the connections."""
+        self._client.stop()
+
+    # --- The whole group -------------------------------------------------------------
+
+    async def put(self, name: str, data: bytes) -> None:
+        """Return once a majority has synced the picture. Other transfers continue."""
+        voters = self._voters
+        needed = majority(len(voters))
+        stored, errors = await _ask(
+            voters,
+            lambda member: self._write_to(member, name, data),
+            lambda results: len(results) >= needed,
+        )
+        if len(stored) >= needed:
+            return
+        if any(isinstance(error, StoreNotUpgraded) for error in errors):
+            raise StoreNotUpgraded
+        raise ApiError(
+            "unavailable", f"the picture cannot be stored: {errors[0].message}"
+        )
+
+    async def has(self, name: str) -> bool:
+        return await self._find_holder(name, self.members) is not None
+
+    async def get(self, name: str) -> bytes | None:
+        candidates, failure = list(self.members), None
+        while holder := await self._find_holder(name, candidates):
+            candidates.remove(holder)
+            try:
+                if (data := await self.read_from(holder, name)) is not None:
+                    return data
+            except ApiError as error:
+                failure = error
+        if failure is not None:
+            raise _unreadable(failure)
+        return None
+
+    async def lacking(self, names: Sequence[str]) -> list[str]:
+        voters = self._voters
+        found, _ = await _ask(voters, lambda member: self.find_at(member, names))
+        copies = Counter(name for held in found.values() for name in held)
+        return [name for name in names if copies[name] < majority(len(voters))]
+
+    async def names(self, bucket: str) -> set[str]:
+        """Return the names of a bucket's pictures, from a majority or more."""
+        found, errors = await _ask(
+            self.members, lambda member: self.list_at(member, bucket)
+        )
+        self._require_majority(errors)
+        return {name for held in found.values() for name in held}
+
+    async def _find_holder(self, name: str, members: Sequence[str]) -> str | None:
+        """Return the member that is first to report having the picture."""
+        found, errors = await _ask(
+            members,
+            lambda member: self.find_at(member, [name]),
+            lambda results: any(results.values()),
+        )
+        holder = next((member for member, held in found.items() if held), None)
+        if holder is None:
+            self._require_majority(errors)
+        return holder
+
+    def _require_majority(self, errors: list[ApiError]) -> None:
+        """Raise unless so few members failed that the others have every picture."""
+        errors = [each for each in errors if not isinstance(each, StoreNotUpgraded)]
+        if len(errors) >= majority(len(self._voters)):
+            raise _unreadable(errors[0])
+
+    # --- One member ------------------------------------------------------------------
+
+    async def find_at(self, member: str, names: Sequence[str]) -> list[str]:
+        """Return those of the pictures that a member has."""
+        args = {"names": names}
+        found = await self._call(member, "find_pictures", args, Names, FIND_SECONDS_MAX)
+        return found.names
+
+    async def list_at(self, member: str, bucket: str) -> list[str]:
+        """Return the names of a member's pictures in one bucket."""
+        names: list[str] = []
+        args = {"bucket": bucket}
+        while True:
+            page = (await self._call(member, "list_pictures", args, Names)).names
+            names += page
+            if len(page) < NAMES_PER_CALL_MAX:
+                return names
+            args["after"] = page[-1]
+
+    async def digests_at(self, member: str) -> dict[str, str]:
+        """Return a hash of the names in each of a member's buckets."""
+        return (await self._call(member, "get_picture_digests", {}, Digests)).digests
+
+    async def read_from(self, member: str, name: str) -> bytes | None:
+        """Return a member's copy of a picture, or None if that copy is damaged."""
+        chunks: list[bytes] = []
+        while not chunks or len(chunks[-1]) == CHUNK_BYTES:
+            args = {"name": name, "offset": len(chunks) * CHUNK_BYTES}
+            chunks.append((await self._call(member, "read_picture", args, Chunk)).data)
+        data = b"".join(chunks)
+        if await self._environment.in_thread(is_intact, name, data):
+            return data
+        with suppress(ApiError):
+            await self._call(member, "check_picture", {"name": name}, object)
+        return None
+
+    async def _write_to(self, member: str, name: str, data: bytes) -> None:
+        transfer = self._environment.token_bytes(32).hex()
+        for offset in range(0, len(data), CHUNK_BYTES):
+            args = {
+                "name": name,
+                "offset": offset,
+                "transfer": transfer,
+                "data": data[offset : offset + CHUNK_BYTES],
+                "last": offset + CHUNK_BYTES >= len(data),
+            }
+            await self._call(member, "write_picture", args, object)
+
+    async def _call(
+        self,
+        member: str,
+        call: str,
+        args: dict[str, Any],
+        response_type: type[T],
+        timeout: float = CHUNK_SECONDS_MAX,
+    ) -> T:
+        try:
+            reply = await self._client.call_member(member, call, args, timeout=timeout)
+        except ApiError as error:
+            if error.code == "bad_request":  # An older release does not know the call.
+                raise StoreNotUpgraded from None
+            raise
+        return msgspec.json.decode(reply, type=response_type)
+
+
+def _unreadable(cause: ApiError) -> ApiError:
+    # The cause may name a replica's address, and anyone can request a picture.
+    return ApiError(
+        "unavailable", f"the replicas that store pictures are failing ({cause.code})"
+    )
+
+
+async def _ask(
+    members: Iterable[str],
+    request: Callable[[str], Coroutine[Any, Any, T]],
+    is_enough: Callable[[dict[str, T]], bool] = lambda _: False,
+) -> tuple[dict[str, T], list[ApiError]]:
+    """Ask members in parallel, until all have finished or the results are enough.
+
+    Return the results by member, and the errors of the members that failed.
+    """
+    pending = set(members)
+    results: dict[str, T] = {}
+    failures: list[Failure] = []
+    done: Deferred[None] = Deferred()
+
+    def record(outcome: T | Failure, member: str) -> None:
+        pending.remove(member)
+        if isinstance(outcome, Failure):
+            failures.append(outcome)
+        else:
+            results[member] = outcome
+        if not done.called and (not pending or is_enough(results)):
+            done.callback(None)
+
+    for member in sorted(pending):
+        Deferred.fromCoroutine(request(member)).addBoth(record, member)
+    if pending:
+        await done
+    errors = []
+    for failure in failures:
+        if not isinstance(failure.value, ApiError):
+            failure.raiseException()
+        errors.append(failure.value)
+    return results, errors

@@ -1,0 +1,40 @@
+"""The interface of the picture store, on the inventory's replicas or in PostgreSQL."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, Protocol
+
+from cartnet.base.errors import ApiError
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+CHUNK_BYTES: Final = 128 * 1024
+"""Pictures are transferred in chunks of this size, so that none holds up the reactor.
+"""
+
+
+class StoreNotUpgraded(ApiError):
+    """Too many replicas run a release that does not store pictures."""
+
+    def __init__(self) -> None:
+        super().__init__("unavailable", "the inventory's replicas are being upgraded")
+
+
+class PictureStore(Protocol):
+    """Stores pictures for ever, by name.
+
+    Every method raises ``ApiError`` if the store cannot be reached.
+    """
+
+    async def put(self, name: str, data: bytes) -> None:
+        """Store a picture, and return once it would survive the loss of a host."""
+
+    async def has(self, name: str) -> bool:
+        """Return whether the picture exists, without reading it."""
+
+    async def get(self, name: str) -> bytes | None:
+        """Return a picture that matches its hash, or None if there is none."""
+
+    async def lacking(self, names: Sequence[str]) -> list[str]:
+        """Return those of the pictures that would not survive the loss of a host."""
