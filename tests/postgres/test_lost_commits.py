@@ -15,6 +15,7 @@ from cartnet.base.limits import ORDER_NUMBERS_SKIPPED_MIN, ORDERS_PER_DAY_MAX
 from cartnet.config.shop import Terms
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.catalogue import view
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import ConfirmPayment
@@ -36,9 +37,7 @@ class Sale:
 async def sell(shop: DatabaseShop) -> Sale:
     order = await (await shop.new_customer()).order()
     read = shop.groups["it"].read
-    return Sale(
-        order, await read(feed_offsets.last_offset), await read(view.revision)
-    )
+    return Sale(order, await read(feed_offsets.last_offset), await read(view.revision))
 
 
 class RestoreTests(TestCase):

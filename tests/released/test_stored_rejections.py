@@ -19,7 +19,7 @@ import cartnet.shop
 from cartnet.base import versions
 from cartnet.base.limits import (
     CART_LINES_MAX,
-    CATALOGUE_ITEMS_MAX,
+    SMALL_CATALOGUE_ITEMS_MAX,
     ORDER_CHANGES_MAX,
     QUANTITY_MAX,
     STOCK_MAX,
@@ -47,6 +47,8 @@ pytestmark = pytest.mark.standard
 
 VERSION = FORMATS[LATEST]
 NEWER_CALLS = {
+    "catalogue/import_jobs.py": 1,
+    "catalogue/size.py": 1,
     "discounts/rules.py": 2,
     "orders/fulfilment.py": 2,
     "pricing/declines.py": 1,
@@ -114,7 +116,7 @@ def stock_log() -> LogFixture:
 
 def full_catalogue_log(version: int, name: str) -> LogFixture:
     inventory = LogFixture("inventory", version=version)
-    for number in range(CATALOGUE_ITEMS_MAX):
+    for number in range(SMALL_CATALOGUE_ITEMS_MAX):
         result = inventory.do(PutItem(None, None, f"i{number}", name, 1, 1))
         if isinstance(result, CommandRejected):
             break

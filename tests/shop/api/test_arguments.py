@@ -163,7 +163,7 @@ class BadArgumentsTests(SynchronousTestCase):
         longest = "ไ" * ITEM_NAME_CHARACTERS_MAX
         decode("put_item", {**rest, "name": longest})
         decode("put_item", {**rest, "name": "שלום \u200f👩\u200d👧"})
-        for name in ["", "x" * 101, longest + "x", "a\tb", "a\x7f", "a\x85"]:
+        for name in ["", longest + "x", "a\tb", "a\x7f", "a\x85"]:
             with self.assertRaises(ApiError) as raised:
                 decode("put_item", {**rest, "name": name})
             self.assertIn("name must be", raised.exception.message)

@@ -9,7 +9,11 @@ from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.limits import CATALOGUE_ITEMS_MAX, ENTRIES_LOST_MAX, STAGED_ITEMS_MAX
+from cartnet.base.limits import (
+    ENTRIES_LOST_MAX,
+    SMALL_CATALOGUE_ITEMS_MAX,
+    STAGED_ITEMS_MAX,
+)
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import ImportItems, PutItem, StagedItem, StageItems
@@ -114,7 +118,9 @@ class ImportTests(SynchronousTestCase):
 
     def test_too_many_items_are_rejected(self) -> None:
         """The item limit is checked before anything is changed."""
-        new = [StagedItem(f"i{n}", "x", 1, 1) for n in range(CATALOGUE_ITEMS_MAX - 2)]
+        new = [
+            StagedItem(f"i{n}", "x", 1, 1) for n in range(SMALL_CATALOGUE_ITEMS_MAX - 2)
+        ]
         parts = [
             new[n : n + STAGED_ITEMS_MAX] for n in range(0, len(new), STAGED_ITEMS_MAX)
         ]
@@ -129,7 +135,7 @@ class ImportTests(SynchronousTestCase):
     def test_size_limit_applies_to_the_result(self) -> None:
         """Only the final size counts, even if the catalogue is too large part-way."""
         picture = "https://" + "x" * 490
-        ids = [f"i{n:05}" for n in range(CATALOGUE_ITEMS_MAX)]
+        ids = [f"i{n:05}" for n in range(SMALL_CATALOGUE_ITEMS_MAX)]
         stored_count = 0
         for each in ids:
             put = PutItem(None, None, each, "name", 1, 1, picture=picture)
@@ -150,7 +156,7 @@ class ImportTests(SynchronousTestCase):
     def test_old_format_keeps_its_rejection_text(self) -> None:
         """Before format version 5, the rejection is the same as an older replica's."""
         self.group = LogFixture("inventory", version=versions.V4_FULFILMENT)
-        for n in range(CATALOGUE_ITEMS_MAX - 3):
+        for n in range(SMALL_CATALOGUE_ITEMS_MAX - 3):
             put = PutItem(None, None, f"i{n}", f"{n:095}", 1, 1)
             self.assertNotIsInstance(self.group.do(put), CommandRejected)
 

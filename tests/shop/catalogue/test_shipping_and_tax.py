@@ -16,6 +16,7 @@ from cartnet.shop.api.field_types import WEIGHT_GRAMS_MAX
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import PutItem, StagedItem
 from cartnet.shop.catalogue.results import DescribedItem
+from cartnet.shop.catalogue.size import CatalogueSize
 from cartnet.shop.catalogue.spreadsheets.import_plan import plan_import
 from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions
 from cartnet.shop.catalogue.spreadsheets.writer import export_csv
@@ -111,7 +112,7 @@ def test_catalogue_size() -> None:
     """The fields count with their encoded size, and only when they are set."""
     plain = ItemRow("A", "Apple", 1, 1, 0, 0, 1, 0)
     full = msgspec.structs.replace(plain, **FIELDS)
-    sizes = [catalogue.CatalogueSize().with_change(None, row) for row in (plain, full)]
+    sizes = [CatalogueSize().with_change(None, row) for row in (plain, full)]
     encoded = [msgspec.json.encode(catalogue.to_response(row)) for row in (plain, full)]
 
     assert sizes[0].length == 150 + len('["A","Apple",null,null,null,null]')

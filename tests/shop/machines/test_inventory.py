@@ -6,10 +6,10 @@ import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import (
-    CATALOGUE_ITEMS_MAX,
     ITEM_NAME_CHARACTERS_MAX,
     LINE_BYTES_MAX,
     PRICE_MAX,
+    SMALL_CATALOGUE_ITEMS_MAX,
     STOCK_MAX,
 )
 from cartnet.replication.objects.commands import Command, CommandRejected, InitGroup
@@ -171,7 +171,7 @@ class ItemTests(InventoryCase):
         self.assertEqual(self.items(), Inventory(self.group.index, INITIAL_ITEMS))
 
     def test_full_catalogue_accepts_changes_but_no_new_item(self) -> None:
-        self.fill("x", CATALOGUE_ITEMS_MAX - len(INITIAL_ITEMS))
+        self.fill("x", SMALL_CATALOGUE_ITEMS_MAX - len(INITIAL_ITEMS))
 
         self.assertIn("at most 4000 items", self.rejection_message("D"))
         self.assertIsInstance(self.put("A", 1, 1), InventoryChanged)
@@ -242,7 +242,7 @@ class ChangesTests(InventoryCase):
 
     def test_too_many_changes_become_a_full_update(self) -> None:
         before = self.items().revision
-        for at in range(CATALOGUE_ITEMS_MAX + 1):
+        for at in range(SMALL_CATALOGUE_ITEMS_MAX + 1):
             self.put(f"i{at}")
             self.remove(f"i{at}")
 

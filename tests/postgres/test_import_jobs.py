@@ -1,0 +1,100 @@
+"""Import jobs on PostgreSQL, where checkouts run at the same time as their steps."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+import pytest
+from twisted.internet.defer import Deferred, gatherResults
+from twisted.trial.unittest import TestCase
+
+from cartnet.base import versions
+from cartnet.config.shop import Terms
+from cartnet.shop.catalogue import import_jobs, view
+from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.catalogue.commands import (
+    AddImportItems,
+    BeginImport,
+    CommitImport,
+    ContinueImport,
+    StagedItem,
+)
+from tests.postgres.server import Server
+from tests.postgres.shop import DatabaseShop
+from tests.shop.catalogue.job_scenarios import Scenario, appearance
+
+
+class ImportJobTests(TestCase):
+    @pytest.fixture(autouse=True)
+    def _database(self, server: Server, request: pytest.FixtureRequest) -> None:
+        # A language sorts the ids differently from the merge's cursor.
+        locale = "TEMPLATE template0 ICU_LOCALE 'en-US'" if server.has_icu else ""
+        self.engine = server.database(request.node.name, locale)
+
+    async def shop(self) -> DatabaseShop:
+        self.patch(import_jobs, "IMPORT_STEP_ROWS", 2)
+        shop = DatabaseShop(self.engine, Terms())
+        self.addCleanup(shop.pool.stop)
+        await shop.open()
+        await shop.groups["it"].read(view.revision)  # This caches the group's row.
+        await shop.groups["it"].require_version(versions.V7)
+        return shop
+
+    async def commit(self, shop: DatabaseShop, ids: list[str], stock: int) -> None:
+        inventory = shop.groups["it"]
+        items = tuple(StagedItem(item, "Cup", 5, stock) for item in ids)
+        await inventory.propose(BeginImport(None, None, "b", replace=True))
+        await inventory.propose(AddImportItems(None, None, "b", 0, items))
+        await inventory.propose(CommitImport(None, None, "b", len(items)))
+
+    async def merge(self, shop: DatabaseShop) -> None:
+        inventory = shop.groups["it"]
+        while await inventory.read(partial(import_jobs.next_work, now=0)):
+            await inventory.propose(ContinueImport())
+
+    @pytest.mark.standard
+    async def test_jobs_look_like_imports_in_one_entry(self) -> None:
+        inventory, scenario = (await self.shop()).groups["it"], Scenario(1)
+        for command in scenario.commands(120):
+            scenario.check(command, await inventory.propose(command))
+            seen = await inventory.read(appearance)
+            self.assertEqual(seen, scenario.twin.read(appearance))
+        self.assertTrue(scenario.committed)
+
+    async def test_commit_raises_the_revision_and_merging_does_not(self) -> None:
+        shop = await self.shop()
+        inventory = shop.groups["it"]
+        before = await inventory.read(view.revision)
+        await self.commit(shop, ["A", "x", "y"], 5)
+        event = await inventory.read(partial(catalogue.changes, from_revision=before))
+        self.assertTrue(event.full)
+
+        await self.merge(shop)
+        self.assertEqual(await inventory.read(view.revision), event.revision)
+        await (await shop.new_customer()).order("x")
+        since = partial(catalogue.changes, from_revision=event.revision)
+        self.assertEqual(
+            [each.id for each in (await inventory.read(since)).items], ["x"]
+        )
+
+    async def test_customers_and_the_merge_race_for_new_items(self) -> None:
+        """Each new item has no row to lock, until one of them creates it."""
+        shop = await self.shop()
+        ids = [f"i{n:02}" for n in range(40)]
+        customers = [await shop.new_customer(each) for each in ("s1", "s2") * 3]
+        await self.commit(shop, ids, len(customers))
+
+        async def buy_all(customer: Any) -> None:
+            for item in reversed(ids):
+                await customer.order(item)
+
+        async def merge_later() -> None:
+            while await shop.stock(ids[20]) == len(customers):
+                pass
+            await self.merge(shop)
+
+        racing = [merge_later(), *map(buy_all, customers)]
+        await gatherResults(map(Deferred.fromCoroutine, racing), consumeErrors=True)
+        left = await shop.groups["it"].read(catalogue.items)
+        self.assertEqual({i.id: i.stock for i in left.items}, dict.fromkeys(ids, 0))
