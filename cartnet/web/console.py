@@ -21,6 +21,7 @@ from cartnet.web.monitoring.history import ConsoleHistory
 from cartnet.web.monitoring.load import LoadMeter
 from cartnet.web.monitoring.metrics import ConsoleMetrics
 from cartnet.web.monitoring.observer import ClusterObserver
+from cartnet.web.monitoring.stock_levels import StockLevels
 from cartnet.web.monitoring.timeline import Timeline
 from cartnet.web.websocket.live_carts import LiveCarts
 from cartnet.web.websocket.server import WebSocketServer
@@ -80,12 +81,15 @@ class Console:
             mail=configuration.can_mail_links,
             shard_check=health.shard_check,
         )
+        self._stock = StockLevels(
+            self._catalogue, self._settings, inventory, self._clock
+        )
         bind_address = parse_endpoint(endpoint)
         try:
             self._history = history = ConsoleHistory(
                 configuration.logs,
                 str(bind_address.port or bind_address.kind),
-                self._stock,
+                self._stock.read,
             )
         except OSError as error:
             raise StartError(
@@ -137,9 +141,6 @@ class Console:
         )
         self._port: IListeningPort | None = None
 
-    def _stock(self) -> dict[str, int]:
-        return {name: item.stock for name, item in self._catalogue.items.items()}
-
     @property
     def url(self) -> str:
         """The console's URL for a browser on this machine."""
@@ -174,6 +175,7 @@ class Console:
         self._catalogue.start()
         self._settings.start(self._inventory, self._clock)
         self._load.start()
+        self._stock.start()
         self._observer.start()
 
     async def stop(self) -> None:
@@ -189,6 +191,7 @@ class Console:
         self._carts.stop()
         self._observer.stop()
         self._history.close()
+        self._stock.stop()
         self._load.stop()
         self._catalogue.stop()
         self._settings.stop()

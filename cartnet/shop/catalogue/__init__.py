@@ -2,22 +2,24 @@
 
 Read in this order::
 
-    calls.py         the API calls and their arguments
-    tables.py        the stored items, descriptions and staged imports
-    commands.py      the commands that change items and stock
-    results.py       items as the API returns them
-    fields.py        applies the fields of a command to an item's row
-    view.py          reads items and revisions, also in the middle of an import
-    size.py          the size of the catalogue, and its limits
-    rules.py         changes items and stock in the state machine
-    imports.py       stages a small import, and applies it in one log entry
-    import_jobs.py   stages, commits and merges an import of any size
-    merger.py        proposes the background steps of import jobs
-    stock_ledger.py  checks that stock is conserved
-    handlers.py      handles catalogue calls in the inventory
-    feed.py          serves watch_inventory from an inventory replica
-    cache.py         a balancer's cache of the catalogue
-    cache_feed.py    serves watch_inventory from that cache
-    routes.py        routes catalogue calls at a balancer
-    spreadsheets/    reads and writes catalogue files
+    calls.py            the API calls and their arguments
+    tables.py           the stored items, descriptions and staged imports
+    commands.py         the commands that change items and stock
+    results.py          items as the API returns them
+    fields.py           applies the fields of a command to an item's row
+    view.py             reads items and revisions, also in the middle of an import
+    size.py             the size of the catalogue, and its limits
+    rules.py            changes items and stock in the state machine
+    imports.py          stages a small import, and applies it in one log entry
+    import_jobs.py      stages, commits and merges an import of any size
+    merger.py           proposes the background steps of import jobs
+    stock_ledger.py     checks that stock is conserved
+    handlers.py         handles catalogue calls in the inventory
+    feed.py             serves watch_inventory from an inventory replica
+    cache.py            a balancer's cache of the catalogue
+    cache_feed.py       serves watch_inventory from that cache
+    cache_tracker.py    fetches uncached items, and follows those that callers need
+    cache_item_feed.py  serves watch_items
+    routes.py           routes catalogue calls at a balancer
+    spreadsheets/       reads and writes catalogue files
 """

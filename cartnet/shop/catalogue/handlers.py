@@ -13,9 +13,9 @@ from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.api.definitions import writes_via
-from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.api.errors import read_timed_out, still_upgrading
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
-from cartnet.shop.catalogue import import_jobs, stock_ledger
+from cartnet.shop.catalogue import import_jobs, size, stock_ledger
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import (
     ITEM_DETAIL_FIELDS,
@@ -25,7 +25,7 @@ from cartnet.shop.catalogue.commands import (
     StageItems,
     needs_version_7,
 )
-from cartnet.shop.catalogue.feed import CatalogueFeed
+from cartnet.shop.catalogue.feed import CatalogueFeed, too_large_to_watch
 from cartnet.shop.catalogue.merger import ImportMerger
 from cartnet.shop.machines import inventory
 
@@ -110,10 +110,17 @@ class CatalogueHandlers:
         return await self._dispatcher.read_response(context, require_initialised(query))
 
     async def _watch_inventory(self, context: RequestContext) -> object:
-        from_revision = context.args.from_revision
+        from_revision, reloads = context.args.from_revision, context.args.reloads
         feed = self._feeds[await self._include_hidden(context)]
+        subscribe = partial(feed.subscribe, from_revision, reloads=reloads)
+        if not reloads:
+            reading = self._dispatcher.store.read(size.is_small, stale=True)
+            if not await self._dispatcher.wait_until(
+                context.deadline, reading, read_timed_out
+            ):
+                raise too_large_to_watch()
         if not context.args.all or context.caller.trusted:
-            return WatchResult(lambda sink: feed.subscribe(from_revision, sink))
+            return WatchResult(subscribe)
 
         async def confirm() -> None:
             # A stale read is enough, and also works on a follower. The replica applies
@@ -123,7 +130,7 @@ class CatalogueHandlers:
         logger = self._dispatcher.logger
         return WatchResult(
             lambda sink: SessionCheckedSubscription(
-                sink, feed.subscribe(from_revision, sink), confirm, self._clock, logger
+                sink, subscribe(sink), confirm, self._clock, logger
             )
         )
 
