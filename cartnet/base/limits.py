@@ -202,7 +202,7 @@ DESCRIPTION_CHARACTERS_MAX: Final = 5_000
 PICTURE_CHARACTERS_MAX: Final = 500
 """The longest URL or file name of an item's picture."""
 
-UPLOADED_PICTURE_BYTES_MAX: Final = 1024 * 1024
+UPLOADED_PICTURE_BYTES_MAX: Final = 25 * 1024 * 1024
 """The largest picture that can be uploaded."""
 
 PRICE_MAX: Final = 10**15

@@ -16,6 +16,7 @@ Read in this order::
     store.py            the Store of one group, with retries and timeouts
     change_notifier.py  LISTEN and NOTIFY between the shop's processes
     leader_election.py  elects the process that runs the background jobs
+    pictures.py         the picture store
     bulk.py             reads and writes whole tables, for ``cartnet copy``
     gateway/            a stateless balancer in front of the database
 """

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 from msgspec.structs import replace
 
 from cartnet.base import versions
-from cartnet.postgres import older_releases, restores
+from cartnet.postgres import older_releases, pictures, restores
 from cartnet.postgres.transaction import configure
 from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.objects.layout import LAYOUTS
@@ -132,6 +132,7 @@ def _migration_statements(group: groups.Group, version: int) -> Iterator[str]:
             yield f"CREATE INDEX IF NOT EXISTS {name} ON {schema}.{on}"
     if group.kind == "inventory":
         yield from restores.create_statements(group.name, new=not version)
+        yield pictures.CREATE_TABLE
     yield from older_releases.create_statements(group.name, tables)
     # Write the version last, since it marks the schema as complete.
     row = replace(GroupRow(), version=versions.NEWEST)

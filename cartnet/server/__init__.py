@@ -8,6 +8,7 @@ Read in this order::
     replicas.py            assembles a replica, or a gateway on PostgreSQL
     handlers.py            creates a group's call handlers, for both engines
     clients.py             creates the clients of the groups and of Stripe
+    pictures.py            assembles the picture store
     postgres_groups.py     creates the groups of a shop on PostgreSQL
     background_jobs.py     webhooks, mail, card payments and scheduled backups
     process.py             starts and stops one process

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.api.missing_shards import ShardCheck
     from cartnet.shop.catalogue.cache import CatalogueCache
+    from cartnet.shop.pictures.replica import PictureReplica
     from cartnet.shop.settings.cache import SettingsCache
 
 
@@ -37,6 +38,7 @@ def make_handlers(
     reset_mailer: MailLink | None = None,
     leader_jobs: LeaderTask | None = None,
     shard_check: ShardCheck | None = None,
+    pictures: PictureReplica | None = None,
 ) -> RequestHandler:
     """Create the call handlers of the group that ``store`` belongs to.
 
@@ -49,6 +51,7 @@ def make_handlers(
     :param reset_mailer: sends a shard's password reset mails.
     :param leader_jobs: the jobs that the inventory runs while it is the leader.
     :param shard_check: reports to a balancer the shards that the configuration lacks.
+    :param pictures: an inventory replica's copy of the pictures.
     """
     topology, timeout = configuration.topology, configuration.timing.request_timeout
     match store.group.kind:
@@ -109,6 +112,7 @@ def make_handlers(
                 receivers=configuration.subscriber_names,
                 shop=configuration.shop,
                 has_stripe=environment.stripe is not None,
+                pictures=pictures,
             )
         case other:
             assert_never(other)

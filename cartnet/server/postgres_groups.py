@@ -16,6 +16,7 @@ from cartnet.postgres.change_notifier import ChangeNotifier
 from cartnet.postgres.gateway.local_client import LocalClient
 from cartnet.postgres.heartbeat import DatabaseHeartbeat
 from cartnet.postgres.leader_election import LeaderElection
+from cartnet.postgres.pictures import DatabasePictureStore
 from cartnet.postgres.pool import ConnectionPool
 from cartnet.postgres.schema import ShardMismatch, create
 from cartnet.postgres.store import DatabaseStore
@@ -57,6 +58,7 @@ class DatabaseGroups:
     :ivar clients: a client for each group, by name.
     :ivar balancers: the balancers' call handlers.
     :ivar directory: the store of the balancers' group.
+    :ivar pictures: the picture store.
     """
 
     def __init__(
@@ -85,6 +87,7 @@ class DatabaseGroups:
         self._pool = pool = ConnectionPool(
             reactor, self._in_thread, configuration.engine
         )
+        self.pictures = DatabasePictureStore(pool, environment)
         self._notifier = ChangeNotifier(pool, clock, self._on_remote_change, logger)
         self._heartbeat = DatabaseHeartbeat(topology, pool, clock, logger)
         self._poll_count = 0

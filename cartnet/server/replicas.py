@@ -24,6 +24,7 @@ from cartnet.replication.storage.owner import Owner, StartError
 from cartnet.server.background_jobs import make_leader_jobs, make_reset_mailer
 from cartnet.server.clients import group_clients, with_tls
 from cartnet.server.handlers import make_handlers
+from cartnet.server.pictures import make_picture_replica
 from cartnet.shop.accounts.passwords import Argon2Hasher, Hasher, Passwords
 from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.shop.catalogue.cache import CatalogueCache
@@ -166,11 +167,24 @@ class ReplicaFactory:
         settings = SettingsCache(configuration.shop)
         if self._file_warning is not None:
             self._file_warning.follow(settings, logger)
+        pictures = None
+        # The simulator has no reactor, and no disk for pictures.
+        if group.kind == "inventory" and self._reactor is not None:
+            pictures = make_picture_replica(
+                name,
+                self._plan.database(name),
+                configuration,
+                environment,
+                self._membership,
+                logger,
+            )
 
         def start_caches() -> None:
             settings.start(inventory, environment.clock)
             if group.kind == "balancer":
                 catalogue.start()
+            if pictures is not None:
+                pictures.start()
 
         def make_calls(
             store: Store, on_fatal_error: Callable[[Failure], None]
@@ -205,6 +219,7 @@ class ReplicaFactory:
                 on_fatal_error,
                 reset_mailer=reset_mailer,
                 leader_jobs=leader_jobs,
+                pictures=pictures,
                 shard_check=self._shard_check,
             )
 

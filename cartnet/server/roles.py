@@ -25,6 +25,7 @@ from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.storage.owner import StartError
 from cartnet.server.clients import group_clients, with_stripe, with_tls
+from cartnet.server.pictures import connect_to_replicas, make_picture_library
 from cartnet.server.process import Process
 from cartnet.server.replicas import ReplicaFactory, log_file_error
 from cartnet.server.system_environment import system_environment
@@ -48,6 +49,7 @@ if TYPE_CHECKING:
     from cartnet.postgres.gateway.local_client import LocalClient
     from cartnet.replication.client.interfaces import Client
     from cartnet.server.postgres_groups import DatabaseGroups
+    from cartnet.shop.pictures.store import PictureStore
     from cartnet.supervisor.interfaces import Supervisor
     from cartnet.web.console import Console
 
@@ -146,8 +148,16 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
     cluster = _make_cluster_view(
         plan, environment, supervisor, visible_clients, membership
     )
+
+    def picture_store() -> PictureStore:
+        if groups is not None:
+            return groups.pictures
+        store = connect_to_replicas("console", configuration, environment, membership)
+        reactor.addSystemEventTrigger("during", "shutdown", store.stop)
+        return store
+
     console = _make_console(
-        plan, reactor, environment, cluster, clients, health, logger
+        plan, reactor, environment, cluster, clients, picture_store, health, logger
     )
     process = Process(
         plan,
@@ -275,6 +285,7 @@ def _make_console(
     environment: Environment,
     cluster: Cluster,
     clients: Callable[[str], Mapping[str, GroupClient | LocalClient]],
+    picture_store: Callable[[], PictureStore],
     health: ProcessHealth,
     logger: Logger,
 ) -> Console | None:
@@ -291,6 +302,7 @@ def _make_console(
         environment,
         cluster,
         clients("console"),
+        make_picture_library(picture_store(), plan.configuration, environment, logger),
         health,
         logger,
     )

@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
     from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.pictures.library import PictureLibrary
     from cartnet.supervisor.cluster import Cluster
     from cartnet.supervisor.health import ProcessHealth
 
@@ -53,6 +54,7 @@ class Console:
         environment: Environment,
         cluster: Cluster,
         clients: Mapping[str, Client],
+        pictures: PictureLibrary,
         health: ProcessHealth,
         logger: Logger,
     ) -> None:
@@ -65,6 +67,7 @@ class Console:
         self._endpoint = endpoint
         self._reactor = reactor
         self._clients = clients
+        self._pictures = pictures
         self._load = LoadMeter(environment.clock)
         self._clock = environment.clock
         self._inventory = inventory = clients[topology.inventory.name]
@@ -136,7 +139,7 @@ class Console:
             resource("web_console"),
             configuration.metrics_token,
             self._settings,
-            configuration.picture_folder,
+            pictures,
             TrustedProxies(configuration.proxies),
         )
         self._port: IListeningPort | None = None
@@ -174,6 +177,7 @@ class Console:
         """Follow the catalogue and the settings, and poll the replicas' statuses."""
         self._catalogue.start()
         self._settings.start(self._inventory, self._clock)
+        self._pictures.start()
         self._load.start()
         self._stock.start()
         self._observer.start()
@@ -192,6 +196,7 @@ class Console:
         self._observer.stop()
         self._history.close()
         self._stock.stop()
+        self._pictures.stop()
         self._load.stop()
         self._catalogue.stop()
         self._settings.stop()

@@ -23,6 +23,7 @@ from cartnet.replication.rpc.requests import Request
 from cartnet.shop.api.router import Router
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.results import Inventory
+from cartnet.shop.pictures.library import PictureLibrary
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.cluster_rights import ClusterAuthorizer
 from cartnet.web.dispatcher import ConsoleDispatcher
@@ -216,7 +217,7 @@ class ConsoleHarness:
         self,
         folder: Path,
         metrics_token: str | None = None,
-        pictures: Path = Path("pictures"),
+        pictures: PictureLibrary | None = None,
         proxies: TrustedProxies | None = None,
         settings: Settings | None = None,
     ) -> None:

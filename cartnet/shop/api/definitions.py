@@ -36,6 +36,7 @@ from cartnet.shop.notifications import calls as notifications
 from cartnet.shop.orders import calls as orders
 from cartnet.shop.overview import calls as overview
 from cartnet.shop.payments import calls as payments
+from cartnet.shop.pictures import calls as pictures
 from cartnet.shop.pricing import calls as pricing
 from cartnet.shop.refunds import calls as refunds
 from cartnet.shop.settings import calls as settings
@@ -106,6 +107,7 @@ INTERNAL: Final = (
     | orders.INTERNAL_CALLS
     | overview.INTERNAL_CALLS
     | payments.INTERNAL_CALLS
+    | pictures.INTERNAL_CALLS
     | pricing.INTERNAL_CALLS
     | refunds.INTERNAL_CALLS
     | settings.INTERNAL_CALLS

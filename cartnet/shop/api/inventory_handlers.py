@@ -40,6 +40,7 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.operator import InitialPasswordStore
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.api.leader_tasks import LeaderTask
+    from cartnet.shop.pictures.replica import PictureReplica
 
 
 UPGRADE_WAIT_SECONDS: Final = 1.0
@@ -59,6 +60,7 @@ class InventoryHandlers:
     :param receivers: The names of the configured subscribers to the order feed.
     :param shop: The shop's settings, for the currency and the idle timeout of sessions.
     :param has_stripe: Whether Stripe's keys are configured.
+    :param pictures: This replica's copy of the pictures, if it keeps one.
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
@@ -77,6 +79,7 @@ class InventoryHandlers:
         receivers: tuple[str, ...] = (),
         shop: ShopConfig | None = None,
         has_stripe: bool = False,
+        pictures: PictureReplica | None = None,
     ) -> None:
         shop = shop or ShopConfig()
         self._clock = environment.clock
@@ -120,6 +123,9 @@ class InventoryHandlers:
                 "reset_operator_password": self._reset_operator_password,
             }
         )
+        self._pictures = pictures
+        if pictures is not None:
+            dispatcher.add_internal(pictures.handlers)
         recorder = CurrencyRecorder(
             currency, store, self._clock, request_timeout, logger
         )
@@ -172,6 +178,8 @@ class InventoryHandlers:
         self._catalogue.stop()
         self._settings.stop()
         self._offsets.stop()
+        if self._pictures is not None:
+            self._pictures.stop()
 
     async def _reset_operator_password(self, _: RequestContext) -> object:
         return {"password": await self._operator.reset_password()}

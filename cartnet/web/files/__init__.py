@@ -9,5 +9,5 @@ Read in this order::
     workbook_process.py  reads workbooks in a process with limited memory
     order_export.py      streams orders as a CSV file
     order_rows.py        formats orders as CSV rows
-    pictures.py          stores and serves pictures of items
+    pictures.py          uploads and serves pictures of items
 """

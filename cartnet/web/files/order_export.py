@@ -88,7 +88,7 @@ class OrderExport:
         request.setResponseCode(200)
         request.setHeader("Content-Type", "text/csv; charset=utf-8")
         request.setHeader("Content-Disposition", f'attachment; filename="{name}.csv"')
-        stream = _ResponseStream(request)
+        stream = ResponseStream(request)
         try:
             await stream.write(csv_format.rows(page.orders, with_header=True))
             while page.next is not None and not stream.closed:
@@ -133,7 +133,7 @@ class OrderExport:
 
 
 @implementer(IPushProducer)
-class _ResponseStream:
+class ResponseStream:
     """Writes a long response with backpressure from the client.
 
     :ivar closed: the request has finished or the client has disconnected.

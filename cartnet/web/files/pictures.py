@@ -1,129 +1,122 @@
-"""Stores the item pictures that staff upload, and serves them publicly."""
+"""The HTTP handlers that upload and serve item pictures."""
 
 from __future__ import annotations
 
 import os
 import re
-from hashlib import sha256
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, BinaryIO, Final
 
 import msgspec
 
 from cartnet.base.errors import ApiError
+from cartnet.base.escapes import quote_value
+from cartnet.shop.pictures.library import Uploaded
+from cartnet.shop.pictures.names import (
+    NAME,
+    SIGNATURE_BYTES,
+    THUMBNAIL_WIDTHS,
+    TYPES,
+    extension_of,
+)
 from cartnet.web.files.catalogue import require_catalogue_permission
+from cartnet.web.files.order_export import ResponseStream
 from cartnet.web.http.errors import HttpStatusError
 from cartnet.web.http.requests import reject_cross_origin
 from cartnet.web.http.responses import respond
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
-    from pathlib import Path
 
     from cartnet.base.environment import Environment
+    from cartnet.shop.pictures.library import PictureLibrary
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
-TYPES: Final = {
-    "png": "image/png",
-    "jpg": "image/jpeg",
-    "webp": "image/webp",
-    "gif": "image/gif",
-    "avif": "image/avif",
-}
+__all__ = ["TYPES", "PictureHandlers", "Uploaded"]
 
-_SIGNATURES: Final = {
-    "png": re.compile(rb"\x89PNG\r\n\x1a\n"),
-    "jpg": re.compile(rb"\xff\xd8\xff"),
-    "webp": re.compile(rb"RIFF.{4}WEBP", re.DOTALL),
-    "gif": re.compile(rb"GIF8[79]a"),
-    "avif": re.compile(rb".{4}ftyp(avi[fs]|.{4,32}avif)", re.DOTALL),
-}
-"""The magic bytes that identify each format. The uploaded file's name is ignored."""
+WRITE_BYTES: Final = 128 * 1024
+"""A picture is sent in pieces of this size, as fast as the client reads them."""
 
-NAME: Final = re.compile(rf"[0-9a-f]{{32}}\.({'|'.join(TYPES)})")
+_HEIC: Final = re.compile(rb".{4}ftyp(hei[cxms]|hev[cxms]|mif1|msf1)", re.DOTALL)
+_WIDTHS: Final = {str(width).encode(): width for width in THUMBNAIL_WIDTHS}
 
 
-def stem_of(data: bytes) -> str:
-    """Return the content hash that a picture's file name starts with."""
-    return sha256(data).hexdigest()[:32]
-
-
-class Uploaded(msgspec.Struct):
-    """The name of an uploaded picture, for use in an item's ``picture`` field."""
-
-    picture: str
-
-
-class PictureStore:
-    """Stores pictures under their content hash, so duplicates are stored once.
-
-    :param folder: the picture folder. Several consoles may share it.
-    """
+class PictureHandlers:
+    """Lets staff upload pictures, and anyone download them."""
 
     def __init__(
-        self, calls: CallDispatcher, environment: Environment, folder: Path
+        self, calls: CallDispatcher, environment: Environment, library: PictureLibrary
     ) -> None:
         self._calls = calls
         self._environment = environment
-        self._folder = folder
+        self._library = library
 
     async def upload(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Store the uploaded picture and respond with its name."""
         reject_cross_origin(request)
+        assert request.content is not None, "the body has been received"
+        data = request.content.read()  # Twisted closes it if the client disconnects.
         await require_catalogue_permission(
             self._calls, self._environment.clock, request
         )
-        assert request.content is not None, "the body has been received"
-        data = request.content.read()
-        kind = next(
-            (each for each, signature in _SIGNATURES.items() if signature.match(data)),
-            None,
-        )
-        if kind is None:
-            raise HttpStatusError(
-                415, "expected a picture: PNG, JPEG, WebP, GIF or AVIF"
-            )
-        name = f"{stem_of(data)}.{kind}"
-        try:
-            await self._environment.in_thread(self._write, name, data)
-        except OSError as error:
-            raise ApiError(
-                "unavailable",
-                f"the picture cannot be stored: {error.strerror or 'disk error'}",
-            ) from None
-        return respond(request, msgspec.json.encode(Uploaded(name)), 201)
-
-    def _write(self, name: str, data: bytes) -> None:
-        """Write a picture atomically, so that a power cut leaves no partial file."""
-        path = self._folder / name
-        if path.exists():
-            return
-        self._folder.mkdir(parents=True, exist_ok=True)
-        part = path.with_suffix(f".{self._environment.token_bytes(8).hex()}")
-        try:
-            with part.open("wb") as file:
-                file.write(data)
-                file.flush()
-                os.fsync(file.fileno())
-            part.rename(path)
-        finally:
-            part.unlink(missing_ok=True)
+        if extension_of(data) is None:
+            message = "expected a picture: PNG, JPEG, WebP, GIF or AVIF"
+            if _HEIC.match(data):
+                message = (
+                    "most browsers cannot show HEIC photos: export the photo as JPEG, "
+                    "or choose Most Compatible in the iPhone's camera formats"
+                )
+            raise HttpStatusError(415, message)
+        uploaded = await self._library.add(data)
+        return respond(request, msgspec.json.encode(uploaded), 201)
 
     async def download(
         self, request: HttpRequest, path_params: Mapping[str, str]
     ) -> bytes:
         """Serve a picture. The name is validated so that no other file can be read."""
-        found = NAME.fullmatch(path_params["name"])
+        name = path_params["name"]
+        found = NAME.fullmatch(name)
+        file = await self._library.open(name, _width(request)) if found else None
+        if found is None or file is None:
+            raise ApiError("not_found", "there is no such picture")
+        with file:
+            start, first = file.tell(), file.read(SIGNATURE_BYTES)
+            size = file.seek(0, os.SEEK_END) - start
+            file.seek(start)
+            headers = {
+                # A thumbnail's format may differ from the picture's.
+                "Content-Type": TYPES[extension_of(first) or found[1]],
+                "Content-Length": str(size),
+                # The name is a content hash, so the content never changes.
+                "Cache-Control": "public, max-age=31536000, immutable",
+            }
+            if size <= WRITE_BYTES:
+                return respond(request, file.read(), headers=headers)
+            respond(request, b"", headers=headers)
+            await self._stream(request, file)
+            return b""
+
+    async def _stream(self, request: HttpRequest, file: BinaryIO) -> None:
+        if request.channel is None:
+            return  # The client has disconnected.
+        stream = ResponseStream(request)
         try:
-            if found is None:
-                raise FileNotFoundError
-            path = self._folder / path_params["name"]
-            data: bytes = await self._environment.in_thread(path.read_bytes)
-        except OSError:
-            raise ApiError("not_found", "there is no such picture") from None
-        headers = {
-            "Content-Type": TYPES[found[1]],
-            # The name is a content hash, so the content never changes.
-            "Cache-Control": "public, max-age=31536000, immutable",
-        }
-        return respond(request, data, headers=headers)
+            while not stream.closed and (
+                piece := await self._environment.in_thread(file.read, WRITE_BYTES)
+            ):
+                await stream.write(piece)
+        finally:
+            stream.close()
+
+
+def _width(request: HttpRequest) -> int | None:
+    given = (request.args or {}).get(b"width")
+    if given is None:
+        return None
+    if given[-1] not in _WIDTHS:
+        widths = ", ".join(map(str, THUMBNAIL_WIDTHS))
+        raise ApiError(
+            "bad_request",
+            f"width must be one of {widths}, not {quote_value(given[-1])}",
+        )
+    return _WIDTHS[given[-1]]

@@ -23,7 +23,7 @@ from cartnet.shop.accounts.results import Session, Whoami
 from cartnet.web.files import upload_limits as uploads
 from cartnet.web.files.catalogue import CatalogueFileHandlers
 from cartnet.web.files.order_export import OrderExport
-from cartnet.web.files.pictures import PictureStore
+from cartnet.web.files.pictures import PictureHandlers
 from cartnet.web.http.cookies import Cookie, cookie_name, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of
 from cartnet.web.http.openapi import document
@@ -40,12 +40,11 @@ from cartnet.web.pages.item_page import ItemPage
 from cartnet.web.pages.static_files import SHOP
 
 if TYPE_CHECKING:
-    from pathlib import Path
-
     from twisted.logger import Logger
     from twisted.web.resource import IResource
 
     from cartnet.base.environment import Environment
+    from cartnet.shop.pictures.library import PictureLibrary
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.routes import HttpRoute
@@ -88,9 +87,8 @@ class HttpApp:
         environment: Environment,
         logger: Logger,
         settings: SettingsCache,
-        pictures: Path,
+        pictures: PictureLibrary | None,
     ) -> None:
-        """:param pictures: the folder that holds item pictures."""
         self._in_flight: set[Deferred[bytes]] = set()
         self._idle_waiters: list[Deferred[None]] = []
         self._calls = calls
@@ -113,9 +111,10 @@ class HttpApp:
         catalogue = CatalogueFileHandlers(calls, environment)
         self._add_route("POST", uploads.CATALOGUE, catalogue.import_file)
         self._add_route("GET", f"{uploads.CATALOGUE}.csv", catalogue.export_file)
-        picture_store = PictureStore(calls, environment, pictures)
-        self._add_route("POST", uploads.PICTURES, picture_store.upload)
-        self._add_route("GET", "/pictures/{name}", picture_store.download)
+        if pictures is not None:
+            handlers = PictureHandlers(calls, environment, pictures)
+            self._add_route("POST", uploads.PICTURES, handlers.upload)
+            self._add_route("GET", "/pictures/{name}", handlers.download)
         self._add_route("GET", f"{PREFIX}/openapi.json", self._openapi_document)
         self._add_route("POST", STRIPE_WEBHOOK, self._stripe_webhook)
         for path in PAGES:

@@ -44,6 +44,7 @@ if TYPE_CHECKING:
     from twisted.web.resource import IResource
 
     from cartnet.base.environment import Environment
+    from cartnet.shop.pictures.library import PictureLibrary
     from cartnet.web.http.requests import CallDispatcher
     from cartnet.web.monitoring.health_routes import ReportSource
     from cartnet.web.monitoring.metrics import ConsoleMetrics
@@ -166,7 +167,7 @@ class ConsoleSite(WrappingFactory):
         folder: Path,
         metrics_token: str | None = None,
         settings: SettingsCache | None = None,
-        pictures: Path = Path("pictures"),
+        pictures: PictureLibrary | None = None,
         proxies: TrustedProxies | None = None,
     ) -> None:
         """:param sockets: the resource that serves ``/ws``.
@@ -174,7 +175,7 @@ class ConsoleSite(WrappingFactory):
         :param folder: the folder that holds the pages.
         :param metrics_token: the token that lets other machines read ``/metrics``.
         :param settings: the shop's settings, whose name appears in the pages.
-        :param pictures: the folder that holds item pictures.
+        :param pictures: the item pictures. Without them, their routes are absent.
         :param proxies: the proxies whose ``X-Forwarded-*`` headers are trusted.
         """
         self._proxies = proxies = proxies or TrustedProxies()

@@ -1,0 +1,67 @@
+"""Assembles the parts of the picture store that one process runs."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.server.clients import group_clients
+from cartnet.shop.pictures.cache import DiskCache
+from cartnet.shop.pictures.folder import PictureFolder, folder_beside
+from cartnet.shop.pictures.legacy_folder import LegacyFolder
+from cartnet.shop.pictures.library import PictureLibrary
+from cartnet.shop.pictures.replica import PictureReplica
+from cartnet.shop.pictures.replicated_store import ReplicatedStore
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from twisted.logger import Logger
+
+    from cartnet.base.environment import Environment
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.cluster.membership_view import MembershipView
+    from cartnet.shop.pictures.store import PictureStore
+
+
+def connect_to_replicas(
+    name: str,
+    configuration: Configuration,
+    environment: Environment,
+    membership: MembershipView,
+) -> ReplicatedStore:
+    """Return a client of the replicas' picture store, with connections of its own."""
+    clients = group_clients(configuration, environment, name, membership=membership)
+    inventory = clients.pop(configuration.topology.inventory.name)
+    for unused in clients.values():
+        unused.stop()
+    return ReplicatedStore(inventory, membership, environment)
+
+
+def make_picture_replica(
+    name: str,
+    database: Path,
+    configuration: Configuration,
+    environment: Environment,
+    membership: MembershipView,
+    logger: Logger,
+) -> PictureReplica:
+    """Create the copy of the pictures that lies beside an inventory replica's file."""
+    peers = connect_to_replicas(name, configuration, environment, membership)
+    folder = PictureFolder(folder_beside(database))
+    return PictureReplica(name, folder, peers, environment, logger)
+
+
+def make_picture_library(
+    store: PictureStore,
+    configuration: Configuration,
+    environment: Environment,
+    logger: Logger,
+) -> PictureLibrary:
+    """Create a console's access to the pictures."""
+    cache = DiskCache(
+        configuration.data / "picture-cache", configuration.picture_cache_mib * 1024**2
+    )
+    legacy = LegacyFolder(
+        configuration.picture_folder, is_configured=configuration.pictures is not None
+    )
+    return PictureLibrary(store, cache, legacy, environment, logger)
