@@ -27,6 +27,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.cluster.topology import group_of_addresses
 from cartnet.replication.objects.commands import TimestampedCommand
+from cartnet.replication.objects.group import require_version
 from cartnet.replication.objects.layout import create
 from cartnet.replication.objects.store import Versions
 from cartnet.replication.objects.tables import Tables
@@ -260,7 +261,10 @@ class MemoryLog:
         return Versions(self.version)
 
     def require_version(self, version: int) -> Deferred[None]:
-        """Do nothing, because all processes in memory run this release."""
+        """Record the version at once in every member, even in a lagging one."""
+        for member in self.memory.members.values():
+            require_version(member._tables, version)
+            member._tables.flush()
         return succeed(None)
 
     def now(self) -> int:

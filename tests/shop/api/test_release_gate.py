@@ -9,7 +9,9 @@ from twisted.internet.defer import Deferred, fail, succeed
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.replication.objects.group import minimum_version
 from cartnet.replication.objects.store import ClientProcess, Versions
+from cartnet.shop.catalogue import size
 from tests.shop.market import TIMEOUT, Market
 
 CODE = {"code": "TEN", "percent": "10"}
@@ -65,6 +67,11 @@ class GatedMarket(Market):
         ("confirm_refund", ORDER, False),
         ("put_item", ITEM | {"requires_shipping": False}, True),
         ("put_item", ITEM, False),
+        ("put_item", ITEM | {"name": "x" * 100, "price": 90_000_000}, False),
+        ("put_item", ITEM | {"name": "x" * 101}, True),
+        ("put_item", ITEM | {"price": 90_000_001}, True),
+        ("change_item", {"item": "A", "category": "x" * 101}, True),
+        ("change_item", {"item": "A", "pictures": []}, True),
         ("change_item", {"item": "A", "weight_grams": 0}, True),
         ("change_item", {"item": "A", "tax": "7"}, False),
     ],
@@ -144,3 +151,16 @@ def test_group_below_version_7_logs_no_minimum() -> None:
     with pytest.raises(ApiError, match="upgrad"):
         market.wait(call)
     assert market.required == []
+
+
+def test_item_that_makes_the_catalogue_large_passes_the_gate(monkeypatch) -> None:
+    """Only the inventory can tell that it does, and its rejection is not remembered."""
+    monkeypatch.setattr(size, "SMALL_CATALOGUE_ITEMS_MAX", 3)
+    market = Market()
+    assert len(market.ask("put_item", market.operator, **ITEM)["items"]) == 3
+    assert market.groups["it"].query(minimum_version) == 0
+
+    added = market.ask("put_item", market.operator, key="k", **ITEM | {"item": "D"})
+    assert ([item["id"] for item in added["items"]], added["partial"]) == (["D"], True)
+    assert market.groups["it"].query(minimum_version) == 7
+    market.stop()
