@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 from collections.abc import Awaitable
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -16,6 +17,7 @@ from twisted.logger import LogEvent, Logger
 from zope.interface import directlyProvides
 
 from cartnet.base.errors import ApiError
+from cartnet.base.resources import resource
 from cartnet.config.shop import ShopConfig as Settings
 from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.replica.interfaces import Caller
@@ -424,11 +426,11 @@ class HttpConnection:
 
 
 def asset_folder(folder: Path) -> Path:
-    """Create a folder with minimal pages and assets."""
+    """Create a folder with minimal pages and assets, and the real templates."""
     (folder / "js").mkdir(parents=True)
     page = '<!doctype html><script src="/static/js/a.js"></script>' + " " * 400
-    (folder / "index.html").write_text(page)
-    (folder / "operator.html").write_text("<!doctype html>operator")
+    (folder / "operator.html").write_text(page)
+    shutil.copytree(resource("web_console") / "templates", folder / "templates")
     (folder / "404.html").write_text("<!doctype html>nothing here")
     (folder / "icon.svg").write_text("<svg xmlns='http://www.w3.org/2000/svg'/>")
     (folder / "js" / "a.js").write_text("// a script\n" * 40)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Awaitable, Callable, Mapping
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, TypeAlias
 from urllib.parse import unquote
 
 import msgspec
@@ -36,8 +36,9 @@ from cartnet.web.http.requests import (
 )
 from cartnet.web.http.responses import respond
 from cartnet.web.http.routes import PREFIX, ROUTES
-from cartnet.web.pages.item_page import ItemPage
-from cartnet.web.pages.static_files import SHOP
+from cartnet.web.pages.sitemap import Sitemap
+from cartnet.web.pages.storefront import Storefront
+from cartnet.web.pages.templates import Templates
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
@@ -65,12 +66,14 @@ OLD_SESSION_SECONDS_MAX: Final = 0.5
 """The longest that a login waits while the client's previous session is logged out."""
 
 
-PAGES: Final = {"/": SHOP, "/operator": "operator.html"}
+OPERATOR: Final = "operator.html"
 NOT_FOUND: Final = "404.html"
 FAVICON: Final = "icon.svg"
 STRIPE_WEBHOOK: Final = "/webhooks/stripe"
 
 _LITERAL_PATH_METHODS: Final = {b"/api/v1/inventory/reset": ("POST",)}
+
+_Handler: TypeAlias = "Callable[[HttpRequest, Mapping[str, str]], Awaitable[bytes]]"
 
 
 class HttpApp:
@@ -117,10 +120,20 @@ class HttpApp:
             self._add_route("GET", "/pictures/{name}", handlers.download)
         self._add_route("GET", f"{PREFIX}/openapi.json", self._openapi_document)
         self._add_route("POST", STRIPE_WEBHOOK, self._stripe_webhook)
-        for path in PAGES:
-            self._add_route("GET", path, self._page)
-        self._item_page = ItemPage(calls, pages, settings)
-        self._add_route("GET", "/items/{item}", self._serve_item_page)
+        storefront = Storefront(calls, Templates(pages), settings, environment.clock)
+        sitemap = Sitemap(calls, settings.config, environment.clock)
+        for path, handle in (
+            ("/", storefront.home),
+            ("/search", storefront.search),
+            ("/categories", storefront.categories),
+            ("/categories/{path:levels}", storefront.category),
+            ("/items/{item}", storefront.item),
+            ("/sitemap.xml", sitemap.index),
+            ("/sitemap-{name}.xml", sitemap.part),
+        ):
+            self._add_route("GET", path, self._limit_in_flight(handle))
+        self._add_route("GET", "/robots.txt", sitemap.robots)
+        self._add_route("GET", "/operator", self._operator_page)
         self._add_route("GET", "/operator/", self._redirect_to_operator)
         self._add_route("GET", "/static/{version}/{path:name}", self._asset)
         self._add_route("GET", "/favicon.ico", self._favicon)
@@ -140,12 +153,7 @@ class HttpApp:
 
     # --- Klein -----------------------------------------------------------------------
 
-    def _add_route(
-        self,
-        method: str,
-        path: str,
-        handle: Callable[[HttpRequest, Mapping[str, str]], Awaitable[bytes]],
-    ) -> None:
+    def _add_route(self, method: str, path: str, handle: _Handler) -> None:
         rule = re.sub(r"{(\w+:)?(\w+)}", r"<\1\2>", path)
 
         def handler(request: HttpRequest, **path_params: str) -> Deferred[bytes]:
@@ -153,6 +161,18 @@ class HttpApp:
             return self._run_uncancellable(request, handle(request, path_params))
 
         self._app.route(rule, methods=[method], endpoint=f"{method} {path}")(handler)
+
+    def _limit_in_flight(self, handle: _Handler) -> _Handler:
+        async def limited(request: HttpRequest, params: Mapping[str, str]) -> bytes:
+            if len(self._in_flight) >= HTTP_REQUESTS_MAX:
+                message = (
+                    "too many requests in flight (the limit is "
+                    f"{HTTP_REQUESTS_MAX}); try again later"
+                )
+                raise ApiError("overloaded", message)
+            return await handle(request, params)
+
+        return limited
 
     def _run_uncancellable(
         self, request: HttpRequest, handler: Awaitable[bytes]
@@ -231,9 +251,7 @@ class HttpApp:
 
     # --- The API ---------------------------------------------------------------------
 
-    def _make_handler(
-        self, route: HttpRoute
-    ) -> Callable[[HttpRequest, Mapping[str, str]], Awaitable[bytes]]:
+    def _make_handler(self, route: HttpRoute) -> _Handler:
         special = {
             "login": self._login,
             "logout": self._logout,
@@ -242,12 +260,6 @@ class HttpApp:
         }.get(route.call.name)
 
         async def handle(request: HttpRequest, path_params: Mapping[str, str]) -> bytes:
-            if len(self._in_flight) >= HTTP_REQUESTS_MAX:
-                message = (
-                    "too many requests in flight (the limit is "
-                    f"{HTTP_REQUESTS_MAX}); try again later"
-                )
-                raise ApiError("overloaded", message)
             call_request = read_call(route, request, path_params)
             if special is not None:
                 return await special(request, call_request)
@@ -255,7 +267,7 @@ class HttpApp:
             body = b"" if route.call.response is None else msgspec.json.encode(value)
             return respond(request, body, route.status)
 
-        return handle
+        return self._limit_in_flight(handle)
 
     async def _login(self, request: HttpRequest, call_request: Request) -> bytes:
         cookies, secure = header(request, "Cookie"), request.isSecure()
@@ -366,15 +378,9 @@ class HttpApp:
 
     # --- Pages -----------------------------------------------------------------------
 
-    async def _page(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+    async def _operator_page(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         await self._settings.get()  # The page has the shop's name and currency.
-        return self._file(request, self._pages.page(PAGES[request.route]))
-
-    async def _serve_item_page(
-        self, request: HttpRequest, path_params: Mapping[str, str]
-    ) -> bytes:
-        status, headers, body = await self._item_page.render(request, path_params)
-        return respond(request, body, status, headers)
+        return self._file(request, self._pages.page(OPERATOR))
 
     async def _redirect_to_operator(
         self, request: HttpRequest, _: Mapping[str, str]

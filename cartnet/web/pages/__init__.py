@@ -1,7 +1,17 @@
-"""Serves the pages in web_console/.
+"""Renders the shop's pages, and serves the other files in web_console/.
 
 Read in this order::
 
-    static_files.py  pages and assets, kept in memory
-    item_page.py     an item's title and preview tags
+    static_files.py     assets and static pages, kept in memory
+    urls.py             the addresses of pages and pictures
+    catalogue.py        reads the catalogue, or recent results during an outage
+    prices.py           prices, and the note on tax and shipping
+    placeholders.py     patterns for products without a picture
+    templates.py        the Jinja2 environment
+    listings.py         the home, category and search pages
+    variants.py         the links that choose a variant
+    structured_data.py  schema.org data for search engines
+    item_page.py        the page of an item
+    storefront.py       the HTTP handlers of these pages
+    sitemap.py          sitemap.xml and robots.txt
 """

@@ -1,105 +1,154 @@
-"""Serves an item's page with a title and Open Graph tags for link previews."""
+"""The page of an item, with its pictures, description and variants."""
 
 from __future__ import annotations
 
-from html import escape
-from typing import TYPE_CHECKING, Any
-from urllib.parse import quote, unquote
+import re
+from typing import TYPE_CHECKING, Final
 
-import msgspec
+from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
-from cartnet.replication.rpc.requests import Request
-from cartnet.web.http.requests import HttpCaller, header
+from cartnet.shop.search.calls import RESULTS_PER_PAGE_MAX
+from cartnet.shop.search.text import category_levels
+from cartnet.web.pages.catalogue import DisplayItem, DisplayItems, is_outage
+from cartnet.web.pages.listings import breadcrumbs
+from cartnet.web.pages.prices import price_note
+from cartnet.web.pages.structured_data import breadcrumb_list, product_data
+from cartnet.web.pages.templates import Link, Page
+from cartnet.web.pages.urls import item_url, picture_url, with_query
+from cartnet.web.pages.variants import VariantChoice
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Sequence
 
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
-    from cartnet.web.pages.static_files import StaticFiles
+    from cartnet.web.pages.catalogue import CatalogueReader
+    from cartnet.web.pages.storefront import Visit
 
-DESCRIPTION_CHARACTERS_SHOWN = 200
+DESCRIPTION_CHARACTERS_SHOWN: Final = 200
 """Longer descriptions are truncated to this length in a preview."""
 
+VARIANTS_BY_OPTION_MAX: Final = 500
+"""The most variants of a product whose named options are chosen separately. A product
+with more lists its variants page by page.
+"""
 
-class ItemPage:
-    """Serves the shop's page with an item's details in its ``<head>``."""
+_DESCRIPTION_LOOKUPS_MAX: Final = 8
+_PARAGRAPH_BREAK: Final = re.compile(r"\n\s*\n")
 
-    def __init__(
-        self, calls: CallDispatcher, pages: StaticFiles, settings: SettingsCache
-    ) -> None:
-        self._calls = calls
-        self._pages = pages
-        self._settings = settings
 
-    async def render(
-        self, request: HttpRequest, path_params: Mapping[str, str]
-    ) -> tuple[int, dict[str, str], bytes]:
-        """Return the status, headers and body. An unknown item has status 404."""
-        item, status = await self._find(request, unquote(path_params["item"])), 200
-        if item is None:
-            status, item = 404, {}
-        shop_name = (await self._settings.get()).name
-        variant_unselected = b"choose" in request.args
-        page = self._pages.shop_page_with_title(
-            _title(item, shop_name), self._tags(item, shop_name, variant_unselected)
+async def item_page(visit: Visit, item_id: str) -> Page | str:
+    """Build an item's page, or return the path that the visitor should see instead."""
+    item = await _read_item(visit.catalogue, item_id)
+    after, choose = visit.query.get("after") or None, visit.query.get("choose")
+    variants, next_variants = await _read_variants(visit.catalogue, item, after)
+    has_all = not (after or next_variants)
+    choice = VariantChoice(item, variants, choose if has_all else None, by_name=has_all)
+    in_stock = [each for each in choice.candidates if each.stock]
+    if choose == "" and not choice.is_complete and len(in_stock) == 1:
+        return item_url(in_stock[0].id)
+    item = await _fill_from_variants(visit.catalogue, item, variants)
+    offered = sorted(in_stock or choice.candidates, key=lambda each: each.price)
+    path = item_url(item.id)
+    name = item.full_name if choice.is_complete and len(variants) > 1 else item.title
+    levels = category_levels(item.category or "")
+    trail = [*breadcrumbs(levels), Link(item.title, path)]
+    summary = (item.description or item.name)[:DESCRIPTION_CHARACTERS_SHOWN]
+    preview = visit.preview("product", item.title, summary)
+    preview |= visit.preview_url(path if choose is None else f"{path}?choose")
+    if item.gallery and visit.base_url:
+        preview["og:image"] = picture_url(item.gallery[0], visit.base_url)
+    paragraphs = map(str.strip, _PARAGRAPH_BREAK.split(item.description or ""))
+    return Page(
+        "item.html",
+        name,
+        {
+            "item": item,
+            "variant_ids": [each.id for each in variants] if variants[1:] else [],
+            "trail": trail,
+            "is_chosen": choice.is_complete,
+            "options": choice.options(),
+            "more_options_url": next_variants and with_query(path, after=next_variants),
+            "cheapest": offered[0],
+            "price_max": offered[-1].price,
+            "stock": sum(each.stock for each in in_stock),
+            "price_note": price_note(visit.shop, item),
+            "paragraphs": [each for each in paragraphs if each],
+        },
+        " ".join(summary.split()),
+        path,
+        preview,
+        (
+            product_data(item, variants, visit.shop, visit.base_url),
+            breadcrumb_list(trail, visit.base_url),
+        ),
+    )
+
+
+async def _read_item(catalogue: CatalogueReader, item_id: str) -> DisplayItem:
+    try:
+        return await catalogue.read(DisplayItem, "get_item", item=item_id)
+    except ApiError as error:
+        if not is_outage(error):
+            raise
+        # This process's item cache may have the item, though not its description.
+        catalogue.is_stale = True
+        cached = await catalogue.read_optional(DisplayItems, "get_items", ids=[item_id])
+        if cached is None or not cached.items:
+            raise
+        return cached.items[0]
+
+
+async def _read_variants(
+    catalogue: CatalogueReader, item: DisplayItem, after: str | None
+) -> tuple[list[DisplayItem], str | None]:
+    """Return the variants to show, including ``item``, and the cursor for any more."""
+    variants: dict[str, DisplayItem] = {}
+    is_paged = after is not None
+    while item.group:
+        found = await catalogue.read_optional(
+            DisplayItems,
+            "find_items",
+            group=item.group,
+            after=after,
+            limit=RESULTS_PER_PAGE_MAX,
         )
-        accept_encoding = header(request, "Accept-Encoding") or ""
-        if_none_match = header(request, "If-None-Match") or ""
-        found, headers, body = page.render(
-            accept_encoding, if_none_match if status == 200 else ""
-        )
-        return (status if found == 200 else found), headers, body
-
-    async def _find(self, request: HttpRequest, item: str) -> dict[str, Any] | None:
-        args = msgspec.Raw(msgspec.json.encode({"item": item}))
-        call_request = Request(id=0, call="get_item", args=args, stale=True)
-        try:
-            response = await self._calls.call(call_request, HttpCaller(request))
-        except ApiError as error:
-            if error.code in ("not_found", "bad_request"):
-                return None
-            return {}  # The page's script fetches the item again.
-        found: dict[str, Any] = msgspec.json.decode(msgspec.json.encode(response))
-        return found
-
-    def _tags(
-        self, item: dict[str, Any], shop_name: str, variant_unselected: bool
-    ) -> str:
-        """Return the Open Graph tags for an item.
-
-        :param variant_unselected: whether the link names no particular size or colour.
-        """
-        if not item:
-            return ""
-        description = item.get("description") or item["name"]
-        properties = {
-            "og:type": "product",
-            "og:title": item.get("group") or item["name"],
-            "og:site_name": shop_name,
-            "og:description": description[:DESCRIPTION_CHARACTERS_SHOWN],
-        }
-        # Other servers render previews, so these tags need the shop's absolute URL.
-        if (url := self._settings.config.url) is not None:
-            base_url = url.rstrip("/")
-            choice = "?choose" if variant_unselected else ""
-            properties["og:url"] = (
-                f"{base_url}/items/{quote(item['id'], safe='')}{choice}"
-            )
-            picture = item.get("picture")
-            if picture:
-                is_uploaded = "://" not in picture
-                properties["og:image"] = (
-                    f"{base_url}/pictures/{picture}" if is_uploaded else picture
-                )
-        return "".join(
-            f'<meta property="{name}" content="{escape(text)}">\n'
-            for name, text in properties.items()
-        )
+        if found is None:
+            break
+        variants |= {each.id: each for each in found.items}
+        after = found.next
+        total = max(found.total, len(variants))
+        if after is None or is_paged or total > VARIANTS_BY_OPTION_MAX:
+            break
+    # The item is on another page of variants, or the search index is behind.
+    if item.id not in variants:
+        return [item, *variants.values()], after if variants else None
+    return list((variants | {item.id: item}).values()), after
 
 
-def _title(item: dict[str, Any], shop_name: str) -> str:
-    name = item.get("group") or item.get("name")
-    return f"{name} · {shop_name}" if name else shop_name
+async def _fill_from_variants(
+    catalogue: CatalogueReader, item: DisplayItem, variants: Sequence[DisplayItem]
+) -> DisplayItem:
+    """Take a missing description, category or pictures from another variant.
+
+    Imported files usually have them only for a product's first variant.
+    """
+    others = [each for each in variants if each.id != item.id]
+    description = item.description
+    for each in others[:_DESCRIPTION_LOOKUPS_MAX]:
+        if description:
+            break
+        described = await catalogue.read_optional(DisplayItem, "get_item", item=each.id)
+        description = described.description if described else None
+    # Prefer the pictures of a variant that has, for example, the same colour.
+    pictured = max(
+        (each for each in (item, *others) if each.gallery),
+        key=lambda each: len(each.options.items() & item.options.items()),
+        default=item,
+    )
+    categories = (each.category for each in (item, *others) if each.category)
+    return replace(
+        item,
+        description=description,
+        pictures=pictured.gallery,
+        category=next(categories, None),
+    )

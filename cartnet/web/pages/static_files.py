@@ -1,4 +1,4 @@
-"""Loads the pages and their assets once and serves them from memory.
+"""Loads the static pages and assets once and serves them from memory.
 
 Asset URLs contain a hash of all assets, so browsers can cache them indefinitely and
 never mix two releases. Pages refer to that hash and are revalidated on every request.
@@ -31,10 +31,8 @@ TYPES: Final = {
     ".txt": "text/plain; charset=utf-8",
     ".webmanifest": "application/manifest+json",
     ".woff2": "font/woff2",
+    ".xml": "application/xml; charset=utf-8",
 }
-
-SHOP: Final = "index.html"
-"""The file name of the shop's page."""
 
 _TITLE: Final = re.compile(rb"<title>.*</title>")
 _CACHE_FOREVER: Final = "public, max-age=31536000, immutable"
@@ -55,8 +53,15 @@ class StaticFile:
     etag: str
 
     @classmethod
-    def build(cls, name: str, body: bytes, cache_control: str) -> StaticFile:
-        zipped = gzip.compress(body, mtime=0)
+    def rendered(cls, body: bytes, name: str = "page.html") -> StaticFile:
+        """Wrap a body that is sent only once, and so is compressed only lightly."""
+        return cls.build(name, body, _REVALIDATE, compression=1)
+
+    @classmethod
+    def build(
+        cls, name: str, body: bytes, cache_control: str, compression: int = 9
+    ) -> StaticFile:
+        zipped = gzip.compress(body, compression, mtime=0)
         headers = {
             "Content-Type": TYPES.get(Path(name).suffix, "application/octet-stream"),
             "Cache-Control": cache_control,
@@ -85,15 +90,19 @@ class StaticFile:
 class StaticFiles:
     """The files of a folder: ``*.html`` files are pages, and the rest are assets.
 
+    :ivar templates: the folder that holds the templates, which are never served.
     :ivar version: the hash of all assets.
     """
 
     def __init__(self, folder: Path, settings: SettingsCache | None = None) -> None:
         """:param settings: supplies the shop's name and currency for the pages."""
+        self.templates = folder / "templates"
         found = {
             path.relative_to(folder).as_posix(): path.read_bytes()
             for path in sorted(folder.rglob("*"))
-            if path.is_file() and not path.name.startswith(".")
+            if path.is_file()
+            and not path.name.startswith(".")
+            and not path.is_relative_to(self.templates)
         }
         pages = [name for name in found if name.endswith(".html")]
         assets = [name for name in found if name not in pages]
@@ -105,7 +114,7 @@ class StaticFiles:
             name: StaticFile.build(name, found[name], _CACHE_FOREVER) for name in assets
         }
         versioned_prefix = f"{STATIC}{self.version}/".encode()
-        self._templates = {
+        self._sources = {
             name: found[name].replace(STATIC.encode(), versioned_prefix)
             for name in pages
         }
@@ -116,20 +125,14 @@ class StaticFiles:
     def _build_pages(self) -> None:
         self._pages = {
             name: StaticFile.build(
-                name, _insert_shop_settings(template, self._settings), _REVALIDATE
+                name, _insert_shop_settings(source, self._settings), _REVALIDATE
             )
-            for name, template in self._templates.items()
+            for name, source in self._sources.items()
         }
 
     def page(self, name: str) -> StaticFile | None:
-        """Return a page, such as ``index.html``."""
+        """Return a page, such as ``operator.html``."""
         return self._pages.get(name)
-
-    def shop_page_with_title(self, title: str, tags: str) -> StaticFile:
-        """Return the shop's page with a different title, followed by ``tags``."""
-        head = f"<title>{escape(title)}</title>\n{tags}".encode()
-        text = _TITLE.sub(lambda _: head, self._pages[SHOP].body, count=1)
-        return StaticFile.build(SHOP, text, _REVALIDATE)
 
     def asset(self, version: str, name: str) -> StaticFile | None:
         """Return an asset such as ``css/base.css``, if ``version`` is current."""

@@ -220,7 +220,10 @@ class LimitTests(SiteTestCase):
 
     def test_reason_phrases(self) -> None:
         """Newer status codes have their reason phrases."""
-        for path, phrase in (("/ws", b"426 Upgrade Required"), ("/", b"200 OK")):
+        for path, phrase in (
+            ("/ws", b"426 Upgrade Required"),
+            ("/operator", b"200 OK"),
+        ):
             wire = self.console.connect()
             wire.send("GET", path)
             self.assertIn(b"HTTP/1.1 " + phrase + b"\r\n", wire.transport.value())

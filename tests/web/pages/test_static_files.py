@@ -31,7 +31,7 @@ class PagesTests(SynchronousTestCase):
     def test_own_pages(self) -> None:
         """Every asset that the shipped pages refer to exists."""
         pages = StaticFiles(resource("web_console"))
-        for name in ("index.html", "operator.html", "404.html"):
+        for name in ("operator.html", "404.html"):
             page = pages.page(name)
             assert page is not None, name
             self.assertNotIn(b'"/static/js', page.body)
@@ -80,9 +80,11 @@ class ServedTests(SynchronousTestCase):
 
     def test_pages(self) -> None:
         """Pages are revalidated every time, and get 304 if they are unchanged."""
-        page = self.request("GET", "/")
-        again = self.request("GET", "/", If_None_Match=page.headers["etag"])
-        weak = self.request("GET", "/", If_None_Match='"x", W/' + page.headers["etag"])
+        page = self.request("GET", "/operator")
+        again = self.request("GET", "/operator", If_None_Match=page.headers["etag"])
+        weak = self.request(
+            "GET", "/operator", If_None_Match='"x", W/' + page.headers["etag"]
+        )
 
         self.assertEqual(page.headers["content-type"], "text/html; charset=utf-8")
         self.assertEqual(page.headers["cache-control"], "no-cache")
@@ -90,7 +92,6 @@ class ServedTests(SynchronousTestCase):
         for each in (again, weak):
             self.assertEqual((each.status, each.body), (304, b""))
             self.assertEqual(each.headers["etag"], page.headers["etag"])
-        self.assertEqual(self.request("GET", "/operator").status, 200)
 
     def test_assets(self) -> None:
         """Assets are immutable, and other versions' assets are not found."""
@@ -107,9 +108,10 @@ class ServedTests(SynchronousTestCase):
             "/static/0123456789abcdef/js/a.js",
             "/static/js/a.js",
             f"/static/{self.version}/js",
-            f"/static/{self.version}/index.html",
-            f"/static/{self.version}/../index.html",
-            f"/static/{self.version}/js%2F..%2Findex.html",
+            f"/static/{self.version}/templates/base.html",
+            f"/static/{self.version}/operator.html",
+            f"/static/{self.version}/../operator.html",
+            f"/static/{self.version}/js%2F..%2Foperator.html",
         ):
             response = self.request("GET", path)
             self.assertEqual(response.status_and_code, (404, "not_found"), path)

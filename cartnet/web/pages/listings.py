@@ -1,0 +1,207 @@
+"""The pages that list products or categories: home, category and search pages."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base.errors import ApiError
+from cartnet.base.i18n import _
+from cartnet.shop.search.calls import SEARCH_CHARACTERS_MAX
+from cartnet.shop.search.results import Categories
+from cartnet.shop.search.text import CATEGORY_SEPARATOR, category_levels
+from cartnet.web.pages.catalogue import DisplayItems
+from cartnet.web.pages.structured_data import breadcrumb_list
+from cartnet.web.pages.templates import Link, Page
+from cartnet.web.pages.urls import category_url, with_query
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from cartnet.web.pages.catalogue import CatalogueReader
+    from cartnet.web.pages.storefront import Visit
+
+PRODUCTS_PER_PAGE: Final = 24
+CATEGORY_LINKS_MAX: Final = 12
+"""The most categories that appear above a list of products. A link leads to the rest.
+"""
+
+CATEGORIES_PER_PAGE: Final = 120
+
+
+def breadcrumbs(levels: Sequence[str]) -> list[Link]:
+    """Return the links from the home page down to a category."""
+    return [
+        Link(name, category_url(levels[:depth]))
+        for depth, name in enumerate([_("Shop"), *levels])
+    ]
+
+
+async def category_page(visit: Visit, levels: Sequence[str]) -> Page:
+    """Build the page of a category, or the home page if there are no levels."""
+    path, category = category_url(levels), CATEGORY_SEPARATOR.join(levels) or None
+    if category_levels(category or "") != list(levels):
+        raise _no_such_category()
+    filters = _filters(visit.query, "name")
+    found = await _find(visit, filters, category=category)
+    if category and not found.items:
+        # The filters may be what hides the products.
+        everything = await visit.catalogue.read(
+            DisplayItems, "find_items", category=category, limit=1
+        )
+        if not everything.items:
+            raise _no_such_category()
+    names = {"category": ", ".join(reversed(levels)), "shop": visit.shop.name}
+    if levels:
+        title = levels[-1]
+        description = _("Browse %(category)s at %(shop)s and order online.") % names
+    else:
+        title = _("Shop")
+        description = _("Browse the products of %(shop)s and order online.") % names
+    trail = breadcrumbs(levels) if levels else []
+    # In another order, a later page shows products that the plain pages show too.
+    canonical = with_query(path, after=None if filters else visit.query.get("after"))
+    return Page(
+        "listing.html",
+        title,
+        {
+            **_listing_values(visit, path, filters, found),
+            "heading": title,
+            "trail": trail,
+            "categories": await _category_links(visit.catalogue, levels, filters),
+        },
+        description,
+        canonical,
+        visit.preview("website", title if levels else visit.shop.name, description)
+        | visit.preview_url(canonical),
+        (breadcrumb_list(trail, visit.base_url),) if trail else (),
+    )
+
+
+async def search_page(visit: Visit) -> Page:
+    """Build the page of search results, which search engines should not list."""
+    words = "".join(c if c.isprintable() else " " for c in visit.query.get("q", ""))
+    text = " ".join(words.split())[:SEARCH_CHARACTERS_MAX]
+    filters = _filters(visit.query, "relevance" if text else "name")
+    found = await _find(visit, filters, text=text or None)
+    links = await _category_links(visit.catalogue, (), filters)
+    return Page(
+        "listing.html",
+        _("Search for “%(text)s”") % {"text": text} if text else _("Search"),
+        {
+            **_listing_values(visit, "/search", filters, found, text),
+            "heading": _("Search"),
+            "trail": [],
+            "categories": [link._replace(is_current=False) for link in links],
+        },
+    )
+
+
+async def category_index(visit: Visit) -> Page:
+    """Build the page that lists the subcategories of ``parent``, or the top level."""
+    parent, after = visit.query.get("parent", ""), visit.query.get("after") or None
+    found = await visit.catalogue.read(
+        Categories,
+        "list_categories",
+        parent=parent,
+        after=after,
+        limit=CATEGORIES_PER_PAGE,
+    )
+    if parent and not found.categories:
+        raise _no_such_category()
+    title = _("Categories")
+    return Page(
+        "categories.html",
+        title,
+        {
+            "trail": [*breadcrumbs(category_levels(parent)), Link(title, "")],
+            "categories": [
+                (each, category_url(category_levels(each.path)))
+                for each in found.categories
+            ],
+            "next_url": found.next
+            and with_query("/categories", parent=parent, after=found.next),
+        },
+        _("Browse %(shop)s by category.") % {"shop": visit.shop.name},
+        with_query("/categories", parent=parent, after=after),
+    )
+
+
+def _no_such_category() -> ApiError:
+    return ApiError("not_found", "there is no such category")
+
+
+def _filters(query: Mapping[str, str], default_sort: str) -> dict[str, str]:
+    """Return the valid ``sort`` and ``in_stock`` that differ from their defaults."""
+    filters = {}
+    if query.get("sort") in {"name", "price", "-price"} - {default_sort}:
+        filters["sort"] = query["sort"]
+    if query.get("in_stock") in ("1", "true"):
+        filters["in_stock"] = "1"
+    return filters
+
+
+async def _find(
+    visit: Visit, filters: Mapping[str, str], **selection: str | None
+) -> DisplayItems:
+    return await visit.catalogue.read(
+        DisplayItems,
+        "find_items",
+        **selection,
+        sort=filters.get("sort"),
+        in_stock="in_stock" in filters or None,
+        after=visit.query.get("after") or None,
+        limit=PRODUCTS_PER_PAGE,
+    )
+
+
+def _listing_values(
+    visit: Visit,
+    path: str,
+    filters: Mapping[str, str],
+    found: DisplayItems,
+    text: str = "",
+) -> dict[str, object]:
+    return {
+        "path": path,
+        "text": text,
+        "text_length_max": SEARCH_CHARACTERS_MAX,
+        "filters": filters,
+        "found": found,
+        "first_url": visit.query.get("after") and with_query(path, q=text, **filters),
+        "next_url": found.next
+        and with_query(path, q=text, **filters, after=found.next),
+    }
+
+
+async def _category_links(
+    catalogue: CatalogueReader, levels: Sequence[str], filters: Mapping[str, str]
+) -> list[Link]:
+    """Return links to a category's subcategories, or else to its siblings."""
+
+    async def children(parent: Sequence[str]) -> list[str]:
+        found = await catalogue.read_optional(
+            Categories,
+            "list_categories",
+            parent=CATEGORY_SEPARATOR.join(parent),
+            limit=CATEGORY_LINKS_MAX + 1,
+        )
+        return [each.name for each in found.categories] if found else []
+
+    def link(name: str, *target: str) -> Link:
+        url = with_query(category_url(target), **filters)
+        return Link(name, url, is_current=target == tuple(levels))
+
+    parent, names = levels, await children(levels)
+    if levels and not names:
+        parent = levels[:-1]
+        names = await children(parent)
+    if not names:
+        return []
+    shown = names[:CATEGORY_LINKS_MAX]
+    if parent != levels and levels[-1] not in shown:
+        shown.insert(0, levels[-1])
+    links = [link(_("All"), *parent), *(link(name, *parent, name) for name in shown)]
+    if len(names) > CATEGORY_LINKS_MAX:
+        index = with_query("/categories", parent=CATEGORY_SEPARATOR.join(parent))
+        links.append(Link(_("More categories"), index))
+    return links

@@ -1,0 +1,176 @@
+"""The HTTP handlers of the shop's pages, including their error pages."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.base.i18n import _
+from cartnet.web.http.errors import headers_of
+from cartnet.web.http.requests import HttpCaller, header
+from cartnet.web.http.responses import respond
+from cartnet.web.pages import urls
+from cartnet.web.pages.catalogue import CatalogueReader, RecentResults
+from cartnet.web.pages.item_page import item_page
+from cartnet.web.pages.listings import category_index, category_page, search_page
+from cartnet.web.pages.static_files import StaticFile
+from cartnet.web.pages.templates import Page
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Mapping
+
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.shop.settings.cache import SettingsCache
+    from cartnet.shop.settings.model import Settings
+    from cartnet.web.http.channel import HttpRequest
+    from cartnet.web.http.requests import CallDispatcher
+    from cartnet.web.pages.templates import Templates
+
+PAGE_RETRY_AFTER_SECONDS: Final = 30
+"""The ``Retry-After`` of a shop page or sitemap during an outage."""
+
+
+@dataclass
+class Visit:
+    """One request for a page.
+
+    :ivar base_url: the prefix of absolute addresses, or "" if it is not known.
+    :ivar knows_decimals: whether ``shop.decimals`` is certain.
+    """
+
+    catalogue: CatalogueReader
+    shop: Settings
+    query: Mapping[str, str]
+    base_url: str
+    knows_decimals: bool
+
+    def preview(self, kind: str, title: str, description: str) -> dict[str, str]:
+        """Return the Open Graph properties that every preview has."""
+        return {
+            "og:type": kind,
+            "og:title": title,
+            "og:site_name": self.shop.name,
+            "og:description": description,
+        }
+
+    def preview_url(self, path: str) -> dict[str, str]:
+        """Return ``og:url``, which must be absolute."""
+        return {"og:url": self.base_url + path} if self.base_url else {}
+
+
+class _ShopCurrency(msgspec.Struct):
+    decimals: int
+
+
+class Storefront:
+    """Serves the pages that show the catalogue.
+
+    Each of them, even an error page, also loads the scripts that show the cart, the
+    checkout and the customer's account.
+    """
+
+    def __init__(
+        self,
+        calls: CallDispatcher,
+        templates: Templates,
+        settings: SettingsCache,
+        clock: IReactorTime,
+    ) -> None:
+        self._calls = calls
+        self._templates = templates
+        self._settings = settings
+        self._clock = clock
+        self._recent = RecentResults(clock)
+
+    async def home(self, request: HttpRequest, _params: Mapping[str, str]) -> bytes:
+        return await self._serve(request, lambda visit: category_page(visit, ()))
+
+    async def search(self, request: HttpRequest, _params: Mapping[str, str]) -> bytes:
+        return await self._serve(request, search_page)
+
+    async def categories(
+        self, request: HttpRequest, _params: Mapping[str, str]
+    ) -> bytes:
+        missing = "category" if urls.query_of(request).get("parent") else None
+        return await self._serve(request, category_index, missing)
+
+    async def category(self, request: HttpRequest, params: Mapping[str, str]) -> bytes:
+        segments = params["levels"].split("/")
+        levels = [urls.decode_segment(each) for each in segments if each]
+        return await self._serve(
+            request, lambda visit: category_page(visit, levels), "category"
+        )
+
+    async def item(self, request: HttpRequest, params: Mapping[str, str]) -> bytes:
+        item = urls.decode_segment(params["item"])
+        return await self._serve(request, lambda visit: item_page(visit, item), "item")
+
+    async def _serve(
+        self,
+        request: HttpRequest,
+        build: Callable[[Visit], Awaitable[Page | str]],
+        missing: str | None = None,
+    ) -> bytes:
+        """Respond with a page, or with a redirect if ``build`` returns a path.
+
+        :param missing: what the address names, if that may not exist.
+        """
+        shop, config = await self._settings.get(), self._settings.config
+        visit = Visit(
+            CatalogueReader(
+                self._calls, HttpCaller(request), self._clock, self._recent
+            ),
+            shop,
+            urls.query_of(request),
+            urls.base_url(request, config),
+            knows_decimals=bool(shop.version) or config.decimals is not None,
+        )
+        status, headers = 200, {}
+        try:
+            if not visit.knows_decimals:
+                currency = await visit.catalogue.read(_ShopCurrency, "get_shop")
+                visit.shop = msgspec.structs.replace(shop, decimals=currency.decimals)
+                visit.knows_decimals = True
+            page = await build(visit)
+        except ApiError as error:
+            if error.code == "bad_request" and visit.query.get("after"):
+                # The cursor is damaged or from another release: start again.
+                first = {k: v for k, v in visit.query.items() if k != "after"}
+                page = urls.with_query(request.path.decode("latin-1"), **first)
+            elif missing and error.code in ("not_found", "bad_request"):
+                status, page = 404, _missing_page(missing)
+            else:
+                status, headers = outage_response(error)
+                page = Page("unavailable.html", _("Temporarily unavailable"))
+        if isinstance(page, str):
+            return respond(request, b"", 302, {"Location": page})
+        body = self._templates.render(
+            page,
+            visit.shop,
+            base_url=visit.base_url,
+            knows_decimals=visit.knows_decimals,
+            is_stale=visit.catalogue.is_stale,
+        )
+        cached_tags = header(request, "If-None-Match") if status == 200 else None
+        found, file_headers, body = StaticFile.rendered(body).render(
+            header(request, "Accept-Encoding") or "", cached_tags or ""
+        )
+        if status != 200:
+            found, headers = status, {**headers, "Cache-Control": "no-store"}
+        return respond(request, body, found, file_headers | headers)
+
+
+def outage_response(error: ApiError) -> tuple[int, dict[str, str]]:
+    """Return the status and headers that tell a crawler to come back later."""
+    if error.code == "rate_limited":
+        return 429, headers_of(error)
+    return 503, {"Retry-After": str(PAGE_RETRY_AFTER_SECONDS)}
+
+
+def _missing_page(kind: str) -> Page:
+    title = _("Product not found") if kind == "item" else _("Category not found")
+    return Page("missing.html", title, {"is_item": kind == "item"})

@@ -1,0 +1,132 @@
+"""Describes products and breadcrumbs in the schema.org vocabulary, for JSON-LD."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+from cartnet.base.currencies import format_amount
+from cartnet.web.pages.urls import item_url, picture_url
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.shop.settings.model import Settings
+    from cartnet.web.pages.catalogue import DisplayItem
+    from cartnet.web.pages.templates import Link
+
+VARIANTS_DESCRIBED_MAX: Final = 24
+"""The most variants in the structured data of one page. Every variant is also described
+on its own page.
+"""
+
+_SCHEMA: Final = "https://schema.org"
+
+# The options for which schema.org has a property, by their name in lower case.
+_PROPERTIES: Final = {
+    "color": "color",
+    "colour": "color",
+    "material": "material",
+    "pattern": "pattern",
+    "size": "size",
+}
+
+
+def breadcrumb_list(trail: Sequence[Link], base_url: str) -> dict[str, Any]:
+    return {
+        "@context": _SCHEMA,
+        "@type": "BreadcrumbList",
+        "itemListElement": [
+            {
+                "@type": "ListItem",
+                "position": position,
+                "name": link.name,
+                "item": base_url + link.url,
+            }
+            for position, link in enumerate(trail, 1)
+        ],
+    }
+
+
+def product_data(
+    item: DisplayItem, variants: Sequence[DisplayItem], shop: Settings, base_url: str
+) -> dict[str, Any]:
+    """Describe a ``Product``, or a ``ProductGroup`` if the item has other variants."""
+    shared = {
+        "@context": _SCHEMA,
+        "description": item.description,
+        "category": item.category,
+    }
+    if len(variants) == 1:
+        return _without_empty(shared | _product(item, item.gallery, shop, base_url))
+    others = [each for each in variants if each.id != item.id]
+    return _without_empty(
+        {
+            **shared,
+            "@type": "ProductGroup",
+            "name": item.title,
+            "productGroupID": item.group,
+            "variesBy": [
+                f"{_SCHEMA}/{_PROPERTIES[name.lower()]}"
+                if name.lower() in _PROPERTIES
+                else name
+                for name in item.options
+            ],
+            "hasVariant": [
+                _product(item, item.gallery, shop, base_url),
+                *(
+                    _product(each, (each.gallery or item.gallery)[:1], shop, base_url)
+                    for each in others[: VARIANTS_DESCRIBED_MAX - 1]
+                ),
+            ],
+        }
+    )
+
+
+def _product(
+    item: DisplayItem, pictures: Sequence[str], shop: Settings, base_url: str
+) -> dict[str, Any]:
+    url = base_url + item_url(item.id)
+    return _without_empty(
+        {
+            "@type": "Product",
+            "name": item.full_name,
+            "sku": item.id,
+            "url": url,
+            "image": [picture_url(each, base_url) for each in pictures],
+            **{
+                _PROPERTIES[name.lower()]: value
+                for name, value in item.options.items()
+                if name.lower() in _PROPERTIES
+            },
+            "additionalProperty": [
+                {"@type": "PropertyValue", "name": name, "value": value}
+                for name, value in item.options.items()
+                if name.lower() not in _PROPERTIES
+            ],
+            "offers": _offer(item, shop, url),
+        }
+    )
+
+
+def _offer(item: DisplayItem, shop: Settings, url: str) -> dict[str, Any]:
+    def price(amount: int) -> dict[str, Any]:
+        text = format_amount(amount, shop.decimals)
+        return _without_empty({"price": text, "priceCurrency": shop.currency})
+
+    offer = {
+        "@type": "Offer",
+        "url": url,
+        **price(item.price),
+        "availability": f"{_SCHEMA}/{'InStock' if item.stock else 'OutOfStock'}",
+    }
+    if item.compare_at_price and item.compare_at_price > item.price:
+        offer["priceSpecification"] = {
+            "@type": "UnitPriceSpecification",
+            "priceType": f"{_SCHEMA}/StrikethroughPrice",
+            **price(item.compare_at_price),
+        }
+    return offer
+
+
+def _without_empty(properties: dict[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in properties.items() if value}

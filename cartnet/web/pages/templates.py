@@ -1,0 +1,87 @@
+"""The Jinja2 environment for the templates in ``web_console/templates``."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from functools import partial
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import jinja2
+
+from cartnet.base.limits import STOCK_MAX
+from cartnet.web.pages.placeholders import placeholder
+from cartnet.web.pages.prices import format_money
+from cartnet.web.pages.static_files import STATIC
+from cartnet.web.pages.urls import is_uploaded, item_url, picture_url
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from cartnet.shop.settings.model import Settings
+    from cartnet.web.pages.static_files import StaticFiles
+
+
+class Link(NamedTuple):
+    name: str
+    url: str
+    is_current: bool = False
+
+
+@dataclass(frozen=True)
+class Page:
+    """A page that is ready to be rendered.
+
+    :ivar values: the template's own variables.
+    :ivar canonical: the path that search engines should list, or None if they should
+        not list the page.
+    :ivar preview: the Open Graph properties, for link previews.
+    :ivar structured_data: the schema.org objects that describe the page.
+    """
+
+    template: str
+    title: str
+    values: Mapping[str, Any] = field(default_factory=dict)
+    description: str | None = None
+    canonical: str | None = None
+    preview: Mapping[str, str] = field(default_factory=dict)
+    structured_data: tuple[Mapping[str, Any], ...] = ()
+
+
+class Templates:
+    """The templates, each compiled at its first use."""
+
+    def __init__(self, files: StaticFiles) -> None:
+        sources = {
+            path.name: path.read_text("utf-8")
+            for path in files.templates.glob("*.html")
+        }
+        # The i18n extension adds methods that the type does not declare.
+        environment: Any = jinja2.Environment(
+            loader=jinja2.DictLoader(sources),
+            autoescape=True,
+            auto_reload=False,
+            undefined=jinja2.StrictUndefined,
+            trim_blocks=True,
+            lstrip_blocks=True,
+            extensions=["jinja2.ext.i18n"],
+        )
+        environment.install_null_translations(newstyle=True)
+        environment.policies["json.dumps_kwargs"] = {"separators": (",", ":")}
+        environment.globals |= {
+            "static": f"{STATIC}{files.version}",
+            "UNTRACKED_STOCK": STOCK_MAX,
+        }
+        environment.filters |= {
+            "integer": "{:,}".format,
+            "item_url": item_url,
+            "picture_url": picture_url,
+            "placeholder": placeholder,
+        }
+        environment.tests["uploaded"] = is_uploaded
+        self._environment: jinja2.Environment = environment
+
+    def render(self, page: Page, shop: Settings, **values: Any) -> bytes:
+        template = self._environment.get_template(page.template)
+        money = partial(format_money, shop)
+        text = template.render(page.values, page=page, shop=shop, money=money, **values)
+        return text.encode()

@@ -1,0 +1,91 @@
+"""The addresses of the shop's pages and pictures."""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Final
+from urllib.parse import parse_qsl, quote, unquote, urlencode
+
+from cartnet.base.errors import ApiError
+from cartnet.web.http.requests import header, is_proxied
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.config.shop import ShopConfig
+    from cartnet.web.http.channel import HttpRequest
+
+_HOST: Final = re.compile(r"([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?")
+
+# Browsers resolve the path segments "." and "..", even if they are percent-encoded. No
+# id or category ends in a space, so a space is appended to such a name.
+_DOTS: Final = (".", "..")
+
+
+def _encode_segment(name: str) -> str:
+    return f"{name}%20" if name in _DOTS else quote(name, safe="")
+
+
+def decode_segment(segment: str) -> str:
+    """Return the item id or category name in one segment of a path."""
+    name = segment.removesuffix("%20")
+    return name if name in _DOTS else unquote(segment)
+
+
+def item_url(item: str) -> str:
+    return f"/items/{_encode_segment(item)}"
+
+
+def category_url(levels: Sequence[str]) -> str:
+    """Return the path of a category, or of the home page if there are no levels."""
+    return f"/categories/{'/'.join(map(_encode_segment, levels))}" if levels else "/"
+
+
+def with_query(path: str, **parameters: str | None) -> str:
+    """Append the parameters that have a value to a path."""
+    query = urlencode({name: value for name, value in parameters.items() if value})
+    return f"{path}?{query}" if query else path
+
+
+def is_uploaded(picture: str) -> bool:
+    """Return whether a picture is in the shop's own store, and so has thumbnails."""
+    return "://" not in picture
+
+
+def picture_url(picture: str, base_url: str = "") -> str:
+    if is_uploaded(picture):
+        return f"{base_url}/pictures/{quote(picture, safe='')}"
+    return picture
+
+
+def query_of(request: HttpRequest) -> dict[str, str]:
+    """Parse the query leniently, because other sites add parameters to links."""
+    query = request.uri.partition(b"?")[2].decode(errors="replace")
+    return dict(parse_qsl(query, keep_blank_values=True))
+
+
+def origin(request: HttpRequest, config: ShopConfig) -> str:
+    """Return ``[shop] url``, or else the scheme and host that the request names.
+
+    :raises ApiError: ``bad_request`` if there is neither.
+    """
+    if config.url is not None:
+        return config.url.rstrip("/")
+    host = header(request, "Host") or ""
+    if not _HOST.fullmatch(host):
+        raise ApiError("bad_request", "the Host header is not a valid host name")
+    return f"{'https' if request.isSecure() else 'http'}://{host}"
+
+
+def base_url(request: HttpRequest, config: ShopConfig) -> str:
+    """Return the prefix of absolute addresses in a page, or "" if it is uncertain.
+
+    A proxy may hide the scheme and the host that the visitor used. A relative address
+    is then better than a wrong one.
+    """
+    if config.url is None and is_proxied(request) and not request.isSecure():
+        return ""
+    try:
+        return origin(request, config)
+    except ApiError:
+        return ""

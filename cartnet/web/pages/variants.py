@@ -1,0 +1,160 @@
+"""The links with which a customer chooses a variant, one named option at a time.
+
+The address holds the whole choice. ``/items/ID`` names a variant. With ``?choose=0.2``,
+options 0 and 2 are still open, and the others have the values of that variant. With
+``?choose`` all are open.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from cartnet.base.i18n import _
+from cartnet.shop.search.text import option_key
+from cartnet.web.pages.urls import item_url
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from cartnet.web.pages.catalogue import DisplayItem
+
+
+@dataclass(frozen=True)
+class OptionValue:
+    """The link for one value of an option, such as "XL".
+
+    :ivar item: the variant that the link leads to, if it completes the choice.
+    :ivar is_available: whether the value exists together with the other chosen values.
+    """
+
+    name: str
+    url: str
+    item: DisplayItem | None
+    is_current: bool
+    is_available: bool
+    is_sold_out: bool
+
+
+@dataclass(frozen=True)
+class Option:
+    """One row of links, such as the sizes.
+
+    :ivar name: None if the variants have no named options.
+    :ivar chosen: the chosen value, or None while the option is open.
+    :ivar shows_prices: whether the values differ in price.
+    """
+
+    name: str | None
+    prompt: str
+    chosen: str | None
+    values: list[OptionValue]
+    shows_prices: bool
+
+
+class VariantChoice:
+    """The state of a customer's choice among the variants of a product.
+
+    :ivar candidates: the variants that have all the values chosen so far.
+    :param variants: the product's variants in display order, including ``item``.
+    :param choose: the ``choose`` parameter of the address, if it has one.
+    :param by_name: whether named options may be chosen separately.
+    """
+
+    def __init__(
+        self,
+        item: DisplayItem,
+        variants: Sequence[DisplayItem],
+        choose: str | None,
+        *,
+        by_name: bool = True,
+    ) -> None:
+        self._item = item
+        self._variants = variants
+        self._names = _option_names(variants) if by_name else ()
+        # Without named options there is one option, whose values are the ids.
+        self._values = {
+            each.id: [each.options[name] for name in self._names] or [each.id]
+            for each in variants
+        }
+        self._positions = range(len(self._names) or 1)
+        listed = (choose or "").split(".")
+        named = {n for n in self._positions if str(n) in listed}
+        self._open = set() if choose is None else named or set(self._positions)
+        self._open = {n for n in self._open if len(self._by_value(variants, n)) > 1}
+        self.candidates = self._matching(self._open)
+        if len(self.candidates) == 1:
+            self._open = set()
+
+    @property
+    def is_complete(self) -> bool:
+        return not self._open
+
+    def options(self) -> list[Option]:
+        if len(self._variants) == 1:
+            return []
+        return [self._option(position) for position in self._positions]
+
+    def _matching(self, ignored: set[int]) -> list[DisplayItem]:
+        """Return the variants that equal the item in all options but ``ignored``."""
+        own = self._values[self._item.id]
+        fixed = [n for n in self._positions if n not in ignored]
+        return [
+            each
+            for each in self._variants
+            if all(self._values[each.id][n] == own[n] for n in fixed)
+        ]
+
+    def _by_value(
+        self, variants: Iterable[DisplayItem], position: int
+    ) -> dict[str, list[DisplayItem]]:
+        groups: dict[str, list[DisplayItem]] = {}
+        for each in variants:
+            groups.setdefault(self._values[each.id][position], []).append(each)
+        return groups
+
+    def _option(self, position: int) -> Option:
+        everything = self._by_value(self._variants, position)
+        available = self._by_value(self._matching(self._open | {position}), position)
+        own = None if position in self._open else self._values[self._item.id][position]
+        values = []
+        for value in sorted(everything, key=option_key) if self._names else everything:
+            # A value that conflicts with the other chosen values reopens those options.
+            matches = available.get(value) or everything[value]
+            still_open = self._open if value in available else set(self._positions)
+            in_stock = [each for each in matches if each.stock]
+            target = (in_stock or matches)[0]
+            url = item_url(target.id)
+            if len(matches) > 1:
+                url += "?choose=" + ".".join(map(str, sorted(still_open - {position})))
+            values.append(
+                OptionValue(
+                    name=value if self._names else target.option or target.name,
+                    url=url,
+                    item=target if len(matches) == 1 else None,
+                    is_current=value == own,
+                    is_available=value in available,
+                    is_sold_out=not in_stock,
+                )
+            )
+        name = self._names[position] if self._names else None
+        prices = {each.item.price for each in values if each.item and each.is_available}
+        return Option(name, _prompt(name, values), own, values, len(prices) > 1)
+
+
+def _option_names(variants: Sequence[DisplayItem]) -> tuple[str, ...]:
+    """Return the options' names, if their values identify each of the variants."""
+    names = variants[0].options.keys()
+    if any(each.options.keys() != names for each in variants):
+        return ()
+    distinct = {tuple(each.options[name] for name in names) for each in variants}
+    return tuple(names) if len(distinct) == len(variants) else ()
+
+
+def _prompt(name: str | None, values: Iterable[OptionValue]) -> str:
+    if name is not None:
+        return _("Choose %(option)s") % {"option": name}
+    # The key of a word starts with "w", unlike that of a size or an amount.
+    if not any(" w" in f" {option_key(value.name)}" for value in values):
+        return _("Choose a size")
+    return _("Choose an option")
