@@ -14,5 +14,6 @@ result depends on an earlier load. Read in this order::
     postgresql.py  PostgreSQL with the same workloads
     etcd.py        etcd with the same keys
     processes.py   the CPU and memory use of processes
+    catalogue.py   a separate command: compares catalogues of several sizes
     hops.py        a separate command: counts the files that one call runs through
 """

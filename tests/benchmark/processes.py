@@ -26,6 +26,12 @@ def mebibytes(pid: int) -> float:
     return pages * os.sysconf("SC_PAGE_SIZE") / 2**20
 
 
+def peak_mebibytes(pid: int) -> float:
+    """Return the most resident memory that a process has had, in MiB."""
+    status = Path(f"/proc/{pid}/status").read_text()
+    return int(status.partition("VmHWM:")[2].split()[0]) / 1024
+
+
 def cores(pids: Collection[int], seconds: float) -> float:
     """Wait ``seconds``, and return the mean number of cores that the processes used."""
     before = sum(map(processor_seconds, pids))
