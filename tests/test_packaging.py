@@ -63,7 +63,7 @@ class InstalledTests(SynchronousTestCase):
     def test_resources(self) -> None:
         """The demo's configuration and the web pages are installed."""
         self.assertTrue(resource("cartnet.ini").is_file())
-        self.assertTrue((resource("web_console") / "index.html").is_file())
+        self.assertTrue((resource("web_console") / "templates/base.html").is_file())
 
     def test_missing_resource(self) -> None:
         """The error for a missing resource names the file."""
