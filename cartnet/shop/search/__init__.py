@@ -1,9 +1,20 @@
 """Search and listing, served from an index that is derived from the catalogue.
 
+The index is not replicated or backed up, since it can always be rebuilt. Its engine for
+PostgreSQL is :mod:`cartnet.postgres.search_index`.
+
 Read in this order::
 
-    calls.py    the API calls and their arguments
-    results.py  their responses
-    cursors.py  positions in a list of results
-    text.py     folding, sort keys and category paths
+    calls.py         the API calls and their arguments
+    results.py       their responses
+    text.py          folding, sort keys and category paths
+    cursors.py       positions in a list of results
+    schema.py        the index's tables, and the interfaces of its engines
+    updates.py       writes items to the index
+    finder.py        finds a page of products
+    listings.py      reads the categories, the stock summary and the sitemap's ids
+    sqlite_index.py  the engine for replicas: a file beside each one
+    indexer.py       follows the catalogue, and rebuilds a damaged index
+    handlers.py      handles the calls on any replica of the inventory
+    routes.py        forwards the calls from a balancer
 """

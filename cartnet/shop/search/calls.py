@@ -19,6 +19,9 @@ SEARCH_CHARACTERS_MAX: Final = 200
 RESULTS_PER_PAGE_MAX: Final = 100
 """The most search results in one page."""
 
+CATEGORIES_PER_PAGE_MAX: Final = 400
+"""The most categories in one page."""
+
 SearchText = Annotated[
     str,
     Meta(
@@ -40,7 +43,7 @@ Sort = Annotated[
 SearchCursor = Annotated[
     str,
     Meta(
-        pattern=r"\A[A-Za-z0-9_-]{1,2000}\Z",
+        pattern=r"\A[A-Za-z0-9_-]{1,3000}\Z",
         description="the value of 'next' from the previous page",
     ),
 ]
@@ -52,13 +55,29 @@ ResultsLimit = Annotated[
         description=f"an integer from 1 to {RESULTS_PER_PAGE_MAX}",
     ),
 ]
+CategoriesLimit = Annotated[
+    int,
+    Meta(
+        ge=1,
+        le=CATEGORIES_PER_PAGE_MAX,
+        description=f"an integer from 1 to {CATEGORIES_PER_PAGE_MAX}",
+    ),
+]
 IdsPart = Annotated[
     int, Meta(ge=0, le=1_000_000, description="an integer from 0 to 1000000")
 ]
 
 
 class FindItemsArgs(Arguments, frozen=True):
-    """Setting ``all`` includes hidden items; it needs the ``catalogue`` staff right."""
+    """Selects a page of products.
+
+    :ivar group: Lists only this group, with each variant as a result of its own.
+    :ivar ungrouped: Lists each variant of every group as a result of its own.
+    :ivar all: Includes hidden items; it needs the ``catalogue`` staff right.
+    :ivar hidden: With ``all``, lists only hidden items.
+    :ivar max_stock: With ``all``, lists only items for sale that have at most this much
+        tracked stock.
+    """
 
     text: SearchText | None = None
     category: CategoryPath | None = None
@@ -67,17 +86,20 @@ class FindItemsArgs(Arguments, frozen=True):
     sort: Sort | None = None
     after: SearchCursor | None = None
     limit: ResultsLimit = 48
+    ungrouped: Flag = False
     all: Flag = False
+    hidden: Flag = False
+    max_stock: Stock | None = None
 
     def __post_init__(self) -> None:
+        if not self.all and (self.hidden or self.max_stock is not None):
+            raise ValueError("hidden and max_stock can only be used with all")
         if self.after is not None:
             cursors.decode(self.after, self.order)
 
     @property
     def order(self) -> cursors.Order:
         """The order of the results."""
-        if self.group:
-            return "variant"
         if self.sort not in (None, "relevance"):
             return self.sort
         return "relevance" if search_words(self.text or "") else "name"
@@ -86,6 +108,7 @@ class FindItemsArgs(Arguments, frozen=True):
 class ListCategoriesArgs(Arguments, frozen=True):
     parent: CategoryPath | None = None
     after: CategoryPath | None = None
+    limit: CategoriesLimit = CATEGORIES_PER_PAGE_MAX
     all: Flag = False
 
 
@@ -104,7 +127,8 @@ CALLS: Final = by_name(
         FindItemsArgs,
         "anyone",
         "Search or list products, one page at a time. The variants of a group are one"
-        " result, unless `group` asks for them. `category` includes its descendants",
+        " result, unless `group` or `ungrouped` is given. `category` includes its"
+        " descendants",
         FoundItems,
         http="GET /search",
         is_read=True,

@@ -12,7 +12,7 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta
 
-Order = Literal["relevance", "name", "price", "-price", "variant"]
+Order = Literal["relevance", "name", "price", "-price"]
 
 _Text = Annotated[str, Meta(pattern=r"\A[^\x00]*\Z")]
 
@@ -21,14 +21,16 @@ class Cursor(msgspec.Struct, frozen=True, array_like=True):
     """The position of one result.
 
     :ivar rank: The result's class of relevance, best first; 0 in other orders.
-    :ivar value: Its price, or the sort key of its name or option.
-    :ivar key: Its unique key, which orders results that have the same value.
+    :ivar value: The product's price, or the sort key of its name.
+    :ivar key: The product's unique key, which orders those that have the same value.
+    :ivar variant: The sort key and the id of the variant, if variants are listed.
     """
 
     order: Order
     rank: Annotated[int, Meta(ge=0, le=2)]
     value: Annotated[int, Meta(ge=0, le=2**53)] | _Text
     key: _Text
+    variant: tuple[_Text, _Text] | None = None
 
     def encode(self) -> str:
         """Return the cursor as text that needs no escaping in a URL."""

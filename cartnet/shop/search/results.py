@@ -16,11 +16,13 @@ class Product(Item, frozen=True, omit_defaults=True):
     :ivar variants: The number of variants, if there are several.
     :ivar price_max: The highest price among them.
     :ivar group_stock: The sum of their stock.
+    :ivar variant_ids: Their ids, sorted, unless there are more than 100.
     """
 
     variants: int | None = None
     price_max: int | None = None
     group_stock: int | None = None
+    variant_ids: tuple[str, ...] | None = None
 
 
 class FoundItems(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -72,7 +74,7 @@ class StockSummary(msgspec.Struct, frozen=True):
     :ivar sold_out: The number of items for sale that have no stock.
     :ivar low: The number of items for sale whose stock is tracked and is at most the
         threshold. It includes those that are sold out.
-    :ivar lowest: The 20 of those that have the least stock.
+    :ivar lowest: The 20 items for sale with the least stock, even above the threshold.
     """
 
     items: int

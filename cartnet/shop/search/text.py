@@ -45,9 +45,15 @@ _SIZES: Final = (
     *("xl", "xxl", "2xl", "xxxl", "3xl", "4xl", "5xl"),
 )
 _UNITS: Final = {
-    **{"g": 1, "kg": 1000},
-    **{"ml": 1, "cl": 10, "dl": 100, "l": 1000},
-    **{"mm": 1, "cm": 10, "m": 1000},
+    "g": 1,
+    "kg": 1000,
+    "ml": 1,
+    "cl": 10,
+    "dl": 100,
+    "l": 1000,
+    "mm": 1,
+    "cm": 10,
+    "m": 1000,
 }
 _OPTION_PART: Final = re.compile(
     r"([0-9]+(?:[.,][0-9]+)?)(?:\s*(kg|g|ml|cl|dl|l|mm|cm|m))?(?![^\W_])|[^\s,;/|]+"
@@ -94,6 +100,12 @@ def option_key(option: str) -> str:
         else:
             keys.append(f"w{name_key(part[0])}")
     return " ".join(keys)[:_KEY_CHARACTERS]
+
+
+def is_size(option: str) -> bool:
+    """Return whether an option consists only of amounts and clothing sizes."""
+    parts = _OPTION_PART.finditer(option.lower())
+    return all(part[1] or part[0] in _SIZES for part in parts)
 
 
 def category_levels(category: str) -> list[str]:

@@ -1,0 +1,208 @@
+"""The search index in PostgreSQL: derived tables in the inventory's schema.
+
+The tables are not among the group's objects, so backups and ``cartnet copy`` leave them
+out. Any process may update them, but only one at a time, under an advisory lock. If the
+extension ``pg_trgm`` cannot be created, searches give the same results more slowly.
+"""
+
+from __future__ import annotations
+
+import re
+from itertools import count
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+from psycopg import Error, errors
+
+from cartnet.base.errors import ApiError
+from cartnet.postgres.connection import DatabaseLost, Unprepared
+from cartnet.postgres.transaction import BEGIN_READ, BEGIN_WRITE, Transaction
+from cartnet.shop.search.schema import INDEXES, TABLES, IndexDamaged, read_state
+from cartnet.shop.search.text import CATEGORY_SEPARATOR
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+
+    from twisted.logger import Logger
+
+    from cartnet.postgres.connection import DatabaseConnection
+    from cartnet.postgres.pool import ConnectionPool
+    from cartnet.shop.search.schema import Sql, Text
+
+T = TypeVar("T")
+
+_LOCK_ID: Final = int.from_bytes(b"cartnetI")
+
+_TYPES: Final = {
+    "key": "bigint PRIMARY KEY",
+    "integer": "bigint NOT NULL",
+    "text": 'text COLLATE "C" NOT NULL',
+}
+
+_SETTINGS: Final = (
+    # Compiling or parallelising these short queries costs more than it saves, and a
+    # commit that is lost is simply made again.
+    "SELECT set_config('jit', 'off', true),"
+    " set_config('max_parallel_workers_per_gather', '0', true),"
+    " set_config('random_page_cost', '1.1', true),"
+    " set_config('synchronous_commit', 'off', true)"
+)
+_SETTINGS_FOR_WRITES: Final = "SELECT set_config('enable_seqscan', 'off', true)"
+"""Updates only look up rows by their keys. The planner would scan a table that was
+small when it was last analysed, however far it has grown since.
+"""
+
+_TABLE: Final = re.compile(rf"\b(?:{'|'.join(TABLES)})\b")
+_NAMED: Final = re.compile(r"(\bIN )?(?<!:):(\w+)")
+_LIKE_SPECIAL: Final = re.compile(r"[\\%_]")
+
+_DAMAGE: Final = (
+    errors.UndefinedTable,
+    errors.UndefinedColumn,
+    errors.UniqueViolation,
+    errors.DataCorrupted,
+    errors.IndexCorrupted,
+)
+
+
+class DatabaseIndex:
+    """Implements :class:`~cartnet.shop.search.schema.Index`."""
+
+    def __init__(self, pool: ConnectionPool, schema: str, logger: Logger) -> None:
+        self._pool = pool
+        self._schema = schema
+        self._logger = logger
+
+    async def open(self) -> bool:
+        await self.write(self._create)
+        return False  # Whatever replaces the catalogue's tables replaces these too.
+
+    def _create(self, sql: Sql) -> None:
+        if sql.rows(
+            "SELECT 1 FROM pg_tables WHERE schemaname = :schema AND tablename = :name",
+            schema=self._schema,
+            name="search_state",
+        ):
+            return
+        _drop(sql)
+        for name, columns in TABLES.items():
+            sql.rows(f"CREATE TABLE {name} ({columns.format_map(_TYPES)})")
+        for index in (*INDEXES, "INDEX search_by_category ON search_items (category)"):
+            sql.rows(f"CREATE {index}")
+        sql.rows(
+            "DO $$ BEGIN CREATE EXTENSION IF NOT EXISTS pg_trgm"
+            f' SCHEMA "{self._schema}"; EXCEPTION WHEN OTHERS THEN NULL; END $$'
+        )
+        usable = sql.rows(
+            "SELECT extnamespace::regnamespace::text FROM pg_extension"
+            " WHERE extname = 'pg_trgm' AND has_schema_privilege(extnamespace, 'USAGE')"
+        )
+        if not usable:
+            self._logger.warn(
+                "the extension pg_trgm cannot be created, so searching a large"
+                " catalogue is slow; see docs/search.md"
+            )
+            return
+        for column in ("title", "words"):
+            sql.rows(
+                f"CREATE INDEX search_by_{column} ON search_texts"
+                f" USING gin ({column} {usable[0][0]}.gin_trgm_ops)"
+            )
+
+    async def read(self, job: Callable[[Sql], T]) -> T:
+        return await self._run(BEGIN_READ, job)
+
+    async def write(self, job: Callable[[Sql], T]) -> T:
+        def locked(sql: Sql) -> T:
+            sql.write(_SETTINGS_FOR_WRITES, [()])
+            sql.write("SELECT pg_advisory_xact_lock(?)", [(_LOCK_ID,)])
+            return job(sql)
+
+        return await self._run(BEGIN_WRITE, locked)
+
+    async def discard(self) -> None:
+        await self.write(_drop)
+
+    def close(self) -> None:
+        """Do nothing, because the connections belong to the pool."""
+
+    async def _run(self, begin: bytes, job: Callable[[Sql], T]) -> T:
+        def body(transaction: Transaction) -> T:
+            transaction.queue(_SETTINGS.encode())
+            return job(_Sql(transaction, self._schema))
+
+        async def run(connection: DatabaseConnection) -> T:
+            return await Transaction(begin).run(connection, body)
+
+        try:
+            return await self._pool.run(run, writes=begin == BEGIN_WRITE)
+        except _DAMAGE as error:
+            raise IndexDamaged(str(error).partition("\n")[0]) from None
+        except (DatabaseLost, errors.LockNotAvailable):
+            pass
+        except Error as error:
+            self._logger.warn("database error in the search index: {why}", why=error)
+        raise ApiError("unavailable", "the search index cannot be reached: try again")
+
+
+def _drop(sql: Sql) -> None:
+    sql.rows(f"DROP TABLE IF EXISTS {', '.join(TABLES)}")
+
+
+class _Sql:
+    """Implements :class:`~cartnet.shop.search.schema.Sql`."""
+
+    def __init__(self, transaction: Transaction, schema: str) -> None:
+        self._transaction = transaction
+        self._schema = schema
+
+    def _translate(self, statement: str) -> str:
+        return (
+            _TABLE.sub(rf'"{self._schema}".\g<0>', statement)
+            .replace("instr(", "strpos(")
+            .replace("group_concat(number)", "string_agg(number::text, ',')")
+        )
+
+    def rows(self, statement: str, /, **values: Any) -> list[Any]:
+        numbers: dict[str, int] = {}
+
+        def number(match: re.Match[str]) -> str:
+            at = numbers.setdefault(match[2], len(numbers) + 1)
+            return f"= ANY(${at})" if match[1] else f"${at}"
+
+        # The best plan depends on the values, and there are many statements.
+        sql = Unprepared(_NAMED.sub(number, self._translate(statement)).encode())
+        parameters = tuple(values[name] for name in numbers)
+        return self._transaction.rows(self._transaction.queue(sql, parameters))
+
+    def write(self, statement: str, rows: Sequence[Sequence[Any]], /) -> None:
+        numbers = count(1)
+        sql = re.sub(r"\?", lambda _: f"${next(numbers)}", self._translate(statement))
+        for row in rows:
+            self._transaction.queue(sql.encode(), tuple(row))
+
+    def index_texts(self, removed: dict[int, Text], added: dict[int, Text], /) -> None:
+        """Refresh the planner's statistics each time that the index doubles in size.
+
+        PostgreSQL maintains the trigrams itself. Autovacuum would be minutes late.
+        """
+        if len(added) > len(removed):
+            before = read_state(self).items
+            after = before + len(added) - len(removed)
+            if after > 1_000 and after.bit_length() > before.bit_length():
+                self.write(f"ANALYZE {', '.join(TABLES)}", [()])
+
+    def candidates(self, wanted: Text, /) -> tuple[str, dict[str, Any]]:
+        conditions, values = [], {}
+        for column, words in (("title", wanted.title), ("words", wanted.words)):
+            for at, word in enumerate(words.split()):
+                conditions.append(f"{column} LIKE :like{at}")
+                values[f"like{at}"] = "%" + _LIKE_SPECIAL.sub(r"\\\g<0>", word) + "%"
+        if conditions:
+            where = " AND ".join(conditions)
+            return f"SELECT number FROM search_texts WHERE {where}", values
+        # Every descendant's path sorts between these two.
+        end = wanted.category + CATEGORY_SEPARATOR.rstrip() + "!"
+        return (
+            "SELECT number FROM search_items WHERE category BETWEEN :first AND :last",
+            {"first": wanted.category, "last": end},
+        )

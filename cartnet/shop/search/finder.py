@@ -1,0 +1,352 @@
+"""Finds a page of products in the index.
+
+A product matches if one of its variants does. No single plan is fast for every search,
+so :meth:`_Finder._page` tries several, cheapest first. All give the same results.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.shop.search import cursors
+from cartnet.shop.search.cursors import Cursor
+from cartnet.shop.search.schema import (
+    HIDDEN,
+    IN_STOCK,
+    STOCK_MATTERS,
+    VISIBLE,
+    Text,
+)
+from cartnet.shop.search.text import CATEGORY_SEPARATOR, category_path, search_words
+from cartnet.shop.search.updates import group_key
+
+if TYPE_CHECKING:
+    from cartnet.shop.search.calls import FindItemsArgs
+    from cartnet.shop.search.schema import Sql
+
+RESULTS_COUNTED_MAX: Final = 1_000
+"""The number of search results at which counting stops."""
+
+VARIANT_IDS_MAX: Final = 100
+"""The most variants of a product whose ids a search result lists."""
+
+_PLANS: Final = ((False, 250), (False, 2_000), (True, 500))
+"""Each plan tests the next products in the sort order, up to a number. The flag says
+whether it first narrows them down with the text index, which costs time for each hit.
+"""
+
+_EXACT_ID, _IN_TITLE, _ELSEWHERE = range(3)
+"""The classes of relevance."""
+
+
+class Hit(msgspec.Struct):
+    """One result, before its item is read from the catalogue.
+
+    :ivar product: The product's number in the index.
+    :ivar group: The fields of :class:`~cartnet.shop.search.results.Product` that
+        describe its variants.
+    :ivar pictured: The id of a variant that has a picture.
+    """
+
+    item: str
+    product: int
+    cursor: Cursor
+    group: dict[str, Any] = {}
+    pictured: str | None = None
+
+
+class Hits(NamedTuple):
+    """A page of results. ``total`` is one more than the limit if counting stopped."""
+
+    hits: list[Hit]
+    has_more: bool
+    total: int
+
+
+def find(sql: Sql, args: FindItemsArgs) -> Hits:
+    """Return the page of results that the arguments ask for."""
+    return _Finder(sql, args).find()
+
+
+class _Finder:
+    """Builds and runs the queries of one search.
+
+    In the SQL, ``p`` is a product, ``i`` is an item and ``t`` is that item's text.
+    SQLite keeps the order of tables in a ``CROSS JOIN``.
+    """
+
+    def __init__(self, sql: Sql, args: FindItemsArgs) -> None:
+        self._sql = sql
+        self._args = args
+        self._order = args.order
+        self._words = search_words(args.text or "")
+        self._category = category_path(args.category or "")
+        self._lists_variants = bool(args.group or args.ungrouped)
+        self._after = cursors.decode(args.after, args.order) if args.after else None
+        self._values: dict[str, Any] = {
+            **{f"word{at}": word for at, word in enumerate(self._words)},
+            "category": self._category,
+            "below": self._category + CATEGORY_SEPARATOR,
+            "group": group_key(args.group or ""),
+            "max_stock": args.max_stock,
+            "id": (args.text or "").strip(),
+        }
+        self._has_item_filter = bool(
+            self._words or self._category or args.hidden or args.max_stock is not None
+        )
+        # The numbers of all matching products, if they are few.
+        self._matches: list[int] | None = None
+        # The item whose id is the search text, and its product.
+        self._exact: tuple[str, int] | None = None
+
+    def find(self) -> Hits:
+        total, limit = self._count(), self._args.limit
+        if not total:
+            return Hits([], False, 0)
+        if self._words:
+            rows = self._rows(f"SELECT i.id, i.product {self._items('i.id = :id')}")
+            self._exact = rows[0] if rows else None
+        if self._lists_variants:
+            # The cursor's own product may have no further variants.
+            hits = self._variants(self._products(limit + 2), limit + 1)
+        else:
+            hits = self._products(limit + 1)
+            self._describe_groups(hits[:limit])
+        return Hits(hits[:limit], len(hits) > limit, total)
+
+    def _rows(self, statement: str, **values: Any) -> list[Any]:
+        return self._sql.rows(statement, **self._values, **values)
+
+    def _numbers(self, query: str, **values: Any) -> list[int]:
+        """Run a query for a column ``number``. One row is far cheaper than many."""
+        ((joined,),) = self._rows(
+            f"SELECT group_concat(number) FROM ({query}) AS numbers", **values
+        )
+        return list(map(int, joined.split(","))) if joined else []
+
+    # --- Conditions ------------------------------------------------------------------
+
+    def _product_filter(self) -> str:
+        args, conditions = self._args, ["TRUE"]
+        if not args.all:
+            conditions.append(f"p.{VISIBLE}")
+        if args.in_stock and not self._lists_variants:
+            conditions.append(f"p.{IN_STOCK}")
+        if args.group:
+            conditions.append("p.product_key = :group")
+        return " AND ".join(conditions)
+
+    def _item_filter(self) -> list[str]:
+        """Return the conditions that need only an item's own row."""
+        args, conditions = self._args, ["TRUE"]
+        if not args.all:
+            conditions.append(f"i.{VISIBLE}")
+        if args.in_stock and self._lists_variants:
+            conditions.append(f"i.{IN_STOCK}")
+        if args.hidden:
+            conditions.append(f"i.{HIDDEN}")
+        if args.max_stock is not None:
+            conditions.append(f"i.{STOCK_MATTERS} AND i.stock <= :max_stock")
+        if self._category:
+            conditions.append(
+                "(i.category = :category OR instr(i.category, :below) = 1)"
+            )
+        return conditions
+
+    def _items(self, condition: str, column: str = "words", tables: str = "") -> str:
+        """Return ``FROM`` and ``WHERE`` clauses for the matching items.
+
+        :param column: The column that must contain the words.
+        """
+        tables = tables or "search_items i"
+        conditions = [condition, *self._item_filter()]
+        if self._words:
+            tables += " CROSS JOIN search_texts t"
+            conditions.append("t.number = i.number")
+            conditions += [
+                f"instr(t.{column}, :word{at}) > 0" for at in range(len(self._words))
+            ]
+        return f"FROM {tables} WHERE {' AND '.join(conditions)}"
+
+    def _has_variant(self, column: str) -> str:
+        # OFFSET keeps PostgreSQL from turning the test into a join of whole tables.
+        items = self._items("i.product = p.number", column)
+        return f"EXISTS (SELECT 1 {items} LIMIT 1 OFFSET 0)"
+
+    def _candidates(self, column: str) -> tuple[str, str]:
+        """Return tables and a join condition for the items that may match."""
+        if not self._words and not self._category:
+            return "search_items i", "TRUE"
+        words = " ".join(self._words)
+        wanted = Text(
+            words if column == "title" else "",
+            words if column == "words" else "",
+            self._category,
+        )
+        query, values = self._sql.candidates(wanted)
+        self._values |= values
+        return f"({query}) AS c CROSS JOIN search_items i", "i.number = c.number"
+
+    # --- Counting --------------------------------------------------------------------
+
+    def _count(self) -> int:
+        """Count the results up to the limit, and keep the products if that is all."""
+        limit = f"LIMIT {RESULTS_COUNTED_MAX + 1}"
+        condition = self._product_filter()
+        if self._args.group or not (self._has_item_filter or self._lists_variants):
+            tables = "search_products p CROSS JOIN search_items i"
+        else:
+            tables, join = self._candidates("words")
+            tables += " CROSS JOIN search_products p"
+            condition += f" AND {join}"
+        items = self._items(f"{condition} AND p.number = i.product", tables=tables)
+        if self._lists_variants:
+            query = f"SELECT i.product AS number {items} {limit}"
+        elif self._has_item_filter:
+            query = f"SELECT DISTINCT i.product AS number {items} {limit}"
+        else:
+            query = f"SELECT p.number FROM search_products p WHERE {condition} {limit}"
+        numbers = self._numbers(query)
+        if len(numbers) <= RESULTS_COUNTED_MAX:
+            self._matches = numbers
+        return len(numbers)
+
+    # --- Pages of products -----------------------------------------------------------
+
+    def _products(self, limit: int) -> list[Hit]:
+        """Return the next products, going through the classes of relevance in turn."""
+        if self._order != "relevance":
+            return self._page(0, "words", "TRUE", limit)
+        exact = self._exact[1] if self._exact else 0
+        other = f"p.number <> {exact}"
+        first = self._after.rank if self._after else _EXACT_ID
+        hits = []
+        if exact and first == _EXACT_ID:
+            hits += self._select(_EXACT_ID, f"p.number = {exact}", limit)
+        if first <= _IN_TITLE:
+            hits += self._page(_IN_TITLE, "title", other, limit - len(hits))
+        if len(hits) < limit:
+            other += f" AND NOT {self._has_variant('title')}"
+            hits += self._page(_ELSEWHERE, "words", other, limit - len(hits))
+        return hits
+
+    def _page(self, rank: int, column: str, condition: str, limit: int) -> list[Hit]:
+        """Return the next products that match in ``column`` and meet a condition."""
+        condition += f" AND {self._has_variant(column)}"
+        listed = f"p.number IN :numbers AND {condition}"
+        if self._matches is not None:
+            return self._select(rank, listed, limit, numbers=self._matches)
+        if self._args.group or not self._has_item_filter:
+            return self._select(rank, condition, limit)
+        tables, join = self._candidates(column)
+        narrowed = (
+            f"p.number IN (SELECT i.product FROM {tables}"
+            f" WHERE {join} AND {' AND '.join(self._item_filter())})"
+        )
+        for narrows, tested_max in _PLANS:
+            products = self._sorted(rank, narrowed if narrows else "TRUE", tested_max)
+            numbers = self._numbers(f"SELECT p.number {products}")
+            hits = self._select(rank, listed, limit, numbers=numbers)
+            if len(hits) == limit or len(numbers) < tested_max:
+                return hits
+        return self._select(rank, f"{narrowed} AND {condition}", limit)
+
+    @property
+    def _sort_column(self) -> str:
+        return "p.price" if "price" in self._order else "p.name_key"
+
+    def _sorted(self, rank: int, condition: str, limit: int) -> str:
+        """Return the clauses that select the first products after the cursor."""
+        column, after = self._sort_column, self._after
+        beyond, direction = ("<", "DESC") if self._order == "-price" else (">", "ASC")
+        if after and after.rank == rank:
+            self._values |= {"value": after.value, "key": after.key}
+            beyond += "=" if self._lists_variants else ""
+            condition += f" AND ({column}, p.product_key) {beyond} (:value, :key)"
+        return (
+            f"FROM search_products p WHERE {self._product_filter()} AND {condition}"
+            f" ORDER BY {column} {direction}, p.product_key {direction} LIMIT {limit}"
+        )
+
+    def _select(
+        self, rank: int, condition: str, limit: int, **values: Any
+    ) -> list[Hit]:
+        rows = self._rows(
+            f"SELECT p.item, p.number, {self._sort_column}, p.product_key"
+            f" {self._sorted(rank, condition, limit)}",
+            **values,
+        )
+        return [
+            Hit(item, number, Cursor(self._order, rank, value, key))
+            for item, number, value, key in rows
+        ]
+
+    # --- Variants --------------------------------------------------------------------
+
+    def _variants(self, products: list[Hit], limit: int) -> list[Hit]:
+        """Replace each product with its matching variants."""
+        hits: list[Hit] = []
+        for each in products:
+            start = ("", "")
+            if self._after and self._after.key == each.cursor.key:
+                start = self._after.variant or start
+            items = self._items(
+                "i.product = :product AND (i.option_key, i.id) > (:option, :item)"
+            )
+            rows = self._rows(
+                f"SELECT i.option_key, i.id {items}"
+                " ORDER BY i.option_key, i.id LIMIT :limit",
+                product=each.product,
+                option=start[0],
+                item=start[1],
+                limit=limit - len(hits),
+            )
+            hits += [
+                Hit(row[1], each.product, replace(each.cursor, variant=row))
+                for row in rows
+            ]
+            if len(hits) == limit:
+                break
+        return hits
+
+    def _describe_groups(self, hits: list[Hit]) -> None:
+        """Add the details of their variants to the products that have several."""
+        groups = {h.product: h for h in hits if h.cursor.key.startswith(group_key(""))}
+        if not groups:
+            return
+        if self._exact and self._exact[1] in groups:
+            groups[self._exact[1]].item = self._exact[0]
+        included = "TRUE" if self._args.all else VISIBLE
+        same = "FROM search_items WHERE product = s.product AND standing = s.standing"
+        rows = self._rows(
+            "SELECT product, sum(items), sum(stock), max(price), min(pictured) FROM"
+            f" (SELECT product, sum(items) AS items, sum(stock) AS stock,"
+            f" (SELECT max(price) {same}) AS price,"
+            f" (SELECT min(id) {same} AND pictured = 1) AS pictured"
+            f" FROM search_sums s WHERE product IN :products AND {included}"
+            " GROUP BY product, standing) AS sums GROUP BY product",
+            products=list(groups),
+        )
+        small = []
+        for product, variants, stock, price, pictured in rows:
+            if variants > 1:
+                hit = groups[product]
+                hit.pictured = pictured
+                hit.group = {
+                    "variants": variants,
+                    "price_max": price,
+                    "group_stock": stock,
+                }
+                if variants <= VARIANT_IDS_MAX:
+                    small.append(product)
+        rows = self._rows(
+            "SELECT product, id FROM search_items"
+            f" WHERE product IN :products AND {included}",
+            products=small,
+        )
+        for product, item in sorted(rows):
+            group = groups[product].group
+            group["variant_ids"] = (*group.get("variant_ids", ()), item)

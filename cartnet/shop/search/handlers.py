@@ -1,0 +1,128 @@
+"""The inventory group's handlers for search and listing. Any replica can serve them."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Final, TypeVar
+
+import msgspec
+from msgspec.structs import asdict, replace
+from twisted.internet.defer import Deferred
+
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import LINE_BYTES_MAX
+from cartnet.base.timeouts import IterativeSemaphore
+from cartnet.shop.api.errors import read_timed_out
+from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.rules import to_response
+from cartnet.shop.search import finder, listings
+from cartnet.shop.search.indexer import Indexer
+from cartnet.shop.search.results import FoundItems, Product
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.search.schema import Index, Sql
+
+SEARCHES_RUNNING_MAX: Final = 4
+"""The most searches that run at once on one search index."""
+
+SEARCHES_WAITING_MAX: Final = 200
+"""The most searches that wait for one search index. Further ones get ``overloaded``."""
+
+_PAGE_BYTES_MAX: Final = LINE_BYTES_MAX // 2
+
+T = TypeVar("T")
+
+
+class SearchHandlers:
+    """Finds items in the index, and reads their current values from the catalogue.
+
+    Only the cluster's processes can call them; a balancer checks the caller's rights.
+
+    :ivar indexer: Maintains the index.
+    """
+
+    def __init__(self, dispatcher: Dispatcher, index: Index) -> None:
+        self._dispatcher = dispatcher
+        self._slots = IterativeSemaphore(SEARCHES_RUNNING_MAX)
+        self.indexer = Indexer(
+            index, dispatcher.store, dispatcher.environment.clock, dispatcher.logger
+        )
+        dispatcher.add_internal(
+            {
+                "find_items": self._find_items,
+                "list_categories": self._list_categories,
+                "get_stock_summary": self._get_stock_summary,
+                "list_item_ids": self._list_item_ids,
+            }
+        )
+
+    async def _query(self, context: RequestContext, job: Callable[[Sql], T]) -> T:
+        async def run() -> T:
+            await self.indexer.catch_up()
+            if len(self._slots.waiting) >= SEARCHES_WAITING_MAX:
+                raise ApiError("overloaded", "too many searches are waiting: try again")
+            async with self._slots:
+                return await self.indexer.query(job)
+
+        running = Deferred.fromCoroutine(run())
+        return await self._dispatcher.wait_until(
+            context.deadline, running, read_timed_out
+        )
+
+    async def _items(self, context: RequestContext, ids: list[str]) -> dict[str, Item]:
+        def query(tables: Tables) -> dict[str, Item]:
+            return {row.item: to_response(row) for row in view.get_many(tables, ids)}
+
+        reading = self._dispatcher.store.read(query, stale=True)
+        return await self._dispatcher.wait_until(
+            context.deadline, reading, read_timed_out
+        )
+
+    async def _find_items(self, context: RequestContext) -> FoundItems:
+        args = context.args
+        hits, has_more, total = await self._query(
+            context, partial(finder.find, args=args)
+        )
+        ids = [item for hit in hits for item in (hit.item, hit.pictured) if item]
+        items = await self._items(context, list(dict.fromkeys(ids)))
+        # The index may lag, so it never decides whether a customer may see an item.
+        items = {
+            key: item for key, item in items.items() if args.all or not item.hidden
+        }
+        products, length = [], 0
+        for hit in hits:
+            if item := items.get(hit.item):
+                product = Product(**asdict(item), **hit.group)
+                if not item.picture and (sibling := items.get(hit.pictured or "")):
+                    product = replace(product, picture=sibling.picture)
+                products.append(product)
+                length += len(msgspec.json.encode(product))
+            if length > _PAGE_BYTES_MAX and hit is not hits[-1]:
+                has_more = True
+                break
+        return FoundItems(
+            tuple(products),
+            hit.cursor.encode() if has_more else None,
+            min(total, finder.RESULTS_COUNTED_MAX),
+            total > finder.RESULTS_COUNTED_MAX,
+        )
+
+    async def _list_categories(self, context: RequestContext) -> object:
+        return await self._query(
+            context, partial(listings.categories, args=context.args)
+        )
+
+    async def _get_stock_summary(self, context: RequestContext) -> object:
+        job = partial(listings.stock_summary, threshold=context.args.threshold or 0)
+        summary, ids = await self._query(context, job)
+        items = await self._items(context, ids)
+        return replace(summary, lowest=tuple(items[key] for key in ids if key in items))
+
+    async def _list_item_ids(self, context: RequestContext) -> object:
+        return await self._query(context, partial(listings.item_ids, args=context.args))

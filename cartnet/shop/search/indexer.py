@@ -1,0 +1,294 @@
+"""Keeps the index up to date with the catalogue, and rebuilds it when it is damaged.
+
+Each step reads the items that have changed since the last one. If those cannot be
+listed, a pass compares the whole catalogue with the index, one page in each step. The
+index answers during every pass but its first.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Final, TypeVar
+
+import msgspec
+from msgspec.structs import replace
+from twisted.internet.defer import CancelledError, Deferred
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import with_timeout
+from cartnet.replication.objects.group import group_id, original_id
+from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.handlers import require_initialised
+from cartnet.shop.catalogue.rules import to_response
+from cartnet.shop.search.schema import IndexDamaged, State, read_state, write_state
+from cartnet.shop.search.updates import update
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from twisted.internet.interfaces import IDelayedCall, IReactorTime
+    from twisted.logger import Logger
+
+    from cartnet.replication.objects.store import Store
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.search.schema import Index, Sql
+
+INDEX_DELAY_SECONDS: Final = 1.0
+"""The time for which the search index collects changes, unless a search is waiting."""
+
+INDEX_WAIT_SECONDS_MAX: Final = 0.5
+"""The longest that a search waits for the index to catch up with the catalogue."""
+
+INDEX_RETRY_SECONDS_MAX: Final = 300.0
+"""The longest pause before the search index is rebuilt after repeated failures."""
+
+INDEX_PAGE_ITEMS_MAX: Final = 500
+"""The most items that one step of a pass compares with the search index."""
+
+INDEX_CHANGES_MAX: Final = 4_000
+"""The most changed items that the search index takes at once. More start a pass."""
+
+T = TypeVar("T")
+
+
+class _Step(msgspec.Struct):
+    """The data of one step, as read from the catalogue.
+
+    :ivar state: The index's state after the step, apart from its totals.
+    :ivar changed: The changed items, by id; None for a removed one.
+    :ivar page: During a pass, the next items after ``state.pass_after``.
+    """
+
+    state: State
+    changed: dict[str, Item | None]
+    page: list[Item]
+    descriptions: dict[str, str]
+
+
+class Indexer:
+    """Maintains an index in the background, and runs queries on it.
+
+    A failure never spreads to the replica. It is logged, and the index is rebuilt.
+    """
+
+    def __init__(
+        self, index: Index, store: Store, clock: IReactorTime, logger: Logger
+    ) -> None:
+        self._index = index
+        self._store = store
+        self._clock = clock
+        self._logger = logger
+        self._state: State | None = None  # None until the index is open.
+        self._needs_pass = False
+        self._damage: IndexDamaged | None = None
+        self._failures = 0
+        self._is_due = self._is_stepping = self._is_stopped = False
+        self._running: Deferred[None] | None = None
+        self._timer: IDelayedCall | None = None
+        self._rests_until = 0.0
+        # The revision that each waiting query needs.
+        self._waiters: dict[Deferred[None], int] = {}
+
+    def on_applied(self) -> None:
+        """Note that the catalogue may have changed."""
+        if not self._is_due:
+            self._is_due = True
+            self._schedule()
+
+    def stop(self) -> None:
+        """Stop all work and close the index."""
+        self._is_stopped = True
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
+        if self._running is not None:
+            self._running.cancel()
+        self._index.close()
+
+    # --- Queries ---------------------------------------------------------------------
+
+    async def catch_up(self) -> None:
+        """Wait briefly for the index to reach the catalogue's current revision."""
+        revision = await self._store.read(view.revision, stale=True)
+        if not self._has_reached(revision):
+            await self._wait_for(revision)
+
+    async def query(self, job: Callable[[Sql], T]) -> T:
+        """Run a query on the index.
+
+        :raises ApiError: ``unavailable`` while the index is being built.
+        """
+
+        def run(sql: Sql) -> T:
+            if not read_state(sql).is_ready:
+                raise _not_ready()
+            return job(sql)
+
+        if self._state is None or self._damage is not None:
+            raise _not_ready()
+        try:
+            return await self._index.read(run)
+        except IndexDamaged as damage:
+            if self._state is not None:
+                self._damage = damage
+                self.on_applied()
+            raise _not_ready() from None
+
+    def _has_reached(self, revision: int) -> bool:
+        state = self._state
+        if state is None or state.revision < revision:
+            return False
+        # A pass over a large catalogue takes too long to wait for.
+        return state.pass_after is None or state.items > INDEX_CHANGES_MAX
+
+    async def _wait_for(self, revision: int) -> None:
+        if self._rests_until > self._clock.seconds() + INDEX_WAIT_SECONDS_MAX:
+            return
+        reached: Deferred[None] = Deferred()
+        self._waiters[reached] = revision
+        self._is_due = True
+        self._schedule()
+        try:
+            await with_timeout(self._clock, INDEX_WAIT_SECONDS_MAX, reached, _not_ready)
+        except ApiError:
+            return  # Results that lag are better than none.
+        finally:
+            self._waiters.pop(reached, None)
+
+    # --- Scheduling ------------------------------------------------------------------
+
+    def _schedule(self) -> None:
+        """Start the next step, or set the timer for it."""
+        if self._is_stepping or self._is_stopped or not self._is_due:
+            return
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
+        delay = max(0.0, self._rests_until - self._clock.seconds())
+        if self._waiters and not delay:
+            self._start_step()
+            return
+        if not self._waiters and self._state and self._state.pass_after is None:
+            delay = max(delay, INDEX_DELAY_SECONDS)
+        self._timer = self._clock.callLater(delay, self._start_step)
+
+    def _start_step(self) -> None:
+        self._timer = None
+        self._is_due, self._is_stepping = False, True
+        running = Deferred.fromCoroutine(self._run_step())
+        if not running.called:
+            self._running = running
+
+    async def _run_step(self) -> None:
+        started_at = self._clock.seconds()
+        try:
+            state = await self._step()
+        except CancelledError:
+            return
+        except Exception as error:
+            rest = self._on_failure(error)
+            self._is_due = True
+        else:
+            # However many searches wait, following changes takes half the time at most.
+            rest = min(self._clock.seconds() - started_at, INDEX_WAIT_SECONDS_MAX / 10)
+            if state.pass_after is None:
+                self._failures = 0
+            else:
+                rest, self._is_due = 0.0, True
+        self._rests_until = self._clock.seconds() + rest
+        for waiter, revision in list(self._waiters.items()):
+            if self._has_reached(revision) and not waiter.called:
+                waiter.callback(None)
+        self._is_stepping, self._running = False, None
+        self._schedule()
+
+    def _on_failure(self, error: Exception) -> float:
+        """Handle a failed step, and return the number of seconds to pause."""
+        if isinstance(error, ApiError):  # The catalogue or the index is busy or away.
+            return INDEX_WAIT_SECONDS_MAX / 5 if self._waiters else INDEX_DELAY_SECONDS
+        self._failures += 1
+        if isinstance(error, IndexDamaged):
+            self._damage = error
+        else:
+            self._logger.warn("cannot update the search index: {why!r}", why=error)
+        return min(2.0 ** min(self._failures - 1, 30) - 1, INDEX_RETRY_SECONDS_MAX)
+
+    # --- Steps -----------------------------------------------------------------------
+
+    async def _step(self) -> State:
+        if self._damage is not None:
+            self._logger.warn("rebuilding the search index: {why}", why=self._damage)
+            self._state = None
+            await self._index.discard()
+            self._damage = None
+        if self._state is None:
+            self._needs_pass = await self._index.open()
+        before = await self._index.read(read_state)
+        query = require_initialised(partial(_read_step, before, self._needs_pass))
+        step = await self._store.read(query, stale=True)
+        if step.state == before and before.pass_after is None:
+            self._state = before
+        else:
+            self._state = await self._index.write(partial(_write_step, before, step))
+            self._needs_pass = False
+            if self._state.is_ready and not before.is_ready:
+                self._logger.info("the search index is ready")
+        return self._state
+
+
+def _read_step(before: State, needs_pass: bool, tables: Tables) -> _Step:
+    """Read the changes since the state ``before``, and the next page of a pass."""
+    state = replace(
+        before,
+        origin=original_id(tables),
+        history=f"{group_id(tables)} {view.reloaded_at(tables)}",
+        revision=view.revision(tables),
+    )
+    if before.origin not in ("", state.origin):
+        # Report this from the write, as a read of the catalogue must not fail.
+        return _Step(state, {}, [], {})
+    changed = None
+    if state.history == before.history and state.revision >= before.revision:
+        changed = view.changed_since(tables, before.revision, INDEX_CHANGES_MAX)
+    if changed is None or needs_pass:
+        state.pass_after = ""
+    changed, page = changed or [], []
+    if state.pass_after is not None:
+        page = view.page(tables, state.pass_after, INDEX_PAGE_ITEMS_MAX)
+    return _Step(
+        state,
+        {row.item: None if row.removed else to_response(row) for row in changed},
+        [to_response(row) for row in page],
+        view.descriptions(tables, [row.item for row in (*changed, *page)]),
+    )
+
+
+def _write_step(before: State, step: _Step, sql: Sql) -> State:
+    """Write a step to the index, and return the index's new state."""
+    state, items = replace(step.state), dict(step.changed)
+    if before.origin not in ("", state.origin):
+        raise IndexDamaged("it belongs to another shop")
+    if read_state(sql) != before:
+        raise ApiError("unavailable", "another process is updating the search index")
+    if state.pass_after is not None:
+        rows = sql.rows(
+            "SELECT id FROM search_items WHERE id > :after ORDER BY id LIMIT :limit",
+            after=state.pass_after,
+            limit=INDEX_PAGE_ITEMS_MAX,
+        )
+        indexed = [item for (item,) in rows]
+        # Both lists are complete only up to the end of the shorter one.
+        ends = [step.page[-1].id] if step.page else []
+        ends += indexed[INDEX_PAGE_ITEMS_MAX - 1 :]
+        end = state.pass_after = min(ends, default=None)
+        items |= {item: None for item in indexed if end is None or item <= end}
+        items |= {item.id: item for item in step.page if end and item.id <= end}
+        state.is_ready |= end is None
+    update(sql, state, items, step.descriptions)
+    write_state(sql, state)
+    return state
+
+
+def _not_ready() -> ApiError:
+    return ApiError("unavailable", "the search index is being built: try again shortly")

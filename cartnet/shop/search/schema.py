@@ -1,0 +1,181 @@
+"""The tables of the index, and the interfaces that its two engines implement."""
+
+from __future__ import annotations
+
+from enum import IntEnum
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar
+
+import msgspec
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+
+T = TypeVar("T")
+
+LAYOUT: Final = 1
+"""Increase this with any change to the tables or the tokens. Indexes then rebuild."""
+
+TABLES: Final = {
+    "search_state": "number {key}, state {text}",
+    "search_items": (
+        "number {key}, product {integer}, id {text}, id_hash {integer},"
+        " standing {integer}, price {integer}, stock {integer}, tracked {integer},"
+        " pictured {integer}, category {text}, option_key {text}"
+    ),
+    # Texts have their own table, because many queries read many item rows.
+    "search_texts": "number {key}, title {text}, words {text}",
+    # The standing, price and item are those of the variant that stands for the product.
+    "search_products": (
+        "number {key}, product_key {text}, name_key {text}, standing {integer},"
+        " price {integer}, item {text}"
+    ),
+    # Sums over a product's variants, so that no request reads all of a large group.
+    "search_sums": (
+        "product {integer}, standing {integer}, category {text}, items {integer},"
+        " stock {integer}, PRIMARY KEY (product, standing, category)"
+    ),
+    "search_categories": (
+        "path {text}, parent {text}, sort_key {text}, products {integer},"
+        " visible {integer}, PRIMARY KEY (path)"
+    ),
+}
+"""The columns of each table. An engine fills in its types."""
+
+
+class Standing(IntEnum):
+    """An item's availability. The variant with the lowest stands for its product."""
+
+    IN_STOCK = 0
+    SOLD_OUT = 1
+    HIDDEN = 2
+    HIDDEN_SOLD_OUT = 3
+
+
+VISIBLE: Final = f"standing < {Standing.HIDDEN:d}"
+HIDDEN: Final = f"standing >= {Standing.HIDDEN:d}"
+IN_STOCK: Final = f"standing IN ({Standing.IN_STOCK:d}, {Standing.HIDDEN:d})"
+STOCK_MATTERS: Final = f"{VISIBLE} AND tracked = 1"
+
+INDEXES: Final = (
+    "UNIQUE INDEX search_by_id ON search_items (id)",
+    "INDEX search_by_product ON search_items (product, standing, price, id)",
+    "INDEX search_by_option ON search_items (product, option_key, id)",
+    "INDEX search_pictured ON search_items (product, standing, id) WHERE pictured = 1",
+    f"INDEX search_by_hash ON search_items (id_hash, id) WHERE {VISIBLE}",
+    f"INDEX search_by_stock ON search_items (stock, id) WHERE {STOCK_MATTERS}",
+    f"INDEX search_hidden ON search_items (number) WHERE {HIDDEN}",
+    "UNIQUE INDEX search_by_key ON search_products (product_key)",
+    "INDEX search_by_name ON search_products (name_key, product_key, standing)",
+    "INDEX search_by_price ON search_products (price, product_key, standing)",
+    "INDEX search_by_path ON search_categories (sort_key, path)",
+    "INDEX search_by_parent ON search_categories (parent, sort_key, path)",
+)
+
+
+class State(msgspec.Struct):
+    """The index's progress and totals. It is written with each change to the index.
+
+    :ivar origin: The id of the inventory group that it was derived from.
+    :ivar history: Changes whenever the catalogue's changes cannot be followed.
+    :ivar revision: The catalogue's revision up to which it has followed the changes.
+    :ivar pass_after: During a pass over the whole catalogue, the last id compared.
+    :ivar is_ready: Whether a pass has ever been completed.
+    :ivar last_number: The number of the newest item row. Numbers are never reused.
+    """
+
+    layout: int = LAYOUT
+    origin: str = ""
+    history: str = ""
+    revision: int = 0
+    pass_after: str | None = None
+    is_ready: bool = False
+    last_number: int = 0
+    items: int = 0
+    products: int = 0
+    hidden: int = 0
+    units: int = 0
+    sold_out: int = 0
+
+
+class IndexDamaged(Exception):
+    """The index is damaged, missing or not this catalogue's, and must be rebuilt."""
+
+
+class Text(msgspec.Struct, frozen=True):
+    """The searchable text of an item, or the part of it that a search asks for.
+
+    :ivar title: The folded words of its name and its group's name.
+    :ivar words: All its folded words.
+    :ivar category: The path of its category, or "".
+    """
+
+    title: str
+    words: str
+    category: str
+
+
+class Sql(Protocol):
+    """One transaction on the index. Statements are in SQLite's dialect."""
+
+    def rows(self, statement: str, /, **values: Any) -> list[Any]:
+        """Run a query with ``:name`` parameters. ``IN :name`` takes a list."""
+
+    def write(self, statement: str, rows: Sequence[Sequence[Any]], /) -> None:
+        """Run a statement with ``?`` parameters once for each row."""
+
+    def index_texts(self, removed: dict[int, Text], added: dict[int, Text], /) -> None:
+        """Update the engine's own text index. The keys are item numbers."""
+
+    def candidates(self, wanted: Text, /) -> tuple[str, dict[str, Any]]:
+        """Return a query for the ``number`` of each item that may have this text.
+
+        It may also give other items. The query comes with its parameters.
+        """
+
+
+class Index(Protocol):
+    """The storage of the index.
+
+    Its methods raise :class:`IndexDamaged`, or ``ApiError`` for a passing failure.
+    """
+
+    async def open(self) -> bool:
+        """Create the tables if there are none. It may be called again after a failure.
+
+        :return: whether the catalogue may have been replaced without the index.
+        """
+
+    async def read(self, job: Callable[[Sql], T]) -> T:
+        """Run a job on a consistent snapshot."""
+
+    async def write(self, job: Callable[[Sql], T]) -> T:
+        """Run a job in a transaction, while no other job writes."""
+
+    async def discard(self) -> None:
+        """Delete the index. :meth:`open` must be called next."""
+
+    def close(self) -> None:
+        """Release all resources. No calls follow."""
+
+
+def read_state(sql: Sql) -> State:
+    """Return the index's state.
+
+    :raises IndexDamaged: if it is unreadable, or was written by another release.
+    """
+    rows = sql.rows("SELECT state FROM search_state")
+    try:
+        state = msgspec.json.decode(rows[0][0], type=State) if rows else State()
+    except (msgspec.MsgspecError, TypeError):
+        raise IndexDamaged("its state is unreadable") from None
+    if state.layout != LAYOUT:
+        raise IndexDamaged("it was written by another release")
+    return state
+
+
+def write_state(sql: Sql, state: State) -> None:
+    sql.write(
+        "INSERT INTO search_state VALUES (1, ?)"
+        " ON CONFLICT (number) DO UPDATE SET state = excluded.state",
+        [(msgspec.json.encode(state).decode(),)],
+    )

@@ -1,0 +1,236 @@
+"""The index in an SQLite file beside an inventory replica.
+
+FTS5's own trigram tokenizer cannot find words of one or two characters, which are the
+usual ones in Chinese and Japanese. So this module makes the tokens: every run of one to
+three characters of each word, and one token for each category above the item.
+"""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from functools import lru_cache, partial
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+from zlib import crc32
+
+import msgspec
+from twisted.internet.defer import CancelledError, DeferredList
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.search.schema import INDEXES, TABLES, IndexDamaged
+from cartnet.shop.search.text import path_and_ancestors
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+    from pathlib import Path
+
+    from twisted.internet.defer import Deferred
+
+    from cartnet.base.environment import Disk, Worker
+    from cartnet.shop.search.schema import Sql, Text
+
+T = TypeVar("T")
+
+_SUFFIX: Final = ".search.db"
+
+_RUN: Final = 3
+
+_TYPES: Final = {
+    "key": "INTEGER PRIMARY KEY",
+    "integer": "INTEGER NOT NULL",
+    "text": "TEXT NOT NULL",
+}
+_CREATE: Final = (
+    *(
+        f"CREATE TABLE {name} ({columns.format_map(_TYPES)})"
+        f"{'' if '{key}' in columns else ' WITHOUT ROWID'}"
+        for name, columns in TABLES.items()
+    ),
+    *(f"CREATE {index}" for index in INDEXES),
+    "CREATE VIRTUAL TABLE search_tokens USING fts5"
+    "(tokens, content='', columnsize=0, detail=none, tokenize=ascii)",
+)
+
+_LIST: Final = re.compile(r"\bIN (:\w+)")
+
+_AS_LETTERS: Final = {
+    code: code + 0xFEE0 for code in range(0x21, 0x7F) if not chr(code).isalnum()
+}
+"""Maps ASCII punctuation to its full-width forms, which FTS5 treats as letters."""
+
+_DAMAGE: Final = re.compile(
+    "malformed|corrupt|not a database|no such (table|column)|disk I/O|unable to open"
+    "|vtable constructor|file format|not decode"
+)
+"""Matches the errors of a query that are the fault of the file, not of the query."""
+
+
+def index_path(database: Path) -> Path:
+    """Return the path of the index that belongs to a replica's database."""
+    return database.with_name(database.name.removesuffix(".db") + _SUFFIX)
+
+
+def is_index(path: Path) -> bool:
+    """Return whether a database file is a search index, and not a replica's."""
+    return path.name.endswith(_SUFFIX)
+
+
+class SqliteIndex:
+    """Implements :class:`~cartnet.shop.search.schema.Index`.
+
+    One thread writes and another reads, so a build does not delay searches.
+    """
+
+    def __init__(self, disk: Disk, path: Path) -> None:
+        self._disk = disk
+        self._path = path
+        self._writer: Worker | None = None
+        self._reader: Worker | None = None
+
+    async def open(self) -> bool:
+        if self._writer is None:
+            self._writer = self._disk.open(self._path, read_only=False)
+        await self._run(self._writer, _create, writes=True)
+        if self._reader is None:
+            self._reader = self._disk.open(self._path, read_only=True)
+        return True
+
+    async def read(self, job: Callable[[Sql], T]) -> T:
+        return await self._run(self._reader, partial(_transact, job), writes=False)
+
+    async def write(self, job: Callable[[Sql], T]) -> T:
+        if not self._disk.exists(self._path):
+            raise IndexDamaged("its file was deleted")
+        return await self._run(self._writer, partial(_transact, job), writes=True)
+
+    async def _run(
+        self, worker: Worker | None, job: Callable[[Any], T], *, writes: bool
+    ) -> T:
+        if worker is None:
+            raise ApiError("unavailable", "the search index is closed: try again")
+        try:
+            result: T = await worker.run(job)
+        except (ApiError, CancelledError, IndexDamaged):
+            raise
+        except Exception as error:
+            # This includes a full disk, where the replica needs the space more.
+            if writes or _DAMAGE.search(str(error)):
+                raise IndexDamaged(str(error)) from error
+            raise
+        return result
+
+    async def discard(self) -> None:
+        await self._close()
+        self._disk.remove(self._path)
+
+    def close(self) -> None:
+        for worker in (self._reader, self._writer):
+            if worker is not None:
+                worker.interrupt()
+        self._close()
+
+    def _close(self) -> Deferred[Any]:
+        workers = [each for each in (self._reader, self._writer) if each is not None]
+        self._reader = self._writer = None
+        return DeferredList([each.close() for each in workers], consumeErrors=True)
+
+
+def _create(connection: Any) -> None:
+    def create(sql: Sql) -> None:
+        if not sql.rows("SELECT 1 FROM sqlite_master"):
+            for statement in _CREATE:
+                sql.rows(statement)
+
+    # A power cut may lose the last changes. The index then follows them again.
+    connection.cursor().execute("PRAGMA synchronous = NORMAL")
+    _transact(create, connection)
+
+
+def _transact(job: Callable[[Sql], T], connection: Any) -> T:
+    cursor = connection.cursor()
+    cursor.execute("BEGIN")
+    try:
+        result = job(_Sql(cursor))
+        cursor.execute("COMMIT")
+    except Exception:
+        with suppress(Exception):  # Some errors end the transaction themselves.
+            cursor.execute("ROLLBACK")
+        raise
+    return result
+
+
+class _Sql:
+    """Implements :class:`~cartnet.shop.search.schema.Sql`."""
+
+    def __init__(self, cursor: Any) -> None:
+        self._cursor = cursor
+
+    def rows(self, statement: str, /, **values: Any) -> list[Any]:
+        for name, value in values.items():
+            if isinstance(value, list):
+                values[name] = msgspec.json.encode(value).decode()
+        statement = _LIST.sub(r"IN (SELECT value FROM json_each(\1))", statement)
+        rows: list[Any] = self._cursor.execute(statement, values).fetchall()
+        return rows
+
+    def write(self, statement: str, rows: Sequence[Sequence[Any]], /) -> None:
+        if rows:
+            self._cursor.executemany(statement, rows)
+
+    def index_texts(self, removed: dict[int, Text], added: dict[int, Text], /) -> None:
+        # FTS5 writes a segment whenever the row numbers stop ascending.
+        self.write(
+            "INSERT INTO search_tokens (search_tokens, rowid, tokens)"
+            " VALUES ('delete', ?, ?)",
+            [(number, _tokens(removed[number])) for number in sorted(removed)],
+        )
+        self.write(
+            "INSERT INTO search_tokens (rowid, tokens) VALUES (?, ?)",
+            [(number, _tokens(added[number])) for number in sorted(added)],
+        )
+
+    def candidates(self, wanted: Text, /) -> tuple[str, dict[str, Any]]:
+        tokens = [
+            f"{prefix}{word[at : at + _RUN]}"
+            for prefix, words in (("title", wanted.title), ("", wanted.words))
+            for word in words.translate(_AS_LETTERS).split()
+            for at in range(max(1, len(word) - _RUN + 1))
+        ]
+        if wanted.category:
+            tokens.append(_category_token(wanted.category))
+        return (
+            "SELECT rowid AS number FROM search_tokens(:tokens)",
+            {"tokens": " ".join(f'"{token}"' for token in dict.fromkeys(tokens))},
+        )
+
+
+def _tokens(text: Text) -> str:
+    return " ".join(
+        [
+            *[_runs("title", word) for word in text.title.split()],
+            *[_runs("", word) for word in text.words.split()],
+            *map(_category_token, path_and_ancestors(text.category)),
+        ]
+    )
+
+
+def _runs(prefix: str, word: str) -> str:
+    """Return a word's tokens. Only short words are cached, to bound the memory."""
+    return (_cached_runs if len(word) <= 16 else _make_runs)(prefix, word)
+
+
+def _make_runs(prefix: str, word: str) -> str:
+    word = word.translate(_AS_LETTERS)
+    runs = [
+        word[at : at + length]
+        for length in range(1, _RUN + 1)
+        for at in range(len(word) - length + 1)
+    ]
+    return prefix + f" {prefix}".join(dict.fromkeys(runs))
+
+
+_cached_runs: Final = lru_cache(20_000)(_make_runs)
+
+
+def _category_token(path: str) -> str:
+    return f"category{crc32(path.encode())}"

@@ -1,0 +1,275 @@
+"""Writes items to the index, changing only the rows that differ."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from typing import TYPE_CHECKING, Final, NamedTuple
+from zlib import crc32
+
+from cartnet.shop.search.schema import Standing, Text
+from cartnet.shop.search.text import (
+    CATEGORY_SEPARATOR,
+    category_key,
+    category_path,
+    fold,
+    name_key,
+    option_key,
+    path_and_ancestors,
+)
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+
+    from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.search.schema import Sql, State
+
+SEARCHED_DESCRIPTION_CHARACTERS_MAX: Final = 200
+"""The length of the beginning of an item's description that a search covers."""
+
+
+class _Entry(NamedTuple):
+    """Everything that the index stores about an item."""
+
+    standing: int
+    price: int
+    stock: int
+    tracked: int
+    pictured: int
+    category: str
+    option_key: str
+    product_key: str
+    title: str
+    words: str
+
+    @property
+    def text(self) -> Text:
+        return Text(self.title, self.words, self.category)
+
+
+class _Change(NamedTuple):
+    """An item's old and new entry. ``number`` is that of its old row, or 0."""
+
+    id: str
+    number: int
+    old: _Entry | None
+    new: _Entry | None
+
+
+def id_hash(item: str) -> int:
+    """Return the 32-bit hash that assigns an item to a part of the sitemap."""
+    return crc32(item.encode())
+
+
+def group_key(group: str) -> str:
+    """Return the key of the product that a group of variants forms."""
+    return f"g{group}"
+
+
+def _entry(item: Item, description: str) -> _Entry:
+    title = fold(f"{item.name} {item.group or ''}")
+    category = category_path(item.category or "")
+    rest = (
+        item.id,
+        item.option or "",
+        *(item.options or {}).values(),
+        category,
+        description[:SEARCHED_DESCRIPTION_CHARACTERS_MAX],
+    )
+    standing = Standing.HIDDEN if item.hidden else Standing.IN_STOCK
+    return _Entry(
+        standing + (item.stock <= 0),
+        item.price,
+        item.stock,
+        int(item.track_stock),
+        int(bool(item.group and item.picture)),
+        category,
+        option_key(item.option or item.name) if item.group else "",
+        group_key(item.group) if item.group else f"i{item.id}",
+        title,
+        " ".join(dict.fromkeys(f"{title} {fold(' '.join(rest))}".split())),
+    )
+
+
+def update(
+    sql: Sql,
+    state: State,
+    items: Mapping[str, Item | None],
+    descriptions: Mapping[str, str],
+) -> None:
+    """Store items, delete those that map to None, and update ``state``'s totals."""
+    changes = _compare(sql, items, descriptions)
+    if not changes:
+        return
+    keys = {entry.product_key for each in changes for entry in each[2:] if entry}
+    known = sql.rows(
+        "SELECT product_key, number, name_key FROM search_products"
+        " WHERE product_key IN :keys",
+        keys=sorted(keys),
+    )
+    products = {key: number for key, number, _ in known}
+    names = {key: name for key, _, name in known}
+    # An order usually changes nothing but the stock, which moves no product in a list.
+    moved = []
+    restocked = []
+    for change in changes:
+        old, new = change.old, change.new
+        if old and new and new == old._replace(stock=new.stock):
+            restocked.append((new.stock, change.number))
+        else:
+            moved.append(change)
+        if new and (item := items[change.id]):
+            names[new.product_key] = name_key(item.group or item.name)
+        _count(state, old, -1)
+        _count(state, new, 1)
+    sql.write("UPDATE search_items SET stock = ? WHERE number = ?", restocked)
+    _replace_items(sql, state, moved, products)
+    keys = {entry.product_key for each in moved for entry in each[2:] if entry}
+    _replace_products(sql, [(products[key], key, names[key]) for key in sorted(keys)])
+    _update_sums(sql, state, changes, products)
+
+
+def _compare(
+    sql: Sql, items: Mapping[str, Item | None], descriptions: Mapping[str, str]
+) -> list[_Change]:
+    rows = sql.rows(
+        "SELECT i.id, i.number, i.standing, i.price, i.stock, i.tracked, i.pictured,"
+        " i.category, i.option_key, p.product_key, t.title, t.words"
+        " FROM search_items i CROSS JOIN search_products p CROSS JOIN search_texts t"
+        " WHERE i.id IN :ids AND p.number = i.product AND t.number = i.number",
+        ids=list(items),
+    )
+    stored = {row[0]: (row[1], _Entry(*row[2:])) for row in rows}
+    changes = []
+    for item_id, item in items.items():
+        number, old = stored.get(item_id, (0, None))
+        new = None if item is None else _entry(item, descriptions.get(item_id, ""))
+        if new != old:
+            changes.append(_Change(item_id, number, old, new))
+    return changes
+
+
+def _count(state: State, entry: _Entry | None, sign: int) -> None:
+    if entry is not None:
+        state.items += sign
+        state.hidden += sign * (entry.standing >= Standing.HIDDEN)
+        state.sold_out += sign * (entry.standing == Standing.SOLD_OUT)
+        state.units += sign * entry.stock * entry.tracked
+
+
+def _replace_items(
+    sql: Sql, state: State, changes: Iterable[_Change], products: dict[str, int]
+) -> None:
+    """Replace the items' rows, and add the numbers of new products to ``products``."""
+    deleted, inserted = [], []
+    old_texts: dict[int, Text] = {}
+    new_texts: dict[int, Text] = {}
+    for item, old_number, old, new in changes:
+        number = old_number
+        keeps_text = (
+            old and new and (old.text, old.product_key) == (new.text, new.product_key)
+        )
+        if old:
+            deleted.append((number,))
+            if not keeps_text:
+                old_texts[number] = old.text
+        if new:
+            if not keeps_text:
+                number = state.last_number = state.last_number + 1
+                new_texts[number] = new.text
+            # A new product takes the number of its first item, which is new as well.
+            product = products.setdefault(new.product_key, number)
+            inserted.append((number, product, item, id_hash(item), *new[:7]))
+    sql.write("DELETE FROM search_items WHERE number = ?", deleted)
+    sql.write(
+        "INSERT INTO search_items VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", inserted
+    )
+    sql.write("DELETE FROM search_texts WHERE number = ?", [(n,) for n in old_texts])
+    sql.write(
+        "INSERT INTO search_texts VALUES (?, ?, ?)",
+        [(number, text.title, text.words) for number, text in new_texts.items()],
+    )
+    sql.index_texts(old_texts, new_texts)
+
+
+def _replace_products(sql: Sql, products: list[tuple[int, str, str]]) -> None:
+    """Choose the variant that stands for each product. One without any is deleted."""
+    sql.write(
+        "DELETE FROM search_products WHERE number = ?", [row[:1] for row in products]
+    )
+    sql.write(
+        "INSERT INTO search_products"
+        " SELECT product, CAST(? AS TEXT), CAST(? AS TEXT), standing, price, id"
+        " FROM search_items WHERE product = ? ORDER BY standing, price, id LIMIT 1",
+        [(key, name, number) for number, key, name in products],
+    )
+
+
+def _update_sums(
+    sql: Sql, state: State, changes: Iterable[_Change], products: Mapping[str, int]
+) -> None:
+    """Update the sums over each product's variants, and the categories' counts."""
+    rows = sql.rows(
+        "SELECT product, standing, category, items, stock FROM search_sums"
+        " WHERE product IN :products",
+        products=list(products.values()),
+    )
+    before = {row[:3]: row[3:] for row in rows}
+    sums = dict(before)
+    for change in changes:
+        for entry, sign in ((change.old, -1), (change.new, 1)):
+            if entry:
+                key = (products[entry.product_key], entry.standing, entry.category)
+                items, stock = sums.get(key, (0, 0))
+                sums[key] = (items + sign, stock + sign * entry.stock)
+    after = {key: values for key, values in sums.items() if values[0]}
+    sql.write(
+        "DELETE FROM search_sums WHERE product = ? AND standing = ? AND category = ?",
+        [key for key in before if key not in after],
+    )
+    sql.write(
+        "INSERT INTO search_sums VALUES (?, ?, ?, ?, ?)"
+        " ON CONFLICT (product, standing, category)"
+        " DO UPDATE SET items = excluded.items, stock = excluded.stock",
+        [(*key, *values) for key, values in after.items() if before.get(key) != values],
+    )
+    if before.keys() != after.keys():
+        state.products += len({key[0] for key in after})
+        state.products -= len({key[0] for key in before})
+        _update_categories(sql, before, after)
+
+
+def _update_categories(
+    sql: Sql,
+    before: Iterable[tuple[int, int, str]],
+    after: Iterable[tuple[int, int, str]],
+) -> None:
+    products: Counter[str] = Counter()
+    visible: Counter[str] = Counter()
+    for sums, sign in ((before, -1), (after, 1)):
+        is_visible: dict[tuple[int, str], bool] = defaultdict(bool)
+        for product, standing, category in sums:
+            for path in path_and_ancestors(category):
+                is_visible[product, path] |= standing < Standing.HIDDEN
+        for (_, path), shown in is_visible.items():
+            products[path] += sign
+            visible[path] += sign * shown
+    paths = [path for path in sorted(products) if products[path] or visible[path]]
+    sql.write(
+        "INSERT INTO search_categories AS c VALUES (?, ?, ?, ?, ?) ON CONFLICT (path)"
+        " DO UPDATE SET products = c.products + excluded.products,"
+        " visible = c.visible + excluded.visible",
+        [
+            (
+                path,
+                path.rpartition(CATEGORY_SEPARATOR)[0],
+                category_key(path),
+                products[path],
+                visible[path],
+            )
+            for path in paths
+        ],
+    )
+    sql.write(
+        "DELETE FROM search_categories WHERE path = ? AND products = 0",
+        [(path,) for path in paths if products[path] < 0],
+    )

@@ -1,0 +1,60 @@
+"""A disk for search indexes, whose files are in memory and whose jobs run at once."""
+
+from __future__ import annotations
+
+import sqlite3
+import weakref
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from twisted.internet.defer import Deferred, execute, succeed
+
+INDEX_PATH = Path("it0.search.db")
+
+
+class MemoryFile:
+    """A database in memory, which is also the worker for it."""
+
+    def __init__(self) -> None:
+        self.connection = sqlite3.connect(
+            ":memory:", isolation_level=None, check_same_thread=False
+        )
+        # The garbage collector may close the connection on any thread.
+        weakref.finalize(self, self.connection.close)
+
+    def run(self, job: Callable[[Any], Any]) -> Deferred[Any]:
+        return execute(job, self.connection)
+
+    def interrupt(self) -> None:
+        """Do nothing, because no job runs in the background."""
+
+    def close(self) -> Deferred[None]:
+        return succeed(None)
+
+
+class MemoryDisk:
+    """Implements ``Disk``, without join markers."""
+
+    def __init__(self) -> None:
+        self.files: dict[Path, MemoryFile] = {}
+
+    def open(self, path: Path, *, read_only: bool) -> MemoryFile:
+        if path not in self.files:
+            self.files[path] = MemoryFile()
+        return self.files[path]
+
+    def exists(self, path: Path) -> bool:
+        return path in self.files
+
+    def remove(self, path: Path) -> None:
+        self.files.pop(path, None)
+
+    def write_join_marker(self, path: Path, epoch: int) -> None:
+        raise AssertionError("a search index has no join marker")
+
+    def read_join_marker(self, path: Path) -> int | None:
+        raise AssertionError("a search index has no join marker")
+
+    def yield_to_threads(self) -> None:
+        """Do nothing, because there is only one thread."""
