@@ -71,6 +71,12 @@ class Disk(Protocol):
     def open(self, path: Path, *, read_only: bool) -> Worker:
         """Open the database at ``path``, creating it unless ``read_only`` is set."""
 
+    def exists(self, path: Path) -> bool:
+        """Return whether there is a database at ``path``."""
+
+    def remove(self, path: Path) -> None:
+        """Delete the database at ``path``, if there is one. It must not be open."""
+
     def write_join_marker(self, path: Path, epoch: int) -> None:
         """Durably mark the database ``path`` as one that must join an existing group.
 

@@ -17,6 +17,7 @@ Read in this order::
     change_notifier.py  LISTEN and NOTIFY between the shop's processes
     leader_election.py  elects the process that runs the background jobs
     pictures.py         the picture store
+    search_index.py     the tables from which searches are answered
     bulk.py             reads and writes whole tables, for ``cartnet copy``
     gateway/            a stateless balancer in front of the database
 """

@@ -43,6 +43,10 @@ _LOADERS: Final[dict[int, Callable[[bytes], Any]]] = {
 """Converters for column values, by type OID. All other types are read as text."""
 
 
+class Unprepared(bytes):
+    """SQL that is planned anew each time, instead of being prepared."""
+
+
 class DatabaseLost(Exception):
     """The connection was lost, or could not be opened.
 
@@ -138,7 +142,7 @@ class DatabaseConnection:
         can_prepare = (
             not self.pooled and self._prepared_count < DATABASE_STATEMENTS_PREPARED_MAX
         )
-        if name is None and can_prepare:
+        if name is None and can_prepare and not isinstance(sql, Unprepared):
             self._prepared_count += 1
             name = self._prepared[sql] = b"s%d" % self._prepared_count
             self._pgconn.send_prepare(name, sql)

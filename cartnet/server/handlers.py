@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.missing_shards import ShardCheck
     from cartnet.shop.catalogue.cache import CatalogueCache
     from cartnet.shop.pictures.replica import PictureReplica
+    from cartnet.shop.search.schema import Index
     from cartnet.shop.settings.cache import SettingsCache
 
 
@@ -38,6 +39,7 @@ def make_handlers(
     reset_mailer: MailLink | None = None,
     leader_jobs: LeaderTask | None = None,
     shard_check: ShardCheck | None = None,
+    search_index: Index | None = None,
     pictures: PictureReplica | None = None,
 ) -> RequestHandler:
     """Create the call handlers of the group that ``store`` belongs to.
@@ -51,6 +53,7 @@ def make_handlers(
     :param reset_mailer: sends a shard's password reset mails.
     :param leader_jobs: the jobs that the inventory runs while it is the leader.
     :param shard_check: reports to a balancer the shards that the configuration lacks.
+    :param search_index: the storage of the inventory's search index.
     :param pictures: an inventory replica's copy of the pictures.
     """
     topology, timeout = configuration.topology, configuration.timing.request_timeout
@@ -112,6 +115,7 @@ def make_handlers(
                 receivers=configuration.subscriber_names,
                 shop=configuration.shop,
                 has_stripe=environment.stripe is not None,
+                search_index=search_index,
                 pictures=pictures,
             )
         case other:

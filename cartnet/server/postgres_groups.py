@@ -19,6 +19,7 @@ from cartnet.postgres.leader_election import LeaderElection
 from cartnet.postgres.pictures import DatabasePictureStore
 from cartnet.postgres.pool import ConnectionPool
 from cartnet.postgres.schema import ShardMismatch, create
+from cartnet.postgres.search_index import DatabaseIndex
 from cartnet.postgres.store import DatabaseStore
 from cartnet.replication.storage.folders import make_folder
 from cartnet.server.background_jobs import make_leader_jobs, make_reset_mailer
@@ -132,6 +133,7 @@ class DatabaseGroups:
                 logger,
                 on_fatal_error,
                 reset_mailer=reset_mailer,
+                search_index=DatabaseIndex(pool, topology.inventory.name, logger),
             )
         self.directory = self._stores[topology.balancers.name]
         self.balancers = self._calls[topology.balancers.name]

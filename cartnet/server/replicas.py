@@ -29,6 +29,7 @@ from cartnet.shop.accounts.passwords import Argon2Hasher, Hasher, Passwords
 from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.search.sqlite_index import SqliteIndex, index_path
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.file_warning import FileWarning
 from cartnet.supervisor.health import ProcessHealth
@@ -219,6 +220,9 @@ class ReplicaFactory:
                 on_fatal_error,
                 reset_mailer=reset_mailer,
                 leader_jobs=leader_jobs,
+                search_index=SqliteIndex(
+                    environment.disk, index_path(self._plan.database(name))
+                ),
                 pictures=pictures,
                 shard_check=self._shard_check,
             )

@@ -5,6 +5,7 @@ Read in this order::
     accounts/       accounts, sessions, passwords and staff rights
     catalogue/      items, stock, and spreadsheet imports
     pictures/       product pictures and their thumbnails
+    search/         search and listing, from an index of the catalogue
     carts/          shopping carts
     settings/       the shop's settings
     addresses/      postal addresses

@@ -517,13 +517,15 @@ def _backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def _restore(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.shop.search.sqlite_index import is_index
     from cartnet.tools.audit import audited
     from cartnet.tools.backup import live_shop, restore
 
     try:
         with audited(configuration.logs, _warn, "restore", file=str(parsed.file)):
             # If the folder has replica files, the restore fails with a clearer error.
-            if parsed.data is None and not any(configuration.data.glob("*.db")):
+            databases = configuration.data.glob("*.db")
+            if parsed.data is None and all(map(is_index, databases)):
                 live_shop.refuse_if_running(configuration)
             restored = restore.restore(
                 configuration,

@@ -20,6 +20,7 @@ from cartnet.shop.api.inventory_handlers import InventoryHandlers
 from cartnet.shop.api.router import Router
 from cartnet.shop.api.shard_handlers import ShardHandlers
 from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.shop.search.sqlite_index import SqliteIndex
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.api.groups_fixture import STRANGER, FakePasswordFile
 from tests.shop.memory import (
@@ -29,6 +30,7 @@ from tests.shop.memory import (
     memory_seams,
     quiet,
 )
+from tests.shop.search.memory_disk import INDEX_PATH, MemoryDisk
 
 PASSWORD = "operator's own"
 TIMEOUT = 3.0
@@ -83,6 +85,7 @@ class Market:
             FastHasher(), self.environment.in_thread, self.environment.token_bytes
         )
         common: tuple[Any, ...] = (TIMEOUT, quiet(), self.broken.append)
+        self.disk = MemoryDisk()
         self.clients: dict[str, Any] = {}
         inventory = InventoryHandlers(
             self.groups["it"].members["it0"],
@@ -94,6 +97,7 @@ class Market:
             receivers=receivers,
             shop=shop,
             has_stripe=has_stripe,
+            search_index=SqliteIndex(self.disk, INDEX_PATH),
         )
         self.settings = SettingsCache(shop or ShopConfig())
         self.calls = {"it": inventory}

@@ -62,6 +62,11 @@ class FakeGroupClient:
     def call(self, *args: Any, **options: Any) -> Deferred[msgspec.Raw]:
         return Deferred.fromCoroutine(self._call(*args, **options))
 
+    async def call_any_member(
+        self, call: str, args: Any, *, deadline: float
+    ) -> msgspec.Raw:
+        return await self._call(call, args)
+
     async def call_members(self, call: str, *, timeout: float) -> list[msgspec.Raw]:
         """Report to the release gate that older processes are shut out already."""
         return [msgspec.Raw(b'{"version": 7, "minimum": 7}')]

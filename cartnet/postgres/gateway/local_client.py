@@ -108,6 +108,12 @@ class LocalClient:
             f"{self.group.name} has no replicas: the shop runs on PostgreSQL",
         )
 
+    async def call_any_member(
+        self, call: str, args: Arguments, *, deadline: float
+    ) -> msgspec.Raw:
+        """Run a call in this process, which stands for all members of the group."""
+        return await self.call(call, args, resend=True)
+
     async def call_members(
         self, call: str, *, timeout: float
     ) -> list[msgspec.Raw | ApiError]:

@@ -45,6 +45,15 @@ CALLS_PER_GROUP_MAX: Final = 8_192
 ``overloaded``.
 """
 
+MEMBER_REPLY_SECONDS_MAX: Final = 1.5
+"""The time after which a call that any member can serve goes to the next member."""
+
+LEADER_WAIT_SECONDS_MAX: Final = 0.2
+"""The longest that such a call waits to learn which member is the leader."""
+
+SILENT_MEMBER_SECONDS: Final = 10.0
+"""The time for which such calls go last to a member that has not replied to one."""
+
 
 class _PendingCall(msgspec.Struct):
     """The parameters of one call across its retries; see :meth:`GroupClient.call`."""
@@ -102,6 +111,7 @@ class GroupClient:
         # Dicts serve as ordered sets, so that stop() is deterministic.
         self._backoff_waits: dict[Deferred[None], None] = {}
         self._watches: dict[Watch, None] = {}
+        self._silent_until: dict[str, float] = {}
         self._stopped = False
 
     @property
@@ -279,6 +289,50 @@ class GroupClient:
             raise reply.error
         assert reply.ok is not None
         return reply.ok
+
+    async def call_any_member(
+        self, call: str, args: Arguments, *, deadline: float
+    ) -> msgspec.Raw:
+        """Send a read to one member after another, until one serves it.
+
+        The leader is asked first, because it has applied every acknowledged write. Any
+        error passes the call on, since a member of an older release does not know it.
+
+        :raises ApiError: ``unavailable`` at the deadline, or ``overloaded``.
+        """
+        members, clock = self._members, self._clock
+        if members.link(False) is None:
+            wait_until = min(deadline, clock.seconds() + LEADER_WAIT_SECONDS_MAX)
+            await members.wait_for_link(False, wait_until)
+        reason = f"no member of {self.group.name} can serve {call}: try again later"
+        last_error = ApiError("unavailable", reason)
+        backoff_seconds = RETRY_SECONDS_MIN
+        while not self._stopped and clock.seconds() < deadline:
+            for name in sorted(members.links, key=self._preference):
+                seconds = min(deadline - clock.seconds(), MEMBER_REPLY_SECONDS_MAX)
+                if seconds <= 0 or self._stopped:
+                    break
+                try:
+                    return await self.call_member(name, call, args, timeout=seconds)
+                except ApiError as error:
+                    if error.code == "timeout":
+                        until = clock.seconds() + SILENT_MEMBER_SECONDS
+                        self._silent_until[name] = until
+                    elif error.code == "overloaded":
+                        last_error = error
+            if last_error.code == "overloaded":
+                break
+            await self._back_off(backoff_seconds)
+            backoff_seconds = min(2 * backoff_seconds, RETRY_SECONDS_MAX)
+        raise last_error
+
+    def _preference(self, name: str) -> tuple[bool, ...]:
+        """Return a sort key that puts the member most likely to reply first."""
+        return (
+            self._silent_until.get(name, 0.0) > self._clock.seconds(),
+            not self._members.link_to(name).connected,
+            name != self.leader,
+        )
 
     async def call_members(
         self, call: str, *, timeout: float

@@ -41,6 +41,10 @@ class Client(Protocol):
         deadline: float | None = None,
     ) -> Deferred[msgspec.Raw]: ...
 
+    async def call_any_member(
+        self, call: str, args: Arguments, *, deadline: float
+    ) -> msgspec.Raw: ...
+
     async def call_members(
         self, call: str, *, timeout: float
     ) -> list[msgspec.Raw | ApiError]: ...

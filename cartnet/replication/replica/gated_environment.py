@@ -164,6 +164,12 @@ class GatedDisk:
     def open(self, path: Path, *, read_only: bool) -> Worker:
         return _GatedWorker(self._disk.open(path, read_only=read_only), self._gate)
 
+    def exists(self, path: Path) -> bool:
+        return self._disk.exists(path)
+
+    def remove(self, path: Path) -> None:
+        self._disk.remove(path)
+
     def write_join_marker(self, path: Path, epoch: int) -> None:
         self._disk.write_join_marker(path, epoch)
 

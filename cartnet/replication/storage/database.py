@@ -113,6 +113,13 @@ class ThreadedDisk:
             self._writers[path] = worker
         return worker
 
+    def exists(self, path: Path) -> bool:
+        return path.exists()
+
+    def remove(self, path: Path) -> None:
+        for suffix in ("-wal", "-shm", ""):
+            path.with_name(path.name + suffix).unlink(missing_ok=True)
+
     def write_join_marker(self, path: Path, epoch: int) -> None:
         join_marker.write(path, epoch)
 

@@ -39,6 +39,7 @@ from cartnet.shop.payments import calls as payments
 from cartnet.shop.pictures import calls as pictures
 from cartnet.shop.pricing import calls as pricing
 from cartnet.shop.refunds import calls as refunds
+from cartnet.shop.search import calls as search
 from cartnet.shop.settings import calls as settings
 
 _GENERAL: Final = by_name(
@@ -93,7 +94,7 @@ SHOPPING: Final = (
     carts.CALLS | pricing.CALLS | checkout.CALLS | addresses.CALLS | _GENERAL
 )
 ACCOUNTS: Final = accounts.CALLS
-CATALOGUE: Final = catalogue.CALLS
+CATALOGUE: Final = catalogue.CALLS | search.CALLS
 ORDERS: Final = (
     orders.CALLS | payments.CALLS | refunds.CALLS | overview.CALLS | notifications.CALLS
 )

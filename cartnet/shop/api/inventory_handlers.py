@@ -23,6 +23,7 @@ from cartnet.shop.orders.feed_handlers import OffsetHandlers
 from cartnet.shop.payments.handlers import UnmatchedPaymentHandlers
 from cartnet.shop.pricing.handlers import PricingHandlers
 from cartnet.shop.pricing.shop_currency import CurrencyRecorder, ShopCurrency
+from cartnet.shop.search.handlers import SearchHandlers
 from cartnet.shop.settings.handlers import SettingsHandlers
 from cartnet.shop.settings.model import settings_from_file
 
@@ -41,6 +42,7 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.pictures.replica import PictureReplica
+    from cartnet.shop.search.schema import Index
 
 
 UPGRADE_WAIT_SECONDS: Final = 1.0
@@ -61,6 +63,7 @@ class InventoryHandlers:
     :param shop: The shop's settings, for the currency and the idle timeout of sessions.
     :param has_stripe: Whether Stripe's keys are configured.
     :param pictures: This replica's copy of the pictures, if it keeps one.
+    :param search_index: The storage of the search index. Without it, searches fail.
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
@@ -79,6 +82,7 @@ class InventoryHandlers:
         receivers: tuple[str, ...] = (),
         shop: ShopConfig | None = None,
         has_stripe: bool = False,
+        search_index: Index | None = None,
         pictures: PictureReplica | None = None,
     ) -> None:
         shop = shop or ShopConfig()
@@ -115,6 +119,7 @@ class InventoryHandlers:
             dispatcher, from_file, currency, has_stripe=has_stripe
         )
         self._catalogue = CatalogueHandlers(dispatcher)
+        self._search = search_index and SearchHandlers(dispatcher, search_index)
         self._subscribers = SubscriberHandlers(dispatcher, receivers)
         self._offsets = OffsetHandlers(dispatcher, self._subscribers)
         dispatcher.add_internal(
@@ -166,6 +171,8 @@ class InventoryHandlers:
     def on_applied(self, index: int) -> None:
         """After entries are applied, wake the feeds and the operator account set-up."""
         self._catalogue.on_applied()
+        if self._search is not None:
+            self._search.indexer.on_applied()
         self._settings.on_applied()
         self._offsets.on_applied()
         self._operator.on_applied()
@@ -176,6 +183,8 @@ class InventoryHandlers:
         self._dispatcher.stop()
         self._operator.stop()
         self._catalogue.stop()
+        if self._search is not None:
+            self._search.indexer.stop()
         self._settings.stop()
         self._offsets.stop()
         if self._pictures is not None:

@@ -39,6 +39,7 @@ from cartnet.shop.payments.stripe.service import make_stripe_service
 from cartnet.shop.pricing.cart_prices import decode_cart, price_cart
 from cartnet.shop.pricing.routes import QuoteRoutes
 from cartnet.shop.pricing.shop_currency import ShopCurrency, first_version_from
+from cartnet.shop.search.routes import SearchRoutes
 from cartnet.shop.settings.cache import SettingsCache
 
 if TYPE_CHECKING:
@@ -146,6 +147,7 @@ class Router:
             **payments.handlers,
             **staff.handlers,
             **overview.handlers,
+            **SearchRoutes(forwarder.inventory, rights, settings).handlers,
             **QuoteRoutes(forwarder).handlers,
             "add_to_cart": self._add_items,
             "set_quantity": self._add_items,

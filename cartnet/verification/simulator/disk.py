@@ -17,6 +17,7 @@ from twisted.python.failure import Failure
 from typing_extensions import override
 
 from cartnet.replication.storage.syncs import SyncFailed
+from cartnet.shop.search.sqlite_index import is_index
 from cartnet.verification.simulator.process import SimulatedProcess
 from cartnet.verification.workload.findings import GuaranteeViolation
 
@@ -61,6 +62,8 @@ class SimulatedDisk:
     Code that adds a hook must remove that hook, and no other.
 
     :ivar files: the database files, by path.
+    :ivar indexes: the search indexes, by path. Hooks and checkers do not see them, and
+        :meth:`restore` leaves them as they are.
     :ivar marks: the epoch in each database's marker file. Markers survive :meth:`wipe`.
     :ivar before: hooks called before each SQL statement. If a hook raises (a full disk,
         an I/O error, :class:`Killed`), the statement raises the same exception.
@@ -83,6 +86,7 @@ class SimulatedDisk:
         self.random = random
         self.speed = speed
         self.files: dict[Path, SimulatedFile] = {}
+        self.indexes: dict[Path, SimulatedFile] = {}
         self.marks: dict[Path, int] = {}
         # These dicts serve as ordered sets.
         self.before: dict[Hook, None] = {}
@@ -120,6 +124,10 @@ class SimulatedDisk:
         self._stalled.append(sync)
 
     def open(self, path: Path, *, read_only: bool) -> SimulatedWorker:
+        if is_index(path):
+            if path not in self.indexes:
+                self.indexes[path] = SimulatedIndexFile(self)
+            return SimulatedWorker(self, self.indexes[path], read_only)
         if path not in self.files:
             if read_only:
                 raise sqlite3.OperationalError(f"unable to open database file: {path}")
@@ -127,6 +135,13 @@ class SimulatedDisk:
         worker = SimulatedWorker(self, self.files[path], read_only)
         self._workers[worker] = None
         return worker
+
+    def exists(self, path: Path) -> bool:
+        return path in self.files or path in self.indexes
+
+    def remove(self, path: Path) -> None:
+        self.files.pop(path, None)
+        self.indexes.pop(path, None)
 
     def write_join_marker(self, path: Path, epoch: int) -> None:
         self.marks[path] = epoch
@@ -170,6 +185,7 @@ class SimulatedDisk:
         self.generation += 1
         self.damaged = False
         self.files.clear()
+        self.indexes.clear()
 
     def run_hooks(self, hooks: dict[Hook, None], sql: str) -> None:
         """Call each hook with an SQL statement. A hook may raise to fail it."""
@@ -349,6 +365,22 @@ class SimulatedFile:
             self.connection.deserialize(image)
 
 
+class SimulatedIndexFile(SimulatedFile):
+    """A search index. Its statements bypass the hooks, which aim at replicas."""
+
+    @override
+    def before_statement(self, sql: str) -> None:
+        pass
+
+    @override
+    def after_statement(self, sql: str) -> None:
+        pass
+
+    @override
+    def run(self, job: Job, *, read_only: bool) -> tuple[Any, bool]:
+        return super().run(job, read_only=True)  # It never waits for a sync.
+
+
 class SimulatedWorker:
     """A simulated ``Worker``: a database thread with its connection.
 
@@ -429,7 +461,8 @@ class SimulatedWorker:
     def _finish(self, done: Deferred[Any], result: Any) -> None:
         self._busy = False
         failed = isinstance(result, Failure)
-        if self._disk.on_written is not None and not self._read_only and not failed:
+        is_checked = not (self._read_only or isinstance(self._file, SimulatedIndexFile))
+        if self._disk.on_written is not None and is_checked and not failed:
             self._disk.on_written(self._file)
         self._next()
         if not done.called:  # It may have been cancelled.

@@ -127,6 +127,12 @@ class InlineDisk:
         self.workers.append(worker)
         return worker
 
+    def exists(self, path: Path) -> bool:
+        return path.exists()
+
+    def remove(self, path: Path) -> None:
+        path.unlink(missing_ok=True)
+
     def write_join_marker(self, path: Path, epoch: int) -> None:
         join_marker.write(path, epoch)
 

@@ -20,8 +20,10 @@ from cartnet.shop.accounts.passwords import Passwords
 from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.shop.api.inventory_handlers import InventoryHandlers
 from cartnet.shop.api.shard_handlers import ShardHandlers
+from cartnet.shop.search.sqlite_index import SqliteIndex
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.memory import FastHasher, MemoryGroup, counting_bytes, memory_seams
+from tests.shop.search.memory_disk import INDEX_PATH, MemoryDisk
 
 if TYPE_CHECKING:
     from twisted.python.failure import Failure
@@ -134,6 +136,7 @@ class ShopFixture:
                 self.broken.append,
                 operator_password=self._operator_password,
                 first_password=self.first_passwords[name],
+                search_index=SqliteIndex(MemoryDisk(), INDEX_PATH),
             )
         self.calls[name] = calls
         log.calls[:] = [calls]

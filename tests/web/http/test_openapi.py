@@ -62,6 +62,7 @@ BODIES: dict[str, Any] = {
 NOT_BY_HTTP = {
     *("watch_inventory", "watch_cart", "watch_cluster", "cancel", "get_log"),
     "get_history",
+    "list_item_ids",
     *("ping", "status", "heartbeat", "update_inventory", "watch_orders"),
 }
 
