@@ -132,8 +132,7 @@ class ShopHelper:
         return int(self._item(item)["price"])
 
     def _item(self, item: str) -> dict[str, Any]:
-        items = self.operator.call("get_inventory")["items"]
-        return next(each for each in items if each["id"] == item)
+        return self.operator.call("get_item", {"item": item})
 
     def create_account(self, prefix: str = "ann") -> str:
         """Create an account with the password :data:`PASSWORD`, and return its name."""

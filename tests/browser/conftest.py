@@ -111,6 +111,7 @@ def shop(shared_shop: ShopHelper) -> ShopHelper:
 @pytest.fixture(scope="module")
 def sample_shop(shared_shop: ShopHelper) -> ShopHelper:
     """Provide the shop with the sample catalogue that the scenes need."""
+    shared_shop.operator.call("reset_inventory")
     add_sample_items(shared_shop)
     return shared_shop
 

@@ -6,7 +6,7 @@ import json
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 
-from playwright.sync_api import Page, Route, expect
+from playwright.sync_api import Page, Route, WebSocketRoute, expect
 
 from tests.browser.browsers import ShopHelper, log_in
 
@@ -28,6 +28,7 @@ CATALOGUE: Final = (
     ("APRON", "Cotton apron", 4350, 12, "Clothes"),
 )
 SIZES: Final = (("S", 8900, 9), ("M", 8900, 17), ("L", 8900, 0), ("XL", 9500, 3))
+SOCKS: Final = (("S", "Blue", 7), ("S", "Red", 2), ("L", "Blue", 12), ("L", "Grey", 0))
 CART: Final[Mapping[str, int]] = {"LAMP-01": 1, "NOTE-A5": 3, "TRAY-OAK": 1}
 ITEM: Final = ".item[data-item]"
 CHECKOUT: Final = "**/api/v1/checkout"
@@ -42,6 +43,17 @@ def add_sample_items(shop: ShopHelper) -> None:
     for size, price, stock in SIZES:
         name = f"Linen shirt, {size}"
         shop.put_item(f"SHIRT-{size}", name, price, stock, option=size, **shirt)
+    socks = {"group": "Wool socks", "category": "Clothes > Socks"}
+    for size, colour, stock in SOCKS:
+        shop.put_item(
+            f"SOCKS-{size}-{colour}",
+            f"Wool socks, {size}, {colour}",
+            1400,
+            stock,
+            options={"Size": size, "Colour": colour},
+            compare_at_price=1900,
+            **socks,
+        )
 
 
 def visitor(path: str, ready: str) -> Scene:
@@ -50,6 +62,7 @@ def visitor(path: str, ready: str) -> Scene:
     def scene(page: Page, shop: ShopHelper) -> None:
         page.goto(path)
         page.locator(ready).first.wait_for()
+        page.locator("#connection").wait_for()
 
     return scene
 
@@ -75,6 +88,7 @@ def shopper(
         log_in(page, user)
         page.goto(path)
         page.locator(ready).first.wait_for()
+        page.get_by_role("link", name=f"Account of {user}").wait_for()
         if cart:
             page.locator(".cart-line").first.wait_for(state="attached")
         if then is not None:
@@ -229,48 +243,40 @@ def _empty_form(page: Page, shop: ShopHelper) -> None:
     page.get_by_role("alert").first.wait_for()
 
 
-def _socket_sends(*events: dict[str, Any]) -> Scene:
-    """Return a scene whose WebSocket sends only ``events``, or closes if there are
-    none.
-    """
-
-    def scene(page: Page, shop: ShopHelper) -> None:
-        def serve(socket: Any) -> None:
-            def on_message(message: str) -> None:
-                if '"watch_inventory"' in message:
-                    for event in events:
-                        socket.send(json.dumps({"id": 1, "event": event}))
-
-            if events:
-                socket.on_message(on_message)
-            else:
-                socket.close()
-
-        page.route_web_socket("**/ws", serve)
-        page.goto("/")
-
-    return scene
-
-
 def _stale(page: Page, shop: ShopHelper) -> None:
-    fields = ("id", "name", "price", "stock", "category")
-    items = [dict(zip(fields, each, strict=True)) for each in CATALOGUE]
-    full = {"revision": 1, "full": True, "items": items, "removed": [], "stale": True}
-    _socket_sends(full)(page, shop)
+    """Open the shop with a WebSocket whose watch has only out-of-date values."""
+    event = {"revision": 1, "items": [], "removed": [], "stale": True}
+
+    def serve(socket: WebSocketRoute) -> None:
+        def on_message(message: str | bytes) -> None:
+            request = json.loads(message)
+            if request["call"] == "watch_items":
+                socket.send(json.dumps({"id": request["id"], "event": event}))
+
+        socket.on_message(on_message)
+
+    page.route_web_socket("**/ws", serve)
+    page.goto("/")
     expect(page.locator("#connection")).to_have_text("Not up to date")
 
 
 def _reconnecting(page: Page, shop: ShopHelper) -> None:
-    _socket_sends()(page, shop)
-    expect(page.locator("#connection")).to_have_attribute("data-state", "reconnecting")
-    page.locator(ITEM).first.wait_for()
-
-
-def _loading(page: Page, shop: ShopHelper) -> None:
-    page.route_web_socket("**/ws", lambda socket: None)
-    page.route("**/api/v1/inventory?*", lambda route: None)
+    page.route_web_socket("**/ws", lambda socket: socket.close())
     page.goto("/")
-    expect(page.locator(".skeleton").first).to_have_css("opacity", "1")
+    expect(page.locator("#connection")).to_have_attribute("data-state", "reconnecting")
+
+
+def _unavailable(page: Page, shop: ShopHelper) -> None:
+    page.goto("/")
+    page.route("**/items/*", lambda route: route.fulfill(status=502, body=""))
+    page.get_by_role("link", name="Canvas tote").click()
+    page.get_by_text("Temporarily unavailable").wait_for()
+
+
+def _option_missing(page: Page, shop: ShopHelper) -> None:
+    page.goto("/items/SOCKS-S-Blue?choose")
+    page.locator("#choose").click()
+    page.locator(".options .field-error:visible").wait_for()
 
 
 def _operator(page: Page, shop: ShopHelper) -> None:
@@ -316,8 +322,9 @@ MAIN: Final[Mapping[str, Scene]] = {
 
 STATES: Final[Mapping[str, Scene]] = {
     "shop of a visitor": visitor("/", ITEM),
-    "shop, loading": _loading,
-    "shop, nothing found": visitor("/#/?q=nothing+like+this", ".empty"),
+    "shop, unavailable": _unavailable,
+    "shop, nothing found": visitor("/search?q=nothing+like+this", "#view .empty"),
+    "shop, category": visitor("/categories/Clothes", ITEM),
     "shop, empty cart": shopper("/", ITEM),
     "shop, line failed": shopper("/", ITEM, CART, then=_failed_line),
     "shop, stale": _stale,
@@ -325,6 +332,8 @@ STATES: Final[Mapping[str, Scene]] = {
     "shop, shortcuts": shopper("/", ITEM, CART, then=_shortcuts),
     "shop, session ended": shopper("/", ITEM, CART, then=_session_ended),
     "item, sold out": visitor("/items/SHIRT-L", "#description p"),
+    "item, option missing": _option_missing,
+    "item, on sale": visitor("/items/SOCKS-L-Blue", ".was"),
     "item, unknown": visitor("/items/nothing", "#view .empty"),
     "cart of a visitor": visitor("/#/cart", ".empty"),
     "cart of the operator": _operator,

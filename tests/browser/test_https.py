@@ -28,7 +28,7 @@ def shop_at(chromium: Browser, cluster: ProcessCluster, url: str) -> None:
         expect(page.locator("#connection")).to_have_text("Live")
 
         with cluster.operator() as operator:
-            lamp = {"item": "LAMP", "name": "Desk lamp", "price": 1250, "stock": 9}
+            lamp = {"item": "A", "name": "Desk lamp", "price": 1250, "stock": 9}
             operator.call("put_item", lamp)
         page.get_by_role("button", name="Add Desk lamp to cart").click()
         expect(page.locator("#cart-total")).to_have_text("12.50")

@@ -146,23 +146,22 @@ def test_keyboard_reaches_the_cart(browsers: Browsers, shop: ShopHelper) -> None
 def test_live_updates_keep_focus_and_input(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
-    """The focus and half-typed text survive changes to stock, prices and sort order."""
+    """The focus and half-typed text survive changes to names, stock and prices."""
     user = shop.create_account()
     live_item = shop.put_item(shop.unique_name("LIVE"), "Live item", stock=50)
     page = browsers.page()
     log_in(page, user)
-    page.goto("/#/?sort=stock")
+    page.goto("/?sort=price")
     item(page, live_item).get_by_role("button", name="Add").click()
     field = quantity(line(page, live_item))
     field.fill("")
     field.press_sequentially("1")
 
     shop.put_item(live_item, "Live item, renamed", price=777, stock=2)
-    shop.put_item(shop.unique_name("LIVE"), "A newcomer", stock=999)
 
     expect(item(page, live_item)).to_contain_text("Live item, renamed")
     expect(item(page, live_item)).to_contain_text("Only 2 left")
-    expect(page.get_by_text("A newcomer")).to_be_visible()
+    expect(item(page, live_item).locator(".item-price")).to_have_text("7.77")
     expect(field).to_be_focused()
     field.press_sequentially("2")
     expect(field).to_have_value("12")
@@ -173,7 +172,8 @@ def test_live_updates_keep_focus_and_input(
     expect(quantity(line(page, live_item))).to_have_value("2")
     shop.operator.call("remove_item", {"item": live_item})
     expect(line(page, live_item)).to_contain_text("No longer sold")
-    expect(item(page, live_item)).to_have_count(0)
+    expect(item(page, live_item)).to_contain_text("No longer sold")
+    expect(item(page, live_item).get_by_role("button")).to_be_disabled()
 
 
 def test_removing_a_line_can_be_undone(browsers: Browsers, shop: ShopHelper) -> None:
@@ -211,6 +211,7 @@ def test_items_are_added_after_login(browsers: Browsers, shop: ShopHelper) -> No
 
     for _ in range(2):
         page.get_by_role("button", name="Add Wanted thing to cart").click()
+        expect(page.get_by_label("Username")).to_be_visible()
         page.get_by_role("navigation").get_by_role("link", name="Shop").click()
     page.get_by_role("button", name="Add Second thing to cart").click()
     page.get_by_label("Username").fill(user)

@@ -53,19 +53,27 @@ def test_chosen_theme_survives_a_reload(browsers: Browsers) -> None:
     assert page.evaluate(background) == light, "no module has run yet"
 
 
-def test_page_without_javascript_shows_a_notice(browsers: Browsers) -> None:
+def test_products_can_be_browsed_without_javascript(
+    browsers: Browsers, sample_shop: ShopHelper
+) -> None:
+    """Search and options work, and no button is shown that would need a script."""
     page = browsers.page(scripts=False)
     page.goto("/")
+    page.get_by_role("searchbox").fill("shirt")
+    page.keyboard.press("Enter")
+    expect(page.locator(ITEM)).to_have_count(1)
+    page.get_by_role("link", name="Linen shirt", exact=True).click()
+    page.get_by_role("link", name="XL").click()
 
-    expect(page.get_by_role("heading")).to_have_text("This shop needs JavaScript")
-    assert page.get_by_role("heading").count() == 1
+    expect(page.locator("#item-price")).to_have_text("95.00")
+    expect(page.get_by_role("button")).to_have_count(0)
 
 
 def test_first_load_is_small(browsers: Browsers, sample_shop: ShopHelper) -> None:
     """The first page load transfers at most 150 kB."""
     page = browsers.page()
     page.goto("/")
-    page.locator(ITEM).first.wait_for()
+    expect(page.locator("#connection")).to_have_text("Live")
 
     size = page.evaluate(
         "[...performance.getEntriesByType('resource'),"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 
 from playwright.sync_api import APIResponse, Route, WebSocketRoute, expect
@@ -10,6 +11,8 @@ from tests.browser.browsers import PASSWORD, Browsers, ShopHelper, log_in, viola
 from tests.browser.test_shop import item, line, quantity
 
 ADDITIONS = "**/api/v1/cart/items"
+CART = re.compile(r"/api/v1/cart($|\?)")
+ITEM_BATCH = "**/api/v1/items/batch?*"
 
 
 def test_server_restart_keeps_typed_text(browsers: Browsers, shop: ShopHelper) -> None:
@@ -398,7 +401,7 @@ def test_operator_cart_is_not_requested(browsers: Browsers, shop: ShopHelper) ->
     expect(page.get_by_role("link", name="Account of operator")).to_be_visible()
     expect(page.locator("#connection")).to_have_text("Live")
 
-    assert any("watch_inventory" in frame for frame in sent)
+    assert any("watch_items" in frame for frame in sent)
     assert not any("watch_cart" in frame for frame in sent)
 
 
@@ -426,26 +429,132 @@ def test_tab_beyond_the_connection_limit(browsers: Browsers, shop: ShopHelper) -
     expect(page.locator("#banner")).to_be_empty()
 
 
-def test_four_thousand_items_stay_fast(browsers: Browsers, shop: ShopHelper) -> None:
-    """A large catalogue is rendered in pages and searched while the user types."""
+def test_items_are_loaded_without_the_websocket(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """A line is "no longer sold" only once the server has said so, here over HTTP."""
+    user = shop.create_account()
+    kept, gone = shop.put_item("KEPT", "Kept", stock=1), shop.put_item("GONE", "Gone")
+    with shop.customer(user) as elsewhere:
+        for each in (kept, gone):
+            elsewhere.call("add_to_cart", {"item": each, "quantity": 2})
+    shop.operator.call("remove_item", {"item": gone})
     page = browsers.page()
-    everything = [
-        {"id": f"N-{n}", "name": f"Number {n}", "price": n, "stock": n % 7}
-        for n in range(4_000)
-    ]
+    held: list[Route] = []
     page.route_web_socket("**/ws", lambda socket: None)
-    page.route(
-        "**/api/v1/inventory?stale=true",
-        lambda route: route.fulfill(json={"revision": 1, "items": everything}),
-    )
+    page.route(ITEM_BATCH, lambda route: held.append(route), times=1)
+    page.clock.install()
+    log_in(page, user)
+    page.goto("/#/cart")
+    expect(page.get_by_role("link", name=f"Account of {user}")).to_be_visible()
+    page.clock.fast_forward(5000)
+    expect(line(page, gone)).to_be_visible()
+    with page.expect_request(ITEM_BATCH):
+        page.clock.fast_forward(5000)
+    expect(page.locator(".line-note")).to_have_count(0)
+    expect(page.locator("#to-checkout")).to_be_enabled()
 
+    held[0].continue_()
+
+    expect(line(page, gone)).to_contain_text("No longer sold")
+    expect(line(page, kept)).to_contain_text("Only 1 left")
+
+
+def test_cart_without_prices_recovers(browsers: Browsers, shop: ShopHelper) -> None:
+    """A cart that the server could not price shows no total, and is loaded again."""
+    lamp = shop.put_item(shop.unique_name("LAMP"), "Desk lamp", price=1250)
+    user = shop.create_account()
+    with shop.customer(user) as elsewhere:
+        elsewhere.call("add_to_cart", {"item": "A", "quantity": 1})
+        cart = elsewhere.call("add_to_cart", {"item": lamp, "quantity": 2})
+    cart["items"][1] |= {"name": None, "price": None}
+    unpriced = {**cart, "total": shop.price("A"), "stale": True}
+    page = browsers.page()
+
+    def serve(socket: WebSocketRoute) -> None:
+        server = socket.connect_to_server()
+
+        def on_message(message: str | bytes) -> None:
+            request = json.loads(message)
+            if request["call"] == "watch_cart":
+                socket.send(json.dumps({"id": request["id"], "event": unpriced}))
+            else:
+                server.send(message)
+
+        socket.on_message(on_message)
+
+    page.route_web_socket("**/ws", serve)
+    page.route(CART, lambda route: route.fulfill(json=unpriced))
+    log_in(page, user)
+    page.goto("/#/cart")
+    expect(line(page, lamp)).to_contain_text("Desk lamp")
+    expect(line(page, lamp)).to_contain_text("Price unavailable")
+    expect(page.locator(".line-note")).to_have_count(0)
+    expect(page.locator("#cart-total")).to_have_text("\N{EN DASH}")
+    expect(page.locator("#to-checkout")).to_be_disabled()
+
+    page.unroute(CART)
+
+    expect(line(page, lamp)).to_contain_text("12.50 each")
+    expect(page.locator("#to-checkout")).to_be_enabled()
+
+
+def test_pages_recover_from_an_outage(browsers: Browsers, shop: ShopHelper) -> None:
+    """A page or a search that cannot be fetched says so, and appears by itself."""
+    lamp = shop.put_item(shop.unique_name("LAMP"), "Desk lamp")
+    page = browsers.page()
+    browsers.allow_error("ERR_FAILED|status of 502")
     page.goto("/")
-    expect(page.locator("#summary")).to_have_text("4,000 products")
-    assert page.locator(".item").count() < 200
-    page.get_by_role("searchbox").fill("number 3999")
-
+    page.route("**/search?*", lambda route: route.fulfill(status=502, body="No."))
+    page.get_by_role("searchbox").fill("lamp")
+    expect(page.locator("#results")).to_contain_text("Temporarily unavailable")
+    page.unroute("**/search?*")
     expect(page.locator(".item")).to_have_count(1)
-    expect(page.locator("#summary")).to_have_text("1 of 4,000 products")
+    expect(page.get_by_role("searchbox")).to_be_focused()
+
+    page.route(f"**/items/{lamp}", lambda route: route.abort())
+    page.get_by_role("link", name="Desk lamp").click()
+    expect(page.locator("#view")).to_contain_text("Temporarily unavailable")
+    assert violations(page) == []
+    page.unroute(f"**/items/{lamp}")
+
+    expect(page.get_by_role("heading", level=1)).to_have_text("Desk lamp")
+
+
+def test_slow_page_does_not_replace_a_later_one(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    page = browsers.page()
+    page.goto("/")
+    held: list[Route] = []
+    page.route("**/items/A", lambda route: held.append(route))
+    with page.expect_request("**/items/A"):
+        page.get_by_role("link", name="Item A").click()
+    page.get_by_role("navigation").get_by_role("link", name="Orders").click()
+    expect(page.get_by_role("heading", level=1)).to_have_text("Orders")
+
+    with page.expect_event("requestfinished", lambda each: each == held[0].request):
+        held[0].continue_()
+
+    page.evaluate("new Promise(requestAnimationFrame)")
+    expect(page.get_by_role("heading", level=1)).to_have_text("Orders")
+
+
+def test_page_of_another_release_is_loaded_whole(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """After an upgrade, old scripts do not take over the new release's markup."""
+    page = browsers.page()
+    page.goto("/")
+
+    def upgrade(route: Route) -> None:
+        route.fulfill(body=route.fetch().text().replace("/static/", "/static/new"))
+
+    page.route("**/items/A", upgrade, times=1)
+    with page.expect_event("load"):
+        page.get_by_role("link", name="Item A").click()
+
+    expect(page.get_by_role("heading", level=1)).to_have_text("Item A")
 
 
 def test_new_settings_reach_open_pages(browsers: Browsers, shop: ShopHelper) -> None:

@@ -98,7 +98,11 @@ export function formatAmount(amount) {
 
 // Insert the decimal point into an integer amount, without floating-point rounding.
 function formatDecimal(amount, places, grouped) {
-  const digits = String(amount).padStart(places + 1, "0");
+  // String() would write a very large number with an exponent.
+  const digits = String(amount > Number.MAX_SAFE_INTEGER ? BigInt(amount) : amount).padStart(
+    places + 1,
+    "0",
+  );
   const whole = digits.slice(0, digits.length - places);
   const fraction = places === 0 ? "" : `.${digits.slice(-places)}`;
   return `${grouped ? thousands.format(BigInt(whole)) : whole}${fraction}`;

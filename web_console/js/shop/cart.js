@@ -7,6 +7,7 @@ import { totalOf } from "./offer.js";
 import { withRetry } from "./session.js";
 
 const FALLBACK_DELAY_MS = 4000;
+const PRICE_RETRY_MS = 2000;
 
 /**
  * The unfinished change to one cart line. Additions accumulate, and only the newest absolute
@@ -32,6 +33,7 @@ class LineChange {
  * - `total` is meaningful once `loaded` is true.
  * - `shipping` is the part of the total that is shipping, or null if the shop has no such setting.
  * - `asOf` is the Date of a stale read, or null if the lines are current.
+ * - `lacksPrices` is true if the server could not price every line, so that `total` is incomplete.
  * - `pending` is the pending order that locks the cart, or null.
  * - `checkoutArguments` names the optional checkout arguments that the server accepts. Older
  *   releases reject arguments that they do not know.
@@ -44,6 +46,7 @@ export class Cart extends Store {
   loaded = false;
   error = null;
   asOf = null;
+  lacksPrices = false;
   version = -1;
   checkoutArguments = [];
   #changes = new Map();
@@ -51,6 +54,7 @@ export class Cart extends Store {
   #owner = null; // The user whose lines are shown, even after the session expires.
   #stop = () => {};
   #acceptedPrices = {};
+  #priceTimer = 0;
 
   constructor(socket, session, inventory) {
     super();
@@ -59,6 +63,9 @@ export class Cart extends Store {
     this.inventory = inventory;
     session.subscribe(() => this.#onSessionChange());
     inventory.subscribe(() => this.changed());
+    this.subscribe(() =>
+      inventory.watch("cart", [...this.lines.map((line) => line.item), ...this.#changes.keys()]),
+    );
   }
 
   // --- Reading -----------------------------------------------------------------------------------
@@ -68,8 +75,9 @@ export class Cart extends Store {
     return [...this.#changes.values()].every((change) => !change.running);
   }
 
-  /** The total including unfinished changes, as far as the prices are known. */
+  /** The total including unfinished changes, or null while the server lacks prices. */
   get sum() {
+    if (this.lacksPrices) return null;
     if (this.settled) return this.total;
     return totalOf(this.displayLines(), this.shipping);
   }
@@ -82,8 +90,9 @@ export class Cart extends Store {
    * Return the lines including unfinished changes.
    *
    * Each is `{ item, name, price, quantity, busy, failed, stock, forSale, previousPrice }`. `stock`
-   * is null if unknown and 0 for a removed item. `previousPrice` is the price that the customer
-   * last accepted, or null if it has not changed.
+   * is null if it is unknown or not tracked, and 0 for a removed item. `forSale` is false only if
+   * the server has said so. `previousPrice` is the price that the customer last accepted, or null
+   * if it has not changed.
    */
   displayLines() {
     const lines = this.lines.map((line) => this.#displayLine(line));
@@ -119,15 +128,18 @@ export class Cart extends Store {
           : quantity;
       quantity = (change.targetQuantity ?? reached) + change.unitsToAdd;
     }
-    const inventoryLoaded = this.inventory.loaded;
+    const item = this.inventory.items.get(line.item);
+    const forSale = !this.inventory.isRemoved(line.item);
+    const stock = item === undefined || item.track_stock === false ? null : item.stock;
     const acceptedPrice = this.#acceptedPrices[line.item];
     return {
       ...line,
+      name: line.name ?? item?.name ?? null,
       quantity,
       busy: change?.running ?? false,
       failed: change?.failed ?? null,
-      stock: inventoryLoaded ? (this.inventory.items.get(line.item)?.stock ?? 0) : null,
-      forSale: !inventoryLoaded || this.inventory.items.has(line.item),
+      stock: forSale ? stock : 0,
+      forSale,
       previousPrice:
         acceptedPrice !== undefined && line.price !== null && acceptedPrice !== line.price
           ? acceptedPrice
@@ -203,6 +215,11 @@ export class Cart extends Store {
   /** Apply a cart from a response or an event, unless a newer version is already known. */
   applyServerCart(cart) {
     if (cart.version < this.version) return;
+    // In a current cart, a line without a price is not for sale. In a stale one it may be.
+    const lacksPrices = cart.stale === true && cart.items.some((line) => line.price === null);
+    if (lacksPrices && cart.version === this.version && !this.lacksPrices) return;
+    this.lacksPrices = lacksPrices;
+    this.#retryPricesSoon();
     this.asOf = cart.stale ? new Date() : null;
     this.version = cart.version;
     this.checkoutArguments = cart.checkout_takes ?? [];
@@ -214,6 +231,17 @@ export class Cart extends Store {
     this.error = null;
     this.#recordPrices();
     this.changed();
+  }
+
+  /** Load the cart again until it has its prices. The watch reports only changes to it. */
+  #retryPricesSoon() {
+    clearTimeout(this.#priceTimer);
+    if (!this.lacksPrices) return;
+    this.#priceTimer = setTimeout(async () => {
+      if (!this.lacksPrices || this.#user === null) return;
+      await this.load();
+      this.#retryPricesSoon();
+    }, PRICE_RETRY_MS);
   }
 
   #changeFor(item) {
@@ -350,6 +378,7 @@ export class Cart extends Store {
     this.loaded = false;
     this.error = null;
     this.asOf = null;
+    this.lacksPrices = false;
     this.version = -1;
     this.#changes.clear();
     this.#acceptedPrices = {};

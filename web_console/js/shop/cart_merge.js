@@ -18,8 +18,8 @@ export class CartMerge {
   /** The number of merges that have finished in this tab. */
   count = 0;
 
-  constructor({ session, cart, checkout, inventory }) {
-    Object.assign(this, { session, cart, checkout, inventory });
+  constructor({ session, cart, checkout }) {
+    Object.assign(this, { session, cart, checkout });
     session.subscribe(() => this.#merge());
   }
 
@@ -37,11 +37,9 @@ export class CartMerge {
   #storeGuestCart() {
     // Do not merge a cart that is being checked out, or its items would be bought twice.
     if (!this.session.isGuest || this.cart.pending !== null || this.checkout.inProgress) return;
-    const isForSale = ({ item, quantity }) =>
-      quantity > 0 && (!this.inventory.loaded || this.inventory.items.has(item));
     const items = this.cart
       .displayLines()
-      .filter(isForSale)
+      .filter(({ quantity, forSale }) => quantity > 0 && forSale)
       .map(({ item, quantity }) => ({ item, quantity }));
     if (items.length > 0)
       writeStored(STORAGE_KEY, { key: newIdempotencyKey(), items, at: Date.now() });

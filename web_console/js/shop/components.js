@@ -2,49 +2,10 @@
 
 import { announceError } from "../lib/announce.js";
 import { h, icon, setAttribute, setChildren, setText, svg } from "../lib/dom.js";
-import { formatInteger, formatMoney, formatTime } from "../lib/format.js";
+import { formatInteger, formatTime } from "../lib/format.js";
 import { parseInteger } from "../lib/input.js";
 
-const LOW_STOCK_MAX = 5;
 const QUANTITY_MAX = 1_000_000;
-
-/** Create a stock badge. Call its `update(stock)` with null if the stock is unknown. */
-export function stockBadge() {
-  const element = h("span", { class: "badge dot", "data-stock": "" });
-  let before;
-  return {
-    element,
-    update(stock) {
-      if (stock === before) return;
-      const [className, text] = stockLabel(stock);
-      setAttribute(element, "class", `badge dot ${className}`);
-      setAttribute(element, "data-stock", stock);
-      setText(element, text);
-      if (before !== undefined) flash(element);
-      before = stock;
-    },
-  };
-}
-
-/** Return the CSS class and the text of a stock badge. */
-export function stockLabel(stock) {
-  if (stock === null) return ["", "Stock unknown"];
-  if (stock === 0) return ["bad", "Sold out"];
-  if (stock <= LOW_STOCK_MAX) return ["warn", `Only ${stock} left`];
-  return ["ok", `${formatInteger(stock)} in stock`];
-}
-
-/** Format a product's price, as "from ..." if its variants differ in price. */
-export function priceLabel({ price, priceVaries }) {
-  return priceVaries ? `from ${formatMoney(price)}` : formatMoney(price);
-}
-
-/** Highlight an element briefly to show that its value has changed. */
-export function flash(element) {
-  element.classList.remove("changed");
-  void element.offsetWidth; // Force a reflow to restart the animation.
-  element.classList.add("changed");
-}
 
 let stepperCount = 0;
 

@@ -16,17 +16,12 @@ const STATE_LABELS = {
 };
 
 export function footer({ socket, settings }, container) {
-  const seller = h("address", { class: "typed", dir: "auto" });
-  const pages = h("nav", { class: "footer-pages", "aria-label": "About the shop" });
+  const seller = container.querySelector("address");
+  const pages = container.querySelector(".footer-pages");
   setChildren(
-    container,
-    h(
-      "div",
-      { class: "footer-inner" },
-      seller,
-      pages,
-      h("div", { class: "row footer-tools" }, connectionBadge(socket, STATE_LABELS), themeSwitch()),
-    ),
+    container.querySelector(".footer-tools"),
+    connectionBadge(socket, STATE_LABELS),
+    themeSwitch(),
   );
 
   function draw() {
@@ -39,5 +34,4 @@ export function footer({ socket, settings }, container) {
   }
 
   settings.subscribe(draw);
-  draw();
 }

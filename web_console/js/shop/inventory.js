@@ -1,87 +1,121 @@
-// The live list of items for sale.
+// The live values of the items that the page and the cart show.
 
 import { api } from "../lib/api.js";
-import { Store } from "../lib/store.js";
+import { Store, sleep } from "../lib/store.js";
 
+const WATCH_IDS_MAX = 200; // The server's limit for one watch.
+const FETCH_IDS_MAX = 50; // This many items always fit into one response.
 const FALLBACK_DELAY_MS = 4000;
 
 /**
- * The items for sale. `items` maps ids to items, `loaded` is true once they have arrived, and
- * `error` is set if loading failed. `listVersion` increases whenever anything other than stock
- * changes.
+ * The watched items. An item is in one of three states: it is for sale and `items` maps its id to
+ * it, `isRemoved` says that it is not sold, or nothing is known about it yet.
  */
 export class Inventory extends Store {
   items = new Map();
-  revision = null;
-  listVersion = 0;
-  loaded = false;
-  error = null;
+  #removed = new Set();
+  #watches = new Map(); // `{ ids, stops }` by the name of the watcher.
+  #groupPictures = new Map();
 
   constructor(socket) {
     super();
     this.socket = socket;
-    socket.watch(
-      "watch_inventory",
-      () => (this.revision === null ? {} : { from_revision: this.revision }),
-      (event) => this.#onEvent(event),
-      (error) => this.#onError(error),
+  }
+
+  /** Return whether the server has said that an item is not for sale. */
+  isRemoved(id) {
+    return this.#removed.has(id);
+  }
+
+  /** Return those of the items that are for sale, or null unless all of them are known. */
+  forSale(ids) {
+    if (ids.length === 0 || !ids.every((id) => this.#isKnown(id))) return null;
+    return ids.map((id) => this.items.get(id)).filter(Boolean);
+  }
+
+  /** Keep the items with these ids up to date, in place of those that `watcher` named before. */
+  watch(watcher, itemIds) {
+    const ids = [...new Set(itemIds)].sort();
+    const before = this.#watches.get(watcher);
+    if (String(ids) === String(before?.ids ?? [])) return;
+    for (const stop of before?.stops ?? []) stop();
+    const stops = chunks(ids, WATCH_IDS_MAX).map((part) =>
+      this.socket.watch(
+        "watch_items",
+        () => ({ ids: part }),
+        ({ items = [], removed = [] }) => this.#apply(items, removed),
+      ),
     );
-    setTimeout(() => this.retry(), FALLBACK_DELAY_MS);
+    const watch = { ids, stops };
+    this.#watches.set(watcher, watch);
+    this.#forgetUnwatched();
+    this.#fallBackToHttp(watcher, watch);
   }
 
   /** Return an item's picture, or else that of another variant, or null. */
   picture(id) {
-    const item = this.items.get(id);
-    if (item?.picture || !item?.group) return item?.picture ?? null;
-    for (const { group, picture } of this.items.values())
-      if (group === item.group && picture) return picture;
-    return null;
+    const { picture, group } = this.items.get(id) ?? {};
+    if (picture || !group) return picture ?? null;
+    if (!this.#groupPictures.has(group) && this.socket.open) this.#loadGroupPicture(group);
+    return this.#groupPictures.get(group) ?? null;
   }
 
-  /** Load the items with a stale read over HTTP, if the watch has delivered nothing. */
-  async retry() {
-    if (this.loaded) return;
-    this.socket.retryNow();
+  async #loadGroupPicture(group) {
+    this.#groupPictures.set(group, null);
     try {
-      const response = await api("GET", "/inventory?stale=true");
-      // Leave `revision` unset, because a stale response may be older than its revision suggests.
-      if (!this.loaded) this.#applyItems(response.items, true);
-    } catch (error) {
-      if (!this.loaded) this.#onError(error);
+      const { items } = await this.socket.call("find_items", { group });
+      this.#groupPictures.set(group, items.find((item) => item.picture)?.picture ?? null);
+      this.changed();
+    } catch {
+      // The placeholder stays.
     }
   }
 
-  #onEvent({ revision, full, items, removed }) {
-    const hasChanges = full || items.length > 0 || removed.length > 0 || !this.loaded;
-    this.revision = revision;
-    if (!hasChanges) return;
-    for (const id of removed) this.items.delete(id);
-    if (removed.length > 0) this.listVersion += 1;
-    this.#applyItems(items, full);
+  /** Load the items that the watch does not deliver, with stale reads over HTTP. */
+  async #fallBackToHttp(watcher, watch) {
+    const isMissing = (id) => this.#watches.get(watcher) === watch && !this.#isKnown(id);
+    if (this.socket.state !== "crowded") await sleep(FALLBACK_DELAY_MS);
+    while (watch.ids.some(isMissing)) {
+      const ids = watch.ids.filter(isMissing).slice(0, FETCH_IDS_MAX);
+      try {
+        const { items } = await api("GET", `/items/batch?ids=${ids}&stale=true`);
+        const found = new Set(items.map((item) => item.id));
+        // Whatever the watch has delivered in the meantime is newer.
+        this.#apply(
+          items.filter((item) => isMissing(item.id)),
+          ids.filter((id) => isMissing(id) && !found.has(id)),
+        );
+      } catch (error) {
+        if (!error.isTransient) return;
+        await sleep(FALLBACK_DELAY_MS);
+      }
+    }
   }
 
-  #applyItems(items, full) {
-    if (full) this.items = new Map();
+  #isKnown(id) {
+    return this.items.has(id) || this.#removed.has(id);
+  }
+
+  #apply(items, removed) {
+    for (const id of removed) {
+      this.items.delete(id);
+      this.#removed.add(id);
+    }
     for (const item of items) {
-      const before = this.items.get(item.id);
-      if (!equalExceptStock(before, item)) this.listVersion += 1;
       this.items.set(item.id, item);
+      this.#removed.delete(item.id);
     }
-    this.loaded = true;
-    this.error = null;
-    this.changed();
+    if (items.length + removed.length > 0) this.changed();
   }
 
-  #onError(error) {
-    this.error = error;
-    this.changed();
+  #forgetUnwatched() {
+    const watched = new Set([...this.#watches.values()].flatMap(({ ids }) => ids));
+    for (const known of [this.items, this.#removed])
+      for (const id of known.keys()) if (!watched.has(id)) known.delete(id);
   }
 }
 
-/** Return whether two versions of an item differ only in stock. */
-function equalExceptStock(before, now) {
-  return (
-    before !== undefined &&
-    JSON.stringify({ ...before, stock: 0 }) === JSON.stringify({ ...now, stock: 0 })
-  );
+function chunks(list, size) {
+  const count = Math.ceil(list.length / size);
+  return Array.from({ length: count }, (_, n) => list.slice(n * size, (n + 1) * size));
 }

@@ -2,7 +2,7 @@
 // navigation.
 
 import { api, onOutcome } from "../lib/api.js";
-import { h, icon, oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
+import { h, oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { formatMoney, isolateText, plural } from "../lib/format.js";
 import { Socket } from "../lib/socket.js";
 import { readStored, writeStored } from "../lib/storage.js";
@@ -15,7 +15,9 @@ import { emptyState, errorText, linkButton } from "./components.js";
 import { footer } from "./footer.js";
 import { Inventory } from "./inventory.js";
 import { lazyView } from "./lazy_view.js";
-import { currentRoute, navigate, startRouter, urlFor } from "./router.js";
+import { Pages } from "./pages.js";
+import { currentRoute, navigate, pushUrl, startRouter, urlFor } from "./router.js";
+import { replaceBrokenPictures } from "./server_page.js";
 import { Session } from "./session.js";
 import { ShopSettings } from "./settings.js";
 import { installShortcuts } from "./shortcuts.js";
@@ -25,8 +27,6 @@ import { invoiceView } from "./view_invoice.js";
 import { loginView, openLoginDialog } from "./view_login.js";
 import { orderView } from "./view_order.js";
 import { ordersView } from "./view_orders.js";
-import { productView } from "./view_product.js";
-import { productListView } from "./view_products.js";
 import { forgotPasswordView, resetPasswordView } from "./view_reset.js";
 
 const socket = new Socket();
@@ -35,7 +35,7 @@ const settings = new ShopSettings(socket);
 const inventory = new Inventory(socket);
 const cart = new Cart(socket, session, inventory);
 const checkout = new Checkout(session, cart);
-const cartMerge = new CartMerge({ session, cart, checkout, inventory });
+const cartMerge = new CartMerge({ session, cart, checkout });
 const wideScreen = matchMedia("(width >= 64rem)");
 
 const $ = (id) => document.getElementById(id);
@@ -49,21 +49,22 @@ const shop = {
   checkout,
   cartMerge,
   add,
-  go: navigate,
+  showPage,
   toggleCart,
   showTitle,
   showShortcuts: null,
 };
+const pages = new Pages(shop);
 
 // --- Adding to the cart before login -------------------------------------------------------------
 
-const pendingAdditions = new Map(); // Quantities by item id, to be added after login.
+const pendingAdditions = new Map(); // `{ quantity, name }` by item id, to be added after login.
 
 /**
  * Add an item to the cart, and resolve to whether that succeeded. A logged-out visitor becomes a
  * guest if the shop allows that. Otherwise the item is added after they log in.
  */
-async function add(item, quantity) {
+async function add(item, quantity, name) {
   if (!session.user && session.expired === null && (await settings.ready).guests) {
     try {
       await session.startGuestSession();
@@ -71,16 +72,14 @@ async function add(item, quantity) {
       // These codes mean that guests are disabled, or unsupported during an upgrade. Ask for a
       // login instead.
       if (!["forbidden", "bad_request"].includes(error.code)) {
-        toast(
-          `${isolateText(inventory.items.get(item)?.name ?? item)} could not be added to your ` +
-            `cart. ${errorText(error)}`,
-        );
+        toast(`${isolateText(name)} could not be added to your cart. ${errorText(error)}`);
         return false;
       }
     }
   }
   if (session.user) return cart.add(item, quantity);
-  pendingAdditions.set(item, (pendingAdditions.get(item) ?? 0) + quantity);
+  const earlier = pendingAdditions.get(item)?.quantity ?? 0;
+  pendingAdditions.set(item, { quantity: earlier + quantity, name });
   if (session.expired === null) navigate("/#/login");
   else promptLogin();
   return false;
@@ -90,18 +89,20 @@ session.subscribe(() => {
   if (!session.user || session.isGuest || pendingAdditions.size === 0) return;
   const additions = [...pendingAdditions];
   pendingAdditions.clear();
-  Promise.all(additions.map(([item, quantity]) => cart.add(item, quantity))).then((succeeded) => {
-    const [first, ...others] = additions
-      .filter((_, index) => succeeded[index])
-      .map(([item]) => item);
-    if (first === undefined) return;
-    const name = isolateText(inventory.items.get(first)?.name ?? first);
-    toast(
-      others.length === 0
-        ? `${name} is in the cart.`
-        : `${name} and ${plural(others.length, "other item")} are in the cart.`,
-    );
-  });
+  Promise.all(additions.map(([item, { quantity }]) => cart.add(item, quantity))).then(
+    (succeeded) => {
+      const [first, ...others] = additions
+        .filter((_, index) => succeeded[index])
+        .map(([, { name }]) => name);
+      if (first === undefined) return;
+      const name = isolateText(first);
+      toast(
+        others.length === 0
+          ? `${name} is in the cart.`
+          : `${name} and ${plural(others.length, "other item")} are in the cart.`,
+      );
+    },
+  );
 });
 
 let loginDialog = null;
@@ -123,10 +124,9 @@ onOutcome((code, method, path) => {
   socket.markUnavailable(probe, () => api("GET", probe));
 });
 
-// Without a socket there are no live updates, so load the items and the cart over HTTP.
+// Without a socket there are no live updates, so load the cart over HTTP.
 socket.addEventListener("state", () => {
   if (socket.state !== "crowded") return;
-  inventory.retry();
   if (session.user && !session.isOperator) cart.load();
 });
 
@@ -142,8 +142,6 @@ const stopPreloading = cart.subscribe(() => {
 });
 
 const viewFactories = {
-  "": () => productListView(shop),
-  item: () => productView(shop),
   cart: () => cartView(shop),
   checkout: () =>
     lazyView(
@@ -161,8 +159,9 @@ const viewFactories = {
   missing: () => notFoundView(),
 };
 const views = new Map();
-const scrollPositions = new Map();
+const positions = new Map(); // The scroll position and the focus by address.
 let current = null;
+let navigation = 0; // Numbers the navigations, so that a slow page never replaces a later one.
 
 // Return the view with this name. Views are created once and reused, so they keep typed text.
 function view(name) {
@@ -192,31 +191,67 @@ function notFoundView() {
   };
 }
 
-function viewName([first = "", ...rest]) {
+function viewName([first, ...rest]) {
   const isDocument = { invoice: 2, "credit-notes": 3 }[rest[1]] === rest.length;
   if (first === "orders" && isDocument) return "invoice";
-  const nested = { items: ["item", 1], orders: ["order", 1], reset: ["reset", 2] }[first];
+  const nested = { orders: ["order", 1], reset: ["reset", 2] }[first];
   if (rest.length > 0) return nested?.[1] === rest.length ? nested[0] : "missing";
-  return first in viewFactories && !["item", "order", "invoice", "reset"].includes(first)
+  return first in viewFactories && !["order", "invoice", "reset"].includes(first)
     ? first
     : "missing";
 }
 
-function show(isBack = false, before = null) {
-  if (location.hash !== "" && !location.hash.startsWith("#/")) return;
-  const name = viewName(currentRoute().path);
-  if (before !== null) scrollPositions.set(before, scrollY);
+/** Show the view that the address names. `before` is the previous address, if there is one. */
+async function show(isBack = false, before = null) {
+  navigation += 1;
+  const number = navigation;
+  if (before !== null) positions.set(before, { y: scrollY, focused: document.activeElement });
   current?.leave?.();
-  current = view(name);
-  document.body.dataset.route = name;
-  if ($("view").firstChild !== current.element) setChildren($("view"), current.element);
+  const { path } = currentRoute();
+  let next;
+  if (path.length > 0) next = view(viewName(path));
+  else if (before === null) next = pages.firstView();
+  else if (isBack) next = pages.keptList();
+  if (next === undefined) {
+    setAttribute(current?.element ?? main, "aria-busy", "true");
+    next = await pages.open(() => number === navigation);
+    if (next === null) return;
+  }
+  enter(next, next.page ? pageRoute(next.page) : viewName(path));
+  if (before === null) return;
+  settings.refresh();
+  const { y = 0, focused } = (isBack && positions.get(location.href)) || {};
+  scrollTo(0, y);
+  if (next.page && next.element.contains(focused ?? null)) focused.focus({ preventScroll: true });
+  else focusView();
+}
+
+/** Show a page from the server in place of the current view, without navigating. */
+function showPage(page) {
+  const hadFocus = current.element.contains(document.activeElement);
+  current.leave();
+  enter(pages.viewOf(page), pageRoute(page));
+  if (hadFocus) focusView();
+}
+
+function pageRoute({ kind }) {
+  return ["item", "missing"].includes(kind) ? kind : "";
+}
+
+function enter(next, route) {
+  for (const element of [main, current?.element]) element?.removeAttribute("aria-busy");
+  current = next;
+  document.body.dataset.route = route;
+  delete document.documentElement.dataset.scriptView;
+  if (current.element.parentElement !== $("view")) setChildren($("view"), current.element);
+  if (!["listing", "item"].includes(current.page?.kind)) inventory.watch("view", []);
   current.enter();
   showTitle();
   drawNavigation();
   reloadIfOutdated();
-  if (before === null) return;
-  settings.refresh();
-  scrollTo(0, (isBack && scrollPositions.get(location.href)) || 0);
+}
+
+function focusView() {
   if (current.focus) current.focus();
   else current.element.querySelector("h1")?.focus({ preventScroll: true });
 }
@@ -238,42 +273,25 @@ function reloadIfOutdated() {
     location.reload();
 }
 
+/** Update the title, and the canonical address that browsers use to share the page. */
 function showTitle() {
-  document.title = `${current.title} · ${settings.name}`;
+  if (current === null) return;
+  const { page, title } = current;
+  document.title = page ? page.title || settings.name : `${title} · ${settings.name}`;
+  document.querySelector("link[rel=canonical]")?.remove();
+  if (page?.canonical) document.head.append(page.canonical);
 }
 
 // --- Navigation, banner and cart sidebar ---------------------------------------------------------
 
-const accountLabel = h("span", { class: "nav-words" });
-const cartCount = h("span", { class: "count", hidden: true, "aria-hidden": "true" });
-const cartLabel = h("span", { class: "nav-words" }, "Cart");
 const links = {
-  "": h(
-    "a",
-    { class: "nav-link", href: "/" },
-    icon("shop"),
-    h("span", { class: "nav-words" }, "Shop"),
-  ),
-  orders: h(
-    "a",
-    { class: "nav-link", href: "/#/orders" },
-    icon("receipt"),
-    h("span", { class: "nav-words" }, "Orders"),
-  ),
-  account: h(
-    "a",
-    { class: "nav-link nav-account", href: "/#/account" },
-    icon("user"),
-    accountLabel,
-  ),
-  cart: h(
-    "a",
-    { class: "nav-link nav-cart", href: "/#/cart", id: "cart-link", onclick: openCart },
-    icon("bag"),
-    cartLabel,
-    cartCount,
-  ),
+  "": $("shop-link"),
+  orders: $("orders-link"),
+  account: $("account-link"),
+  cart: $("cart-link"),
 };
+const accountLabel = links.account.querySelector(".nav-words");
+const cartCount = links.cart.querySelector(".count");
 
 function openCart(event) {
   if (!isCartSidebar() || event.ctrlKey || event.metaKey) return;
@@ -295,6 +313,15 @@ function goToCart() {
   if (isCartSidebar()) toggleCart(true);
   else if (document.body.dataset.route === "cart") panel.focus();
   else navigate("/#/cart");
+}
+
+async function goToSearch() {
+  if ($("search") === null) {
+    const before = location.href;
+    pushUrl("/");
+    await show(false, before);
+  }
+  $("search")?.focus();
 }
 
 function toggleCart(open) {
@@ -361,13 +388,13 @@ function showName() {
   setAttribute($("brand"), "aria-label", `${settings.name}, the shop`);
 }
 
-showName();
 settings.subscribe(() => {
   showName();
   showTitle();
   reloadIfOutdated();
 });
-$("nav").append(...Object.values(links));
+links.cart.addEventListener("click", openCart);
+replaceBrokenPictures($("view"));
 footer(shop, $("footer"));
 const showBanner = statusBanner(shop, $("banner"));
 const panel = cartPanel(shop, $("cart"));
@@ -380,16 +407,9 @@ $("skip-to-cart").addEventListener("click", (event) => {
   goToCart();
 });
 shop.showShortcuts = installShortcuts([
-  [
-    "/",
-    "Search products",
-    () => {
-      if (document.body.dataset.route !== "") navigate("/");
-      view("").focusSearch();
-    },
-  ],
-  ["j", "Next product", () => document.body.dataset.route === "" && view("").step(1)],
-  ["k", "Previous product", () => document.body.dataset.route === "" && view("").step(-1)],
+  ["/", "Search products", goToSearch],
+  ["j", "Next product", () => current?.step?.(1)],
+  ["k", "Previous product", () => current?.step?.(-1)],
   ["c", "Cart", goToCart],
   ["o", "Orders", () => navigate("/#/orders")],
   ["s", "Shop", () => navigate("/")],

@@ -6,7 +6,7 @@ import { formatInteger, formatMoney } from "../lib/format.js";
 import { gettext, interpolate } from "../lib/i18n.js";
 import { changesNotice } from "./changes_notice.js";
 import { errorText, redrawer } from "./components.js";
-import { productImage } from "./picture.js";
+import { thumbnail } from "./picture.js";
 import { termsCheckbox } from "./terms_checkbox.js";
 import { totalsList } from "./totals.js";
 import { checkoutReadiness, lineNotes } from "./view_cart.js";
@@ -68,15 +68,10 @@ export function orderReview(shop, discountElement, { onorder, onaccept }) {
       ...(isShortage && { stock: null }),
     });
     const { item, name, price, quantity } = line;
-    const picture = inventory.picture(item);
     return h(
       "li",
       { class: "review-line", "data-item": item },
-      h(
-        "div",
-        { class: "line-picture" },
-        productImage({ ...inventory.items.get(item), id: item, picture }),
-      ),
+      thumbnail(inventory, item).element,
       h(
         "div",
         { class: "review-words" },
@@ -122,7 +117,8 @@ export function orderReview(shop, discountElement, { onorder, onaccept }) {
       const isChanged = differences.length > 0;
       const isShortage = checkout.state === "refused" && checkout.error.code === "out_of_stock";
       const shownLines = isCurrent ? offer.lines : cart.displayLines();
-      drawLines([shownLines, isShortage], () =>
+      const pictures = shownLines.map(({ item }) => inventory.picture(item));
+      drawLines([shownLines, pictures, isShortage], () =>
         shownLines.map((line) => reviewLine(line, isShortage)),
       );
       // While the total is outdated, keep the last amounts in view, so that the page does not jump.

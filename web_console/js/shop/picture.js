@@ -1,22 +1,35 @@
-// Product images, with a generated placeholder for products that have none.
+// Thumbnails of items, with a generated placeholder for items that have no picture.
 
-import { h } from "../lib/dom.js";
+import { h, setChildren } from "../lib/dom.js";
 import { placeholderImage } from "./components.js";
 
-/**
- * Create the image of an item or product. Variants of one product share a placeholder.
- *
- * @param alt the alternative text; use "" if the product's name is next to the image
- */
-export function productImage({ id, group, picture }, alt = "") {
-  if (!picture) return placeholderImage(group ?? id);
-  const image = h("img", {
+const THUMBNAIL_WIDTH = 160;
+
+/** Create the thumbnail for a line of a cart or an order. Its item must be watched. */
+export function thumbnail(inventory, id) {
+  const element = h("div", { class: "line-picture" });
+  let shown;
+
+  function update() {
+    const picture = inventory.picture(id);
+    const seed = inventory.items.get(id)?.group ?? id; // Variants share a placeholder.
+    if (shown === (picture ?? seed)) return;
+    shown = picture ?? seed;
+    setChildren(element, picture ? image(picture, seed) : placeholderImage(seed));
+  }
+
+  update();
+  return { element, update };
+}
+
+function image(picture, seed) {
+  const isUploaded = !picture.includes("://");
+  return h("img", {
     class: "picture",
-    src: picture.includes("://") ? picture : `/pictures/${encodeURIComponent(picture)}`,
-    alt,
+    src: isUploaded ? `/pictures/${encodeURIComponent(picture)}?width=${THUMBNAIL_WIDTH}` : picture,
+    alt: "",
     loading: "lazy",
     decoding: "async",
-    onerror: () => image.replaceWith(placeholderImage(group ?? id)),
+    onerror: ({ target }) => target.replaceWith(placeholderImage(seed)),
   });
-  return image;
 }

@@ -2,21 +2,9 @@
 
 import { formatMoney } from "../lib/format.js";
 import { gettext, interpolate } from "../lib/i18n.js";
-import { formatRate } from "../lib/invoice.js";
 
 const TAX_AT_CHECKOUT = gettext("Tax is added at checkout.");
 const SHIPPING_AT_CHECKOUT = gettext("Shipping is calculated at checkout.");
-
-/** Return the text below a product's price. */
-export function productPriceNote(settings, item) {
-  const rate = Number(item.tax ?? settings.tax);
-  // With tax by country, the rate is not known before the checkout.
-  const hasFlatRate = settings.prices_include_tax && settings.tax_rates.length === 0 && rate > 0;
-  const tax = hasFlatRate
-    ? interpolate(gettext("Includes %(rate)s tax."), { rate: formatRate(rate) })
-    : taxNote(settings, [item]);
-  return joinNotes(tax, shippingNote(settings, [item]));
-}
 
 /** Return whether the checkout may add shipping or tax to the cart's total. */
 export function isTotalOpen(settings, items) {

@@ -8,7 +8,8 @@ import { orderUrl } from "./order_api.js";
 import { statusBadge } from "./order_labels.js";
 import { totalRows } from "./totals.js";
 
-export function receipt(order) {
+/** @param pictureOf a function that returns the thumbnail element for an item's id */
+export function receipt(order, pictureOf) {
   return h(
     "div",
     { class: "card receipt" },
@@ -54,13 +55,13 @@ export function receipt(order) {
     h(
       "div",
       { class: "table-wrap", tabindex: "0", role: "region", "aria-labelledby": "order-details" },
-      table(order),
+      table(order, pictureOf),
     ),
     deliveryDetails(order),
   );
 }
 
-function table(order) {
+function table(order, pictureOf) {
   const footerRow = ({ kind, label, text }) =>
     h(
       "tr",
@@ -91,7 +92,11 @@ function table(order) {
         h(
           "tr",
           { "data-item": line.item },
-          h("th", { scope: "row", class: "wrap-anywhere" }, line.name ?? line.item),
+          h(
+            "th",
+            { scope: "row", class: "wrap-anywhere" },
+            h("div", { class: "order-product" }, pictureOf(line.item), line.name ?? line.item),
+          ),
           h("td", { class: "num" }, formatMoney(line.price, order)),
           h("td", { class: "num" }, formatInteger(line.quantity)),
           h(

@@ -1,32 +1,33 @@
-// Routing for the shop page. A product has a real path, such as /items/LAMP-01. Every other view is
-// in the hash, such as /#/orders/1e9c-6 or /#/?q=lamp.
+// Routing for the shop. The server renders the pages that have a real path, such as
+// /items/LAMP-01. The scripts draw the views that are named in the hash, such as /#/orders/1e9c-6.
 
-/** Parse the current URL into `{ path: ["orders", "1e9c-6"], query: URLSearchParams }`. */
+const SERVER_PATHS = /^\/($|search$|categories($|\/)|items\/)/;
+const RELEASED_SORTS = { cheap: "price", dear: "-price" };
+
+/**
+ * Parse the hash into `{ path: ["orders", "1e9c-6"], query: URLSearchParams }`. The path is empty
+ * on a page from the server.
+ */
 export function currentRoute() {
-  const item = /^\/items\/([^/]+)$/.exec(location.pathname);
-  if (item && !location.hash.startsWith("#/"))
-    return { path: ["items", safeDecode(item[1])], query: new URLSearchParams(location.search) };
-  const [path, query = ""] = location.hash.replace(/^#\/?/, "").split("?", 2);
+  const [path, query = ""] = (/^#\/(.*)/.exec(location.hash)?.[1] ?? "").split("?", 2);
   const parts = path.split("/").filter((part) => part !== "");
   return { path: parts.map(safeDecode), query: new URLSearchParams(query) };
 }
 
-/** Build the URL for a path and a query, leaving out empty parameters. */
+/** Append a query to a URL, leaving out empty parameters. */
+export function withQuery(url, query) {
+  const text = new URLSearchParams(Object.entries(query).filter(([, value]) => value)).toString();
+  return text === "" ? url : `${url}?${text}`;
+}
+
+/** Build the URL of a view in the hash. */
 export function urlFor(path, query = {}) {
-  const parameters = Object.entries(query).filter(([, value]) => value);
-  const text = new URLSearchParams(parameters).toString();
-  if (path.length === 0 && text === "") return "/";
-  return `/#/${path.map(encodeURIComponent).join("/")}${text && `?${text}`}`;
+  return withQuery(`/#/${path.map(encodeURIComponent).join("/")}`, query);
 }
 
 /** Return the shareable URL of an item. */
 export function itemUrl(id) {
   return `/items/${encodeURIComponent(id)}`;
-}
-
-/** Return the URL of a product. If it has variants, none of them is preselected. */
-export function productUrl({ id, items }) {
-  return `${itemUrl(id)}${items.length > 1 ? "?choose" : ""}`;
 }
 
 /** Navigate to `url`. With `replace`, the current history entry is replaced. */
@@ -44,46 +45,63 @@ export function replaceUrl(url) {
   shownUrl = location.href;
 }
 
-/** Reset the path to "/" after an old hash-only link was followed from a product page. */
+/** Like `replaceUrl`, but add an entry to the history. */
+export function pushUrl(url) {
+  history.pushState(null, "", url);
+  shownUrl = location.href;
+}
+
+/** Give a view in the hash the path "/", and turn the hashes of earlier releases into paths. */
 function normaliseUrl() {
-  if (location.pathname !== "/" && location.hash.startsWith("#/"))
-    history.replaceState(null, "", `/${location.hash}`);
+  if (!location.hash.startsWith("#/")) return;
+  history.replaceState(null, "", releasedUrl(currentRoute()) ?? `/${location.hash}`);
+}
+
+/** Return today's URL for an address such as /#/?q=lamp or /#/items/LAMP-01, or else null. */
+function releasedUrl({ path, query }) {
+  if (path.length === 2 && path[0] === "items")
+    return `${itemUrl(path[1])}${query.has("choose") ? "?choose" : ""}`;
+  if (path.length > 0) return null;
+  const [q, category] = [query.get("q"), query.get("category")];
+  const filters = { sort: RELEASED_SORTS[query.get("sort")], in_stock: query.has("stock") && "1" };
+  // Search has no filter for a category, but it does find the category's name.
+  if (q) return withQuery("/search", { q: category ? `${q} ${category}` : q, ...filters });
+  const levels = category?.split(" > ").map(encodeURIComponent).join("/");
+  return withQuery(levels ? `/categories/${levels}` : "/", filters);
+}
+
+/** Return whether a click has no modifier key, which would open a new tab or window. */
+export function isPlainClick({ button, ctrlKey, metaKey, shiftKey, altKey }) {
+  return button === 0 && !(ctrlKey || metaKey || shiftKey || altKey);
 }
 
 /**
  * Call `show(isBack, previousUrl)` after each navigation. Links within the shop do not reload the
- * page, but a click with a modifier key keeps its normal behaviour.
+ * page, so the WebSocket and unsent changes to the cart are kept.
  */
 export function startRouter(show) {
   normaliseUrl();
+  shownUrl = location.href;
   addEventListener("popstate", (event) => {
     normaliseUrl();
     const previousUrl = shownUrl;
     shownUrl = location.href;
-    show(event.isTrusted, previousUrl);
+    const isAnchor = /^#[^/]/.test(location.hash) && previousUrl.startsWith(shownUrl.split("#")[0]);
+    if (!isAnchor) show(event.isTrusted, previousUrl);
   });
   document.addEventListener("click", (event) => {
-    if (
-      event.defaultPrevented ||
-      event.button !== 0 ||
-      event.ctrlKey ||
-      event.metaKey ||
-      event.shiftKey ||
-      event.altKey
-    )
-      return;
     const link = event.target.closest("a[href]");
     if (
+      event.defaultPrevented ||
+      !isPlainClick(event) ||
       link === null ||
       link.target !== "" ||
       link.hasAttribute("download") ||
-      link.origin !== location.origin
+      link.origin !== location.origin ||
+      !SERVER_PATHS.test(link.pathname) ||
+      /^#[^/]/.test(link.hash)
     )
       return;
-    const isInternal =
-      link.pathname.startsWith("/items/") ||
-      (link.pathname === "/" && (link.hash === "" || link.hash.startsWith("#/")));
-    if (!isInternal) return;
     event.preventDefault();
     navigate(link.href);
   });

@@ -7,7 +7,7 @@ import { formatInteger } from "../lib/format.js";
 export function shortageNotice({ cart, inventory }, { details }) {
   const lines = cart.displayLines();
   const shortages = details.shortages ?? [];
-  const isDiscontinued = ({ item }) => inventory.loaded && !inventory.items.has(item);
+  const isDiscontinued = ({ item }) => inventory.isRemoved(item);
   let title = "Not enough in stock";
   if (shortages.some(isDiscontinued))
     title = shortages.every(isDiscontinued) ? "No longer sold" : "Some items are unavailable";

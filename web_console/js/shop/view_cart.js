@@ -13,6 +13,7 @@ import {
 import { formatMoney, isolateText, plural } from "../lib/format.js";
 import { gettext } from "../lib/i18n.js";
 import { toast } from "../lib/toast.js";
+import { lineError } from "./cart_form.js";
 import {
   emptyState,
   errorNotice,
@@ -25,13 +26,12 @@ import {
   unavailableState,
 } from "./components.js";
 import { totalOf } from "./offer.js";
-import { productImage } from "./picture.js";
+import { thumbnail } from "./picture.js";
 import { cartPriceNote, isTotalOpen } from "./price_notes.js";
-import { lineError } from "./product_card.js";
 import { itemUrl } from "./router.js";
 import { shippingPrice } from "./totals.js";
 
-/** Build the cart panel inside the cart section of index.html. */
+/** Build the cart panel inside the page's cart section. */
 export function cartPanel(shop, section) {
   const { cart, session } = shop;
   const title = h("h2", { id: "cart-title", tabindex: "-1" }, "Cart");
@@ -90,8 +90,7 @@ export function cartPanel(shop, section) {
   function row({ item, name: firstName }) {
     let current;
     let shownFailure = null;
-    const picture = h("div", { class: "line-picture" });
-    let shownPicture;
+    const picture = thumbnail(shop.inventory, item);
     const name = h("a", { href: itemUrl(item) });
     const unitPrice = h("p", { class: "small muted num line-each" });
     const sum = h("p", { class: "num line-sum" });
@@ -122,7 +121,7 @@ export function cartPanel(shop, section) {
       element: h(
         "li",
         { class: "cart-line", "data-item": item },
-        picture,
+        picture.element,
         h("div", { class: "line-words" }, h("h3", { class: "wrap-anywhere" }, name), unitPrice),
         h("div", { class: "line-sum-cell row-s" }, busy, sum),
         h("div", { class: "line-buy row-s" }, quantity.element, remove),
@@ -136,13 +135,7 @@ export function cartPanel(shop, section) {
           current && !line.busy && !current.busy && line.quantity !== current.quantity;
         current = line;
         setText(name, line.name ?? line.item);
-        const shown = shop.inventory.picture(item);
-        if (shownPicture !== shown)
-          setChildren(
-            picture,
-            productImage({ ...shop.inventory.items.get(item), id: item, picture: shown }),
-          );
-        shownPicture = shown;
+        picture.update();
         setText(
           unitPrice,
           line.price === null ? "Price unavailable" : `${formatMoney(line.price)} each`,
@@ -272,7 +265,7 @@ export function cartPanel(shop, section) {
   function drawTotal(lines) {
     const items = lines.map(({ item }) => shop.inventory.items.get(item) ?? {});
     const isOpen = isTotalOpen(shop.settings, items);
-    shipping.hidden = cart.shipping === null;
+    shipping.hidden = cart.shipping === null || cart.lacksPrices;
     setChildren(
       shipping,
       !isOpen &&
@@ -285,7 +278,7 @@ export function cartPanel(shop, section) {
       freeShippingHint(totalOf(lines)),
     );
     setText(totalLabel, isOpen ? gettext("Subtotal") : gettext("Total"));
-    setText(total, formatMoney(isOpen ? totalOf(lines) : cart.sum));
+    setText(total, formatMoney(isOpen && !cart.lacksPrices ? totalOf(lines) : cart.sum));
     setText(priceNote, cartPriceNote(shop.settings, items));
     priceNote.hidden = priceNote.textContent === "";
   }
@@ -318,8 +311,10 @@ export function checkoutReadiness(cart) {
   const lines = cart.displayLines().filter((line) => line.quantity > 0);
   if (lines.length === 0) return [false, ""];
   if (!lines.some((line) => line.forSale)) return [false, "These items are no longer sold."];
-  if (lines.every((line) => !line.forSale || line.price === null))
+  if (cart.lacksPrices || lines.every((line) => !line.forSale || line.price === null))
     return [false, "Prices are temporarily unavailable."];
+  if (!Number.isSafeInteger(cart.total))
+    return [false, "This total is too large for one order. Reduce the quantities."];
   if (lines.some((line) => line.stock !== null && line.quantity > line.stock))
     return [true, "Some items are no longer in stock."];
   if (cart.displayLines().some((line) => line.failed))

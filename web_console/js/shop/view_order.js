@@ -14,12 +14,13 @@ import { isExpired, orderHistory, orderTitle, timeUntil } from "./order_labels.j
 import { orderLoader, pollDelay } from "./order_loader.js";
 import { cancellationPanel, paymentPanel, thankYouPanel } from "./order_panels.js";
 import { refundsCard } from "./order_refunds.js";
+import { thumbnail } from "./picture.js";
 import { receipt } from "./receipt.js";
 import { currentRoute, navigate, replaceUrl, urlFor } from "./router.js";
 import { withRetry } from "./session.js";
 
 export function orderView(shop) {
-  const { session, settings } = shop;
+  const { inventory, session, settings } = shop;
   const body = h("div", { class: "stack-l" });
   const title = heading("Order");
   const seller = h("address", { class: "on-paper receipt-shop typed", dir: "auto" });
@@ -28,6 +29,7 @@ export function orderView(shop) {
   let order = null;
   let missing = null;
   let thankedOrderId = null;
+  let thumbnails = new Map();
 
   async function load(stale) {
     const [, id] = currentRoute().path;
@@ -95,10 +97,12 @@ export function orderView(shop) {
       );
       return;
     }
+    thumbnails = new Map(order.lines.map(({ item }) => [item, thumbnail(inventory, item)]));
+    if (body.isConnected) inventory.watch("view", thumbnails.keys());
     setChildren(
       body,
       statusPanel(),
-      receipt(order),
+      receipt(order, (item) => thumbnails.get(item).element),
       refundsCard(order),
       order.placed_at !== null && historyCard(),
       order.access_key && privateLinkCard(),
@@ -188,7 +192,7 @@ export function orderView(shop) {
   async function reorder(button) {
     button.ariaBusy = "true";
     const succeeded = await Promise.all(
-      order.lines.map(({ item, quantity }) => shop.add(item, quantity)),
+      order.lines.map(({ item, quantity, name }) => shop.add(item, quantity, name ?? item)),
     );
     button.ariaBusy = null;
     toast(
@@ -206,6 +210,9 @@ export function orderView(shop) {
     nextDelay: () => (order === null ? null : pollDelay([order])),
   });
   settings.subscribe(view.redraw);
+  inventory.subscribe(() => {
+    for (const each of thumbnails.values()) each.update();
+  });
   cardPayment.subscribe(() => {
     view.redraw();
     const hasEnded = !["starting", "checking"].includes(cardPayment.state);

@@ -1,0 +1,75 @@
+// The add-to-cart form of a card or an item page, and the error message of a cart line.
+
+import { announce, announceError } from "../lib/announce.js";
+import { h, icon, setAttribute, setChildren } from "../lib/dom.js";
+import { errorReference, errorText } from "./components.js";
+
+/**
+ * Adopt an add-to-cart form from the server. It also shows any error from adding.
+ *
+ * @param id the item's id
+ * @param name a function that returns the item's current name
+ * @param quantity a stepper for the quantity, or null to add one unit
+ */
+export function cartForm(shop, form, id, name, quantity = null) {
+  const { cart, session } = shop;
+  const add = form.querySelector("[type=submit]");
+  const error = form.querySelector(".item-error");
+  const isSoldOut = () => form.closest("[data-sold-out]") !== null;
+  const isBeingReplaced = () => form.closest(".item-view[aria-busy]") !== null;
+  let failed = null;
+
+  form.addEventListener("submit", async (event) => {
+    event.preventDefault();
+    if (isBeingReplaced()) return;
+    const count = quantity ? quantity.read() : 1;
+    const label = name();
+    if (count === null) quantity.input.focus();
+    else if (session.isOperator)
+      announceError("The operator has no cart. To buy, log in as a customer.");
+    else if (isSoldOut()) announceError(`${label} is sold out.`);
+    else if (await shop.add(id, count, label))
+      announce(`${label} added: ${cart.quantity(id)} in the cart.`);
+  });
+
+  return {
+    element: form,
+    update() {
+      const change = cart.change(id);
+      const isDisabled = isSoldOut() || isBeingReplaced() || session.isOperator;
+      setAttribute(add, "aria-label", `Add ${name()} to cart`);
+      setAttribute(add, "aria-disabled", isDisabled && "true");
+      setAttribute(add, "aria-busy", change?.running && "true");
+      if (failed === (change?.failed ?? null)) return;
+      failed = change?.failed ?? null;
+      setChildren(error, failed && lineError(failed, () => cart.dismiss(id)));
+    },
+  };
+}
+
+/** Create the error message for a cart line, with buttons to retry and to dismiss it. */
+export function lineError({ error, retry }, dismiss) {
+  return h(
+    "div",
+    { class: "line-error" },
+    h(
+      "p",
+      { class: "field-error wrap-anywhere" },
+      icon("alert"),
+      h(
+        "span",
+        {},
+        error.outcomeUnknown
+          ? "The shop did not respond. It is safe to try again."
+          : errorText(error),
+      ),
+    ),
+    error.code === "internal" && errorReference(error),
+    h(
+      "div",
+      { class: "row-s" },
+      h("button", { type: "button", class: "link-button small", onclick: retry }, "Try again"),
+      h("button", { type: "button", class: "link-button small", onclick: dismiss }, "Dismiss"),
+    ),
+  );
+}

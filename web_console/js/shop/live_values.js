@@ -1,0 +1,58 @@
+// Updates the price and the stock in the server's markup, in the server's words.
+
+import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
+import { formatInteger, formatMoney } from "../lib/format.js";
+
+const LOW_STOCK_MAX = 5;
+const UNTRACKED_STOCK = 1_000_000_000;
+
+/**
+ * Show the stock and price of a product in its card or on its page, and return the new text of the
+ * stock if that has changed.
+ *
+ * @param variants the product's items that are for sale, which may be none
+ */
+export function showLiveValues(container, variants) {
+  const stock = variants.reduce((sum, item) => sum + item.stock, 0);
+  setAttribute(container, "data-sold-out", stock === 0);
+  if (variants.length > 0) showPrice(container.querySelector(".item-price"), variants);
+  const badge = container.querySelector("[data-stock]");
+  const [className, text] = variants.length > 0 ? stockLabel(stock) : ["bad", "No longer sold"];
+  if (badge.textContent === text) return null;
+  setAttribute(badge, "class", `badge dot ${className}`);
+  setAttribute(badge, "data-stock", stock >= UNTRACKED_STOCK ? "untracked" : stock);
+  setText(badge, text);
+  void badge.offsetWidth; // Force a reflow to restart the animation.
+  badge.classList.add("changed");
+  return text;
+}
+
+/** Return the CSS class and the text of a stock badge. */
+function stockLabel(stock) {
+  if (stock === 0) return ["bad", "Sold out"];
+  if (stock <= LOW_STOCK_MAX) return ["warn", `Only ${stock} left`];
+  return ["ok", stock >= UNTRACKED_STOCK ? "In stock" : `${formatInteger(stock)} in stock`];
+}
+
+/** Show the lowest price of the variants in stock, or of all if they are sold out. */
+function showPrice(element, variants) {
+  const inStock = variants.filter((item) => item.stock > 0);
+  const offered = inStock.length > 0 ? inStock : variants;
+  const { price, compare_at_price: regular } = offered.reduce((a, b) =>
+    b.price < a.price ? b : a,
+  );
+  const varies = offered.some((item) => item.price !== price);
+  const isOnSale = !varies && regular > price;
+  const hidden = (text) => h("span", { class: "visually-hidden" }, text);
+  const next = h(
+    "p",
+    {},
+    varies && "from ",
+    isOnSale && hidden("Sale price "),
+    formatMoney(price),
+    isOnSale && [" ", h("s", { class: "was" }, hidden("Regular price "), formatMoney(regular))],
+  );
+  if (element.textContent === next.textContent) return;
+  element.classList.toggle("on-sale", isOnSale);
+  setChildren(element, [...next.childNodes]);
+}

@@ -1,0 +1,207 @@
+// A product list from the server: live cards, search as you type, filters and "Show more".
+
+import { announce } from "../lib/announce.js";
+import { h, oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
+import { formatInteger } from "../lib/format.js";
+import { sleep } from "../lib/store.js";
+import { toast } from "../lib/toast.js";
+import { cartForm } from "./cart_form.js";
+import { unavailableState } from "./components.js";
+import { showLiveValues } from "./live_values.js";
+import { isPlainClick, pushUrl, replaceUrl, withQuery } from "./router.js";
+import { fetchPage, itemIds, RETRY_MS, replaceContent } from "./server_page.js";
+
+const TYPING_PAUSE_MS = 150;
+const WATCHED_IDS_MAX = 600;
+
+export function listingView(shop, page) {
+  const { cart, inventory } = shop;
+  const element = page.content;
+  const $ = (selector) => element.querySelector(selector);
+  let cards = [];
+  let request = 0; // Numbers the requests for a page, so that only the newest takes effect.
+  let subscriptions = [];
+
+  // --- Live cards --------------------------------------------------------------------------------
+
+  /** Adopt the cards that are in the list now. */
+  function adoptCards() {
+    const known = new Map(cards.map((card) => [card.element, card]));
+    cards = [...element.querySelectorAll(".item")].map(
+      (each) => known.get(each) ?? productCard(shop, each),
+    );
+    watchCards();
+    draw();
+  }
+
+  /** Watch the items of all cards, or in a long list those of the cards nearest to the screen. */
+  function watchCards() {
+    let ids = cards.flatMap((card) => card.ids);
+    if (ids.length > WATCHED_IDS_MAX) {
+      const distance = (card) => Math.abs(card.element.getBoundingClientRect().y - innerHeight / 2);
+      const nearest = cards.toSorted((a, b) => distance(a) - distance(b));
+      ids = nearest.flatMap((card) => card.ids).slice(0, WATCHED_IDS_MAX);
+    }
+    inventory.watch("view", ids);
+  }
+
+  function draw() {
+    const lines = cart.displayLines();
+    for (const card of cards) card.update(lines);
+  }
+
+  // --- Search and filters ------------------------------------------------------------------------
+
+  /** Show the results for the search box and the filters as they are now. */
+  async function showResults(isSearch, delay) {
+    request += 1;
+    const current = request;
+    element.ariaBusy = "true";
+    await sleep(delay);
+    while (current === request) {
+      const next = await fetchPage(resultsUrl(isSearch));
+      if (current !== request) return;
+      if (next.kind === "listing") {
+        showPage(next);
+      } else {
+        element.ariaBusy = null;
+        setChildren($("#results"), unavailableState());
+        adoptCards();
+        await sleep(RETRY_MS);
+      }
+    }
+  }
+
+  function resultsUrl(isSearch) {
+    const q = $("#search").value.trim();
+    const sort = $("select[name=sort]");
+    const defaultSort = location.pathname === "/search" ? "relevance" : "name";
+    const isDefault = sort.value === defaultSort || (sort.value === "relevance" && q === "");
+    const path = isSearch ? "/" : location.pathname;
+    return withQuery(q === "" ? path : "/search", {
+      q,
+      sort: !isDefault && sort.value,
+      in_stock: $("[name=in_stock][type=checkbox]").checked && "1",
+    });
+  }
+
+  function showPage(next) {
+    request += 1;
+    // A search is one entry in the history, however many letters it has.
+    const startsSearch =
+      new URL(next.url).pathname === "/search" && location.pathname !== "/search";
+    (startsSearch ? pushUrl : replaceUrl)(next.url);
+    const filter = document.activeElement.closest("#filters [name]");
+    const kept = filter ? [`#filters [name=${filter.name}]`] : [];
+    replaceContent(element, next.content, ["#search", ...kept]);
+    view.page = { ...next, content: element };
+    shop.showTitle();
+    adoptCards();
+    announce($("#summary").textContent);
+  }
+
+  /** Append the next page, and move the focus to its first card. */
+  async function showMore() {
+    const link = $("#more");
+    if (link === null || link.ariaBusy || element.ariaBusy) return;
+    const current = request;
+    link.ariaBusy = "true";
+    const next = await fetchPage(link.href);
+    link.ariaBusy = null;
+    if (current !== request) return;
+    if (next.kind !== "listing") {
+      toast("More products could not be loaded. Try again in a moment.");
+      return;
+    }
+    // A product whose name or price has changed in the meantime may be on both pages.
+    const shown = new Set(cards.map((card) => productKey(card.element)));
+    const added = [...next.content.querySelectorAll(".item")];
+    $("#items").append(...added.filter((card) => !shown.has(productKey(card))));
+    link.parentElement.replaceWith(next.content.querySelector(".more") ?? h("div"));
+    const first = cards.length;
+    adoptCards();
+    (cards[first] ?? cards.at(-1))?.focus();
+  }
+
+  element.addEventListener("input", ({ target }) => {
+    if (target.id === "search") showResults(true, TYPING_PAUSE_MS);
+    else if (target.closest("#filters")) showResults(false, 0);
+  });
+  element.addEventListener("submit", (event) => {
+    if (event.defaultPrevented) return;
+    event.preventDefault();
+    showResults(event.target.id === "search-form", 0);
+  });
+  element.addEventListener("click", (event) => {
+    if (!event.target.closest("#more") || !isPlainClick(event)) return;
+    event.preventDefault();
+    showMore();
+  });
+
+  const drawSoon = oncePerFrame(draw);
+  const view = {
+    element,
+    page,
+    enter() {
+      subscriptions = [cart, shop.session].map((store) => store.subscribe(drawSoon));
+      addEventListener("scrollend", watchCards);
+      // The customer may have typed before this script was loaded, or just before leaving.
+      const asked = new URL(view.page.url).searchParams.get("q") ?? "";
+      if ($("#search").value.trim() !== asked.trim()) showResults(true, 0);
+      adoptCards();
+      const category = $(".category[aria-current]");
+      category?.parentElement.scrollTo({ left: category.offsetLeft - innerWidth / 3 });
+    },
+    leave() {
+      request += 1;
+      element.ariaBusy = null;
+      $("#search").value = new URL(view.page.url).searchParams.get("q") ?? "";
+      for (const unsubscribe of subscriptions) unsubscribe();
+      removeEventListener("scrollend", watchCards);
+    },
+    /** Move the focus to the next product, or to the previous one if `delta` is -1. */
+    step(delta) {
+      const at = cards.findIndex((card) => card.element.matches(":focus-within"));
+      if (at + delta === cards.length) showMore();
+      else cards[at < 0 ? 0 : at + delta]?.focus();
+    },
+  };
+  return view;
+}
+
+function productKey({ dataset }) {
+  return dataset.group === undefined ? `item ${dataset.item}` : `group ${dataset.group}`;
+}
+
+/** Adopt the card of one product. */
+function productCard(shop, element) {
+  const { inventory } = shop;
+  const { item: id, group } = element.dataset;
+  const ids = itemIds(element);
+  const link = element.querySelector(".item-name a");
+  const inCart = element.querySelector(".item-held");
+  const form = element.querySelector("form");
+  const buying = form && cartForm(shop, form, id, () => link.textContent);
+
+  return {
+    element,
+    ids,
+    focus: () => element.querySelector(".item-buy .button").focus(),
+    /** @param lines the cart's display lines */
+    update(lines) {
+      const cartQuantity = lines
+        .filter(({ item }) => item === id || (group && inventory.items.get(item)?.group === group))
+        .reduce((sum, line) => sum + line.quantity, 0);
+      setText(inCart, `${formatInteger(cartQuantity)} in cart`);
+      setAttribute(inCart, "hidden", cartQuantity === 0);
+      const variants = inventory.forSale(ids);
+      if (variants !== null) {
+        if (variants.length > 0) setText(link, variants[0].group ?? variants[0].name);
+        const newStock = showLiveValues(element, variants);
+        if (newStock && (cartQuantity > 0 || element.matches(":focus-within")))
+          announce(`${link.textContent}: ${newStock}.`);
+      }
+      buying?.update();
+    },
+  };
+}
