@@ -11,8 +11,8 @@ from tests.browser.browsers import PASSWORD, Browsers, ShopHelper, log_in, viola
 from tests.browser.test_shop import item, line, quantity
 
 ADDITIONS = "**/api/v1/cart/items"
-CART = re.compile(r"/api/v1/cart($|\?)")
-ITEM_BATCH = "**/api/v1/items/batch?*"
+STALE_CART = "**/api/v1/cart?stale=true"
+LOOKUP = "**/api/v1/lookup?*"
 
 
 def test_server_restart_keeps_typed_text(browsers: Browsers, shop: ShopHelper) -> None:
@@ -442,14 +442,14 @@ def test_items_are_loaded_without_the_websocket(
     page = browsers.page()
     held: list[Route] = []
     page.route_web_socket("**/ws", lambda socket: None)
-    page.route(ITEM_BATCH, lambda route: held.append(route), times=1)
+    page.route(LOOKUP, lambda route: held.append(route), times=1)
     page.clock.install()
     log_in(page, user)
     page.goto("/#/cart")
     expect(page.get_by_role("link", name=f"Account of {user}")).to_be_visible()
     page.clock.fast_forward(5000)
     expect(line(page, gone)).to_be_visible()
-    with page.expect_request(ITEM_BATCH):
+    with page.expect_request(LOOKUP):
         page.clock.fast_forward(5000)
     expect(page.locator(".line-note")).to_have_count(0)
     expect(page.locator("#to-checkout")).to_be_enabled()
@@ -461,14 +461,15 @@ def test_items_are_loaded_without_the_websocket(
 
 
 def test_cart_without_prices_recovers(browsers: Browsers, shop: ShopHelper) -> None:
-    """A cart that the server could not price shows no total, and is loaded again."""
+    """A cart that the server could not price shows no total until prices arrive."""
     lamp = shop.put_item(shop.unique_name("LAMP"), "Desk lamp", price=1250)
     user = shop.create_account()
     with shop.customer(user) as elsewhere:
         elsewhere.call("add_to_cart", {"item": "A", "quantity": 1})
         cart = elsewhere.call("add_to_cart", {"item": lamp, "quantity": 2})
-    cart["items"][1] |= {"name": None, "price": None}
-    unpriced = {**cart, "total": shop.price("A"), "stale": True}
+    items = [cart["items"][0], cart["items"][1] | {"name": None, "price": None}]
+    unpriced = {**cart, "items": items, "total": shop.price("A"), "stale": True}
+    held: list[tuple[WebSocketRoute, str | bytes]] = []
     page = browsers.page()
 
     def serve(socket: WebSocketRoute) -> None:
@@ -478,13 +479,14 @@ def test_cart_without_prices_recovers(browsers: Browsers, shop: ShopHelper) -> N
             request = json.loads(message)
             if request["call"] == "watch_cart":
                 socket.send(json.dumps({"id": request["id"], "event": unpriced}))
+                held.append((server, message))
             else:
                 server.send(message)
 
         socket.on_message(on_message)
 
     page.route_web_socket("**/ws", serve)
-    page.route(CART, lambda route: route.fulfill(json=unpriced))
+    page.route(STALE_CART, lambda route: route.fulfill(json=unpriced))
     log_in(page, user)
     page.goto("/#/cart")
     expect(line(page, lamp)).to_contain_text("Desk lamp")
@@ -493,7 +495,8 @@ def test_cart_without_prices_recovers(browsers: Browsers, shop: ShopHelper) -> N
     expect(page.locator("#cart-total")).to_have_text("\N{EN DASH}")
     expect(page.locator("#to-checkout")).to_be_disabled()
 
-    page.unroute(CART)
+    server, watch_request = held[-1]
+    server.send(watch_request)
 
     expect(line(page, lamp)).to_contain_text("12.50 each")
     expect(page.locator("#to-checkout")).to_be_enabled()
@@ -519,6 +522,29 @@ def test_pages_recover_from_an_outage(browsers: Browsers, shop: ShopHelper) -> N
     page.unroute(f"**/items/{lamp}")
 
     expect(page.get_by_role("heading", level=1)).to_have_text("Desk lamp")
+
+
+def test_item_added_before_the_scripts_have_loaded(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """On a slow connection, an early click counts, and goes to the customer's cart."""
+    user = shop.create_account()
+    page = browsers.page()
+    log_in(page, user)
+    scripts: list[Route] = []
+    sessions: list[Route] = []
+    page.route("**/js/shop/main.js", lambda route: scripts.append(route))
+    page.route("**/api/v1/session", lambda route: sessions.append(route), times=1)
+    page.goto("/items/A", wait_until="commit")
+    quantity(page.locator("article")).fill("3")
+    page.get_by_role("button", name="Add Item A").click()
+
+    scripts[0].continue_()
+    expect(page.locator("#connection")).to_have_text("Live")
+    sessions[0].continue_()
+
+    expect(page.locator("article")).to_contain_text("3 items in your cart")
+    expect(page.get_by_role("link", name=f"Account of {user}")).to_be_visible()
 
 
 def test_slow_page_does_not_replace_a_later_one(

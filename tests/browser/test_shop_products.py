@@ -172,12 +172,12 @@ def test_named_options_are_chosen_separately(
 
     option(page, "L").click()
     expect(chosen(page)).to_have_text(["L"])
-    unavailable = page.locator(".option[data-sold-out] .option-name")
-    expect(unavailable).to_have_text(["Green", "Red"])
+    expect(option(page, "Green")).to_contain_text("Not available")
+    expect(option(page, "Red")).to_contain_text("Sold out")
     assert violations(page) == []
     assert keyboard_problems(page) == []
     option(page, "S").click()
-    expect(unavailable).to_have_count(0)
+    expect(option(page, "Red")).to_have_text("Red")
     option(page, "Red").click()
     expect(chosen(page)).to_have_text(["S", "Red"])
     expect(page).to_have_url(f"{browsers.url}/items/S-Red")

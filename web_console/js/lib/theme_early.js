@@ -7,7 +7,3 @@ try {
 } catch {
   // Storage is blocked, so keep the system theme.
 }
-
-// The server cannot see that an address such as /#/cart names another view. Hide the products that
-// it has sent, until the shop's script has drawn that view.
-if (/^#\/./.test(location.hash)) document.documentElement.dataset.scriptView = "";

@@ -7,7 +7,6 @@ import { totalOf } from "./offer.js";
 import { withRetry } from "./session.js";
 
 const FALLBACK_DELAY_MS = 4000;
-const PRICE_RETRY_MS = 2000;
 
 /**
  * The unfinished change to one cart line. Additions accumulate, and only the newest absolute
@@ -54,7 +53,6 @@ export class Cart extends Store {
   #owner = null; // The user whose lines are shown, even after the session expires.
   #stop = () => {};
   #acceptedPrices = {};
-  #priceTimer = 0;
 
   constructor(socket, session, inventory) {
     super();
@@ -219,7 +217,6 @@ export class Cart extends Store {
     const lacksPrices = cart.stale === true && cart.items.some((line) => line.price === null);
     if (lacksPrices && cart.version === this.version && !this.lacksPrices) return;
     this.lacksPrices = lacksPrices;
-    this.#retryPricesSoon();
     this.asOf = cart.stale ? new Date() : null;
     this.version = cart.version;
     this.checkoutArguments = cart.checkout_takes ?? [];
@@ -231,17 +228,6 @@ export class Cart extends Store {
     this.error = null;
     this.#recordPrices();
     this.changed();
-  }
-
-  /** Load the cart again until it has its prices. The watch reports only changes to it. */
-  #retryPricesSoon() {
-    clearTimeout(this.#priceTimer);
-    if (!this.lacksPrices) return;
-    this.#priceTimer = setTimeout(async () => {
-      if (!this.lacksPrices || this.#user === null) return;
-      await this.load();
-      this.#retryPricesSoon();
-    }, PRICE_RETRY_MS);
   }
 
   #changeFor(item) {

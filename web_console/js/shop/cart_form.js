@@ -31,6 +31,7 @@ export function cartForm(shop, form, id, name, quantity = null) {
     else if (await shop.add(id, count, label))
       announce(`${label} added: ${cart.quantity(id)} in the cart.`);
   });
+  if ("submitted" in form.dataset) form.requestSubmit(); // See early.js.
 
   return {
     element: form,

@@ -37,7 +37,7 @@ export class Inventory extends Store {
   watch(watcher, itemIds) {
     const ids = [...new Set(itemIds)].sort();
     const before = this.#watches.get(watcher);
-    if (String(ids) === String(before?.ids ?? [])) return;
+    if (JSON.stringify(ids) === JSON.stringify(before?.ids ?? [])) return;
     for (const stop of before?.stops ?? []) stop();
     const stops = chunks(ids, WATCH_IDS_MAX).map((part) =>
       this.socket.watch(
@@ -78,7 +78,8 @@ export class Inventory extends Store {
     while (watch.ids.some(isMissing)) {
       const ids = watch.ids.filter(isMissing).slice(0, FETCH_IDS_MAX);
       try {
-        const { items } = await api("GET", `/items/batch?ids=${ids}&stale=true`);
+        const query = new URLSearchParams(ids.map((id) => ["ids", id]));
+        const { items } = await api("GET", `/lookup?${query}&stale=true`);
         const found = new Set(items.map((item) => item.id));
         // Whatever the watch has delivered in the meantime is newer.
         this.#apply(

@@ -65,6 +65,7 @@ const pendingAdditions = new Map(); // `{ quantity, name }` by item id, to be ad
  * guest if the shop allows that. Otherwise the item is added after they log in.
  */
 async function add(item, quantity, name) {
+  await session.ready; // A guest session would replace that of a customer who is logged in.
   if (!session.user && session.expired === null && (await settings.ready).guests) {
     try {
       await session.startGuestSession();

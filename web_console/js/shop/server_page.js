@@ -66,7 +66,8 @@ function replaceAround(element, next, pairs) {
 
 /** Return the ids of the items that a card or an item page shows. */
 export function itemIds({ dataset }) {
-  return dataset.ids?.split(" ") ?? ("variants" in dataset ? [] : [dataset.item]);
+  if (dataset.ids) return JSON.parse(dataset.ids);
+  return "variants" in dataset ? [] : [dataset.item];
 }
 
 /** Show a placeholder in place of each product picture in `container` that fails to load. */

@@ -23,6 +23,10 @@ export class Session extends Store {
   expired = null;
   unavailable = false;
   externalChange = null;
+  /** Resolves once the user is known, or the server has failed to say who it is. */
+  ready = new Promise((resolve) => {
+    this.subscribe(resolve);
+  });
   #generation = 0;
   #loggingOut = false;
   #guestLogin = null;

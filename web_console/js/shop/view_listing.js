@@ -1,7 +1,7 @@
 // A product list from the server: live cards, search as you type, filters and "Show more".
 
 import { announce } from "../lib/announce.js";
-import { h, oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
+import { oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { formatInteger } from "../lib/format.js";
 import { sleep } from "../lib/store.js";
 import { toast } from "../lib/toast.js";
@@ -117,7 +117,9 @@ export function listingView(shop, page) {
     const shown = new Set(cards.map((card) => productKey(card.element)));
     const added = [...next.content.querySelectorAll(".item")];
     $("#items").append(...added.filter((card) => !shown.has(productKey(card))));
-    link.parentElement.replaceWith(next.content.querySelector(".more") ?? h("div"));
+    const nextLink = next.content.querySelector("#more");
+    if (nextLink) link.replaceWith(nextLink);
+    else link.parentElement.remove();
     const first = cards.length;
     adoptCards();
     (cards[first] ?? cards.at(-1))?.focus();
