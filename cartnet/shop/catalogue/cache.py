@@ -59,17 +59,18 @@ class CatalogueCache:
     :ivar complete: Whether ``items`` is the whole catalogue.
     :ivar stale: Whether the values may be outdated, because the feed is disconnected or
         its replica knows no leader.
-    :param capacity: The most items that an incomplete cache keeps.
+    :param capacity: The most items that an incomplete cache keeps, if not
+        :data:`CACHED_ITEMS_MAX`.
     """
 
-    def __init__(self, inventory: Client, capacity: int = CACHED_ITEMS_MAX) -> None:
+    def __init__(self, inventory: Client, capacity: int | None = None) -> None:
         self.items: OrderedDict[str, Item] = OrderedDict()
         self.revision = 0
         self.ready = False
         self.complete = False
         self.stale = True
         self._inventory = inventory
-        self._capacity = capacity
+        self._capacity = capacity or CACHED_ITEMS_MAX
         self._absent: OrderedDict[str, None] = OrderedDict()
         # The revisions of fetched values that the feed has not reached yet.
         self._ahead: dict[str, int] = {}

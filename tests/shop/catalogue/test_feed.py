@@ -16,6 +16,7 @@ from cartnet.base.limits import (
     WATCH_KEEPALIVE_SECONDS,
 )
 from cartnet.replication.objects.commands import InitGroup
+from cartnet.shop.catalogue import size
 from cartnet.shop.catalogue.commands import PutItem, RemoveItem, SetStock
 from cartnet.shop.catalogue.feed import CatalogueFeed
 from cartnet.shop.machines.inventory import items
@@ -39,6 +40,10 @@ class CatalogueSink:
         self.raw: list[bytes] = []
         self.revision = -1
         self.table: dict[str, Any] = {}
+        self.ended: list[str] = []
+
+    def end(self, error: ApiError) -> None:
+        self.ended.append(error.code)
 
     def send(self, event: bytes) -> None:
         decoded = msgspec.json.decode(event)
@@ -127,6 +132,28 @@ class FeedTests(SynchronousTestCase):
 
     def _read_count(self, name: str = "it0") -> int:
         return self.sources.group.members[name].reads
+
+    def test_large_catalogue_is_only_for_subscribers_that_reload(self) -> None:
+        self.patch(size, "SMALL_CATALOGUE_ITEMS_MAX", 3)
+        self.patch(size, "may_be_large", lambda tables: True)
+        balancer, resumed = CatalogueSink(), CatalogueSink()
+        self.feed.subscribe(None, self.watcher)
+        self.feed.subscribe(None, balancer, reloads=True)
+        self.sources.settle()
+        self.sources.put("D")
+        self.sources.settle()
+        self.feed.subscribe(balancer.revision, resumed)
+        self.sources.set_stock("D", 7)
+        self.sources.settle()
+        self.sources.remove("A")
+        self.sources.settle()
+
+        self.assertEqual(
+            [(e["full"], "reload" in e, len(e["items"])) for e in balancer.events],
+            [(True, False, 3), (False, True, 0), (False, False, 1), (True, False, 3)],
+        )
+        self.assertEqual((len(self.watcher.events), resumed.events), (1, []))
+        self.assertEqual(self.watcher.ended + resumed.ended, ["too_large"] * 2)
 
     def test_new_subscriber_gets_everything_from_any_replica(self) -> None:
         for name, feed in self.sources.feeds.items():

@@ -49,6 +49,14 @@ class HistoryTests(SynchronousTestCase):
         )
         self.assertEqual(history.read(3000, 1500).samples, [second])
 
+    def test_given_total_is_kept(self) -> None:
+        history = ConsoleHistory(self.folder, "80", lambda: {"A": 2, "": 900})
+        history.add_report(report(1000, 1))
+        history.add_report(report(1010, 1))
+        history.close()
+
+        self.assertEqual(history.read(2000, 2000).samples[0].stock, {"A": 2, "": 900})
+
     def test_week_is_downsampled(self) -> None:
         """A week is downsampled across rotated files, keeping its worst p99."""
         history = self.start()

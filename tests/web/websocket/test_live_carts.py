@@ -10,6 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.errors import ApiError
 from cartnet.replication.replica.interfaces import Subscription, WatchResult
 from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.catalogue.cache_tracker import FETCH_SECONDS_MAX
 from cartnet.web.websocket.live_carts import LiveCarts
 from tests.replication.client.scripted import error, ok
 from tests.shop.api.balancer_fixture import (
@@ -192,6 +193,40 @@ class CartsTests(SynchronousTestCase):
         browser = self.watch()
 
         self.assertEqual(browser.events, [PRICED])
+
+    def test_large_catalogue(self) -> None:
+        """A cart waits for its uncached items, and follows them through a reload."""
+        inventory = self.fixture.inventory
+
+        def reload(revision: int, price: int) -> None:
+            items = [{**ITEMS[0], "price": price}]
+            inventory.answer = lambda request: ok(revision=revision, items=items)
+            inventory.push(
+                revision=revision, full=False, items=[], removed=[], reload=True
+            )
+            self.clock.run_for(0.1)
+
+        reload(6, 100)
+        browser = self.watch()
+        reload(7, 100)
+        reload(8, 120)
+
+        self.assertEqual(browser.events[0], PRICED)
+        self.assertEqual([event["total"] for event in browser.events], [200, 240])
+
+    def test_items_that_cannot_be_fetched(self) -> None:
+        """The cart is sent as stale, and again when the prices have arrived."""
+        inventory = self.fixture.inventory
+        inventory.answer = lambda request: error("unavailable")
+        inventory.push(revision=6, full=False, items=[], removed=[], reload=True)
+        browser = self.watch()
+        self.clock.run_for(FETCH_SECONDS_MAX)
+        inventory.answer = lambda request: ok(revision=6, items=ITEMS)
+        self.clock.run_for(2)
+
+        unpriced, priced = browser.events
+        self.assertEqual((unpriced["total"], unpriced["stale"]), (0, True))
+        self.assertEqual(priced, PRICED)
 
     def test_failover(self) -> None:
         """A failover of the shard produces no event of its own."""
