@@ -67,9 +67,9 @@ class HttpInventory:
         # that is still being upgraded from it.
         try:
             inventory = await self._console.call("get_inventory", {})
-        except ApiError as error:
+        except ApiError as second:
             # A shop with a large catalogue is not that old, so the first error stands.
-            raise (refusal if error.code == "too_large" else error) from None
+            raise (refusal if second.code == "too_large" else second) from None
         for fields in inventory["items"]:
             if fields.pop("id") == item:
                 return await self._console.call("put_item", fields | change)

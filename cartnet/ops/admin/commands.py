@@ -208,8 +208,8 @@ class AdminCommandRunner:
             return ()
         try:
             response = await inventory.call("get_item", {"item": item}, resend=True)
-        except ApiError as error:
-            if error.code != "not_found":
+        except ApiError as refusal:
+            if refusal.code != "not_found":
                 raise
             return ()
         return (msgspec.json.decode(response, type=Item),)

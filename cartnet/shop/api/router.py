@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 from msgspec.structs import replace
-from twisted.internet.defer import Deferred, ensureDeferred, fail, maybeDeferred
+from twisted.internet.defer import Deferred, ensureDeferred, fail
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
@@ -36,7 +36,7 @@ from cartnet.shop.overview.routes import OverviewRoutes
 from cartnet.shop.payments.records import PaymentRecords
 from cartnet.shop.payments.routes import PaymentRoutes
 from cartnet.shop.payments.stripe.service import make_stripe_service
-from cartnet.shop.pricing.cart_prices import decode_cart, price_cart
+from cartnet.shop.pricing.cart_prices import ShardCart, decode_cart, price_cart
 from cartnet.shop.pricing.routes import QuoteRoutes
 from cartnet.shop.pricing.shop_currency import ShopCurrency, first_version_from
 from cartnet.shop.search.routes import SearchRoutes
@@ -55,7 +55,6 @@ if TYPE_CHECKING:
     from cartnet.shop.api.missing_shards import ShardCheck
     from cartnet.shop.catalogue.cache import CatalogueCache
     from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.pricing.cart_prices import ShardCart
 
 
 class Router:
@@ -229,7 +228,7 @@ class Router:
         return price_cart(cart, items, settings, self._version(), stale=stale)
 
     def _price_response(
-        self, response: msgspec.Raw | bytes, deadline: float
+        self, response: msgspec.Raw, deadline: float
     ) -> PricedCart | Deferred[PricedCart]:
         cart = decode_cart(response)
         if not self._settings.is_loading:
@@ -288,14 +287,14 @@ class Router:
         if not (isinstance(error, ApiError) and (bare := error.details.get("cart"))):
             return failure
 
-        def raise_with(cart: PricedCart) -> Failure:
+        async def raise_with_prices() -> None:
+            cart = await self._load_and_price(
+                msgspec.convert(bare, ShardCart), deadline
+            )
             error.details["cart"] = msgspec.to_builtins(cart)
-            return failure
+            raise error
 
-        priced = maybeDeferred(
-            self._price_response, msgspec.json.encode(bare), deadline
-        )
-        return priced.addCallback(raise_with)
+        return ensureDeferred(raise_with_prices())
 
     # --- Settings ----------------------------------------------------------------
 

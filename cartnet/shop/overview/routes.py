@@ -108,15 +108,12 @@ class OverviewRoutes:
     async def _read_low_stock(self, threshold: int, deadline: float) -> LowStock:
         if self._catalogue.complete:
             return _low_stock(self._catalogue.items.values(), threshold)
-        response = await self._forwarder.inventory.call(
-            "get_stock_summary",
-            {"threshold": threshold},
-            stale=True,
-            resend=True,
-            deadline=deadline,
+        response = await self._forwarder.inventory.call_any_member(
+            "get_stock_summary", {"threshold": threshold}, deadline=deadline
         )
         summary = msgspec.json.decode(response, type=StockSummary)
-        return LowStock(threshold, summary.low, _listed(summary.lowest))
+        low = [item for item in summary.lowest if item.stock <= threshold]
+        return LowStock(threshold, summary.low, _listed(low))
 
 
 async def _read_shard(

@@ -49,7 +49,7 @@ class StockLevels:
     def read(self) -> dict[str, int]:
         """Return the tracked stock by item id.
 
-        Of a large catalogue, return only the items low in stock and the total.
+        Of a large catalogue, return only the lowest levels and the total.
         """
         if not self._catalogue.complete:
             return self._summary
@@ -60,10 +60,10 @@ class StockLevels:
         if self._catalogue.complete or not self._catalogue.ready:
             self._summary = {}
             return
-        args = {"threshold": self._settings.current.low_stock}
+        deadline = self._loop.clock.seconds() + SUMMARY_SECONDS
         try:
-            response = await self._inventory.call(
-                "get_stock_summary", args, stale=True, resend=True
+            response = await self._inventory.call_any_member(
+                "get_stock_summary", {"threshold": 0}, deadline=deadline
             )
         except ApiError:
             return  # Keep the last known levels, as the cache does.

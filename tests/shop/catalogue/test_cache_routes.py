@@ -232,7 +232,7 @@ class StockSummaryTests(LargeCatalogueTestCase):
         if request["call"] != "get_stock_summary":
             return ok(user="operator", rights=["orders"])
         totals = {"items": 9000, "products": 9000, "hidden": 0, "sold_out": 0}
-        return ok(**totals, units=70_000, low=31, lowest=[BERRY])
+        return ok(**totals, units=70_000, low=31, lowest=[BERRY, APPLE])
 
     def test_overview(self) -> None:
         counts = {"to_pack": 0, "unpaid": 0, "refunds_due": 0}
@@ -241,7 +241,7 @@ class StockSummaryTests(LargeCatalogueTestCase):
 
         low = self.ask("get_overview", session="it.token")["low_stock"]
 
-        self.assertEqual((low["count"], low["items"][0]["id"]), (31, "B"))
+        self.assertEqual((low["count"], [i["id"] for i in low["items"]]), (31, ["B"]))
 
     def test_history_keeps_the_last_levels_during_an_outage(self) -> None:
         balancer = self.balancer
@@ -257,7 +257,7 @@ class StockSummaryTests(LargeCatalogueTestCase):
         self.inventory.crash()
         self.clock.run_for(2 * SUMMARY_SECONDS)
 
-        self.assertEqual(levels.read(), {"B": 5, TOTAL: 70_000})
+        self.assertEqual(levels.read(), {"B": 5, "A": 9, TOTAL: 70_000})
 
 
 class WatchItemsTests(LargeCatalogueTestCase):

@@ -327,7 +327,7 @@ def change(catalogue: CatalogueCache, revision: int) -> None:
         Item(f"item-{number}", f"Item {number}", 100, revision)
         for number in range(2_000)
     )
-    catalogue.apply(InventoryEvent(revision, False, items, ()))
+    catalogue.apply(InventoryEvent(revision, not catalogue.ready, items, ()))
 
 
 def make_certificate(folder: Path) -> tuple[str, str]:
