@@ -84,9 +84,7 @@ class Console:
             mail=configuration.can_mail_links,
             shard_check=health.shard_check,
         )
-        self._stock = StockLevels(
-            self._catalogue, self._settings, inventory, self._clock
-        )
+        self._stock = StockLevels(self._catalogue, inventory, self._clock)
         bind_address = parse_endpoint(endpoint)
         try:
             self._history = history = ConsoleHistory(
@@ -108,7 +106,7 @@ class Console:
             history.add_report,
             health,
         )
-        self._carts = LiveCarts(self._router, self._catalogue, environment.clock)
+        self._carts = LiveCarts(self._router, environment.clock)
         self._settings.listen(self._carts.resend)
         calls = ConsoleDispatcher(
             self._router,

@@ -17,7 +17,6 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.catalogue.cache import CatalogueCache
-    from cartnet.shop.settings.cache import SettingsCache
 
 SUMMARY_SECONDS: Final = HISTORY_SAMPLE_SECONDS / 2
 
@@ -26,14 +25,9 @@ class StockLevels:
     """Reads a small catalogue's stock from the cache, and polls for a large one's."""
 
     def __init__(
-        self,
-        catalogue: CatalogueCache,
-        settings: SettingsCache,
-        inventory: Client,
-        clock: IReactorTime,
+        self, catalogue: CatalogueCache, inventory: Client, clock: IReactorTime
     ) -> None:
         self._catalogue = catalogue
-        self._settings = settings
         self._inventory = inventory
         self._summary: dict[str, int] = {}
         self._loop = LoopingCall(lambda: Deferred.fromCoroutine(self._poll()))

@@ -22,7 +22,6 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.api.router import Router
-    from cartnet.shop.catalogue.cache import CatalogueCache
 
 _encode = msgspec.json.Encoder().encode
 
@@ -44,10 +43,8 @@ class LiveCarts:
     known item names and prices (guarantee L5).
     """
 
-    def __init__(
-        self, router: Router, catalogue: CatalogueCache, clock: IReactorTime
-    ) -> None:
-        """:param router: finds the shard of a session."""
+    def __init__(self, router: Router, clock: IReactorTime) -> None:
+        """:param router: finds the shard of a session, and prices carts."""
         self._router = router
         self._clock = clock
         # A dict serves as an insertion-ordered set.

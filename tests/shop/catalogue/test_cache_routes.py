@@ -247,7 +247,6 @@ class StockSummaryTests(LargeCatalogueTestCase):
         balancer = self.balancer
         levels = StockLevels(
             balancer.catalogue,
-            balancer.settings,
             balancer.clients["it"],
             balancer.environment.clock,
         )

@@ -66,11 +66,7 @@ class CartsTests(SynchronousTestCase):
         self.clock = self.fixture.world.clock
         self.shard = self.fixture.shard
         self.shard.answer = lambda request: ok()
-        self.carts = LiveCarts(
-            self.fixture.router,
-            self.fixture.catalogue,
-            self.fixture.environment.clock,
-        )
+        self.carts = LiveCarts(self.fixture.router, self.fixture.environment.clock)
         self.fixture.fill_catalogue()
 
     def tearDown(self) -> None:
