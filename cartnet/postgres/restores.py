@@ -20,6 +20,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
+from cartnet.base import versions
 from cartnet.base.limits import (
     ENTRIES_LOST_MAX,
     ENTRIES_PER_SECOND_MAX,
@@ -152,13 +153,25 @@ def _skip_indexes(cursor: GroupCursor, group: str, now: float) -> None:
 
 
 def _skip_revisions(inventory: GroupCursor, now: int) -> None:
-    """Advance all item revisions, so that every subscriber reloads the catalogue."""
-    inventory.execute("SELECT item FROM items ORDER BY item FOR UPDATE")
+    """Advance the catalogue's revision, so that every subscriber reloads it.
+
+    Older releases only notice new item revisions. Until they are shut out, the
+    catalogue is small enough to rewrite every item.
+    """
+    minimum = _fetch_value(inventory, "SELECT minimum_version FROM machine")
+    rewrites_items = minimum < versions.V7
+    if rewrites_items:
+        inventory.execute("SELECT item FROM items ORDER BY item FOR UPDATE")
     inventory.execute(
         "UPDATE counters SET revision = GREATEST(revision + ?, ?)",
         (ENTRIES_LOST_MAX, now * ENTRIES_PER_SECOND_MAX),
     )
-    inventory.execute("UPDATE items SET revision = (SELECT revision FROM counters)")
+    inventory.execute(
+        "UPDATE items SET revision = (SELECT revision FROM counters)"
+        if rewrites_items
+        else "INSERT INTO catalogue_reload (id, revision) SELECT 1, revision"
+        " FROM counters ON CONFLICT (id) DO UPDATE SET revision = excluded.revision"
+    )
 
 
 def _skip_feed_positions(inventory: GroupCursor, now: int) -> None:

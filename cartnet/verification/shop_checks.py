@@ -88,10 +88,13 @@ def _check_duplicate_orders(shard: ReplayedGroup, section: ReportSection) -> Non
 # --- S7 ------------------------------------------------------------------------------
 
 
-def check_stock(inventory: ReplayedGroup, section: ReportSection) -> tuple[int, int]:
-    """Check that each item's stock adds up. Return the item and allocation counts."""
+def check_stock(inventory: ReplayedGroup, section: ReportSection) -> int:
+    """Check that each item's stock adds up. Return the number of allocations.
+
+    Stored rows add up by themselves, even while an import is being merged.
+    """
     problems = section.problems
-    items = inventory.rows(
+    unbalanced = inventory.cursor.connection.execute(
         "SELECT i.item, i.stock, i.removed, i.initial_stock, i.operator_changes,"
         " COALESCE(t.sold, 0) FROM items i LEFT JOIN"
         " (SELECT item, SUM(quantity) AS sold FROM"
@@ -99,9 +102,11 @@ def check_stock(inventory: ReplayedGroup, section: ReportSection) -> tuple[int, 
         " (SELECT 1 FROM returns r WHERE r.group_id = l.group_id"
         " AND r.order_index = l.order_index)"
         " UNION ALL SELECT item, -quantity FROM partial_return_lines) GROUP BY item) t"
-        " ON t.item = i.item ORDER BY i.item"
+        " ON t.item = i.item"
+        " WHERE i.initial_stock + i.operator_changes - i.stock <> COALESCE(t.sold, 0)"
+        " OR i.stock < 0 OR (i.removed AND i.stock) ORDER BY i.item"
     )
-    for item, stock, removed, initial, changes, sold in items:
+    for item, stock, removed, initial, changes, sold in unbalanced:
         if initial + changes - stock != sold:
             problems.append(
                 f"item {item}: initial stock {initial}, changed by {changes:+}, now"
@@ -117,7 +122,7 @@ def check_stock(inventory: ReplayedGroup, section: ReportSection) -> tuple[int, 
     ):
         problems.append(f"item {item}: it was sold, but is missing from the inventory")
     (allocations,) = inventory.rows("SELECT COUNT(*) FROM takings")[0]
-    return len(items), allocations
+    return int(allocations)
 
 
 # --- S8 ------------------------------------------------------------------------------

@@ -8,7 +8,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.verification import money_checks, order_checks, restock_checks, shop_checks
+from cartnet.verification import (
+    catalogue_checks,
+    money_checks,
+    order_checks,
+    restock_checks,
+    shop_checks,
+)
 from cartnet.verification.report import CheckReport, count
 
 if TYPE_CHECKING:
@@ -34,7 +40,8 @@ def check(
     directory = groups.get(topology.balancers.name)
     if inventory is not None:
         with report["S7"].reading("the inventory"):
-            items, allocations = shop_checks.check_stock(inventory, report["S7"])
+            allocations = shop_checks.check_stock(inventory, report["S7"])
+            items = catalogue_checks.check(inventory, report["S7"])
             summary = f"{count(items, 'item')}, {count(allocations, 'allocation')}"
             report["S7"].summary = summary
         restock_checks.check_inventory(inventory, report["S7"])

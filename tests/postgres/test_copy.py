@@ -73,6 +73,23 @@ def test_database_backup_restores_into_either_engine(
     assert shop.copy_back() == made.splitlines()[0]
 
 
+@pytest.mark.parametrize("is_committed", [False, True])
+def test_round_trip_during_an_import(shop: CopiedShop, is_committed: bool) -> None:
+    """A job is copied as it is, and only a committed one changes the count."""
+    shop.files.shut_out_older_releases()
+    (shop.files.begin_merge if is_committed else shop.files.begin_import)(replace=True)
+    shop.files.close()
+    summary = f"3 users, {302 if is_committed else 3} items, 7 orders"
+
+    assert shop.copy().startswith(summary)
+    assert shop.copy_back() == summary
+
+    report = check.run(shop.target, print)
+    assert report.clean, "\n".join(report.lines())
+    before, after = (digests(each.data, "it0") for each in (shop.source, shop.target))
+    assert before["import_jobs"] == after["import_jobs"]
+
+
 def test_round_trip_preserves_all_tables(shop: CopiedShop) -> None:
     """After a round trip, only the log time and the version differ."""
     shard = shop.files.groups["s1"]

@@ -11,6 +11,7 @@ import pytest
 from twisted.internet.defer import Deferred, gatherResults
 from twisted.trial.unittest import TestCase
 
+from cartnet.base import versions
 from cartnet.base.limits import ORDER_NUMBERS_SKIPPED_MIN, ORDERS_PER_DAY_MAX
 from cartnet.config.shop import Terms
 from cartnet.replication.objects.commands import CommandRejected
@@ -99,6 +100,19 @@ class RestoreTests(TestCase):
         lost = await sell(shop)
         self.restore_dump()
         await self.check_loss(shop, lost)
+
+    async def test_items_are_not_rewritten(self) -> None:
+        """Once older releases are shut out, a reload replaces new item revisions."""
+        shop = await self.shop()
+        inventory = shop.groups["it"]
+        kept = await sell(shop)
+        await inventory.require_version(versions.V7)
+        self.dump()
+        lost = await sell(shop)
+        self.restore_dump()
+        await self.check_loss(shop, lost)
+        rows = await inventory.read(partial(view.page, after="", limit=3))
+        self.assertLessEqual(min(row.revision for row in rows), kept.revision)
 
     async def test_one_dump_restored_twice(self) -> None:
         shop = await self.shop()

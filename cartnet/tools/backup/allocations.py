@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from msgspec.structs import replace
 
 from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout.commands import RequestedLine, Restock
 from cartnet.shop.checkout.tables import (
@@ -103,7 +104,7 @@ def reallocate(
     objects = inventory.objects
     allocation = _allocation_for(shard_id, order)
     for line in allocation.lines:
-        if objects.get(ItemRow, line.item) is None:
+        if view.get(objects, line.item) is None:
             removed = ItemRow(
                 line.item,
                 line.name,
@@ -162,22 +163,23 @@ def withdraw(inventory: GroupCopy, withdrawal: Withdrawal) -> str:
     """Take units from stock, and return the note for the user.
 
     If too few units are in stock, the shortfall is recorded as stock added by staff.
+    So are all units of an item whose stock is not tracked, as in any sale.
     """
     objects, note = inventory.objects, withdrawal.note
     inventory.index += 1
     for item_id, quantity in withdrawal.units.items():
-        item = objects.get(ItemRow, item_id)
+        item = view.get(objects, item_id)
         assert item is not None, "an allocated item keeps its row"
-        shortfall = max(0, quantity - item.stock)
+        added = max(0, quantity - item.stock) if item.track_stock else quantity
         updated = replace(
             item,
-            stock=item.stock + shortfall - quantity,
-            operator_changes=item.operator_changes + shortfall,
+            stock=item.stock + added - quantity,
+            operator_changes=item.operator_changes + added,
             revision=inventory.index,
         )
         catalogue.write(objects, item, updated)
-        if shortfall:
-            note += f"; the stock was short by {shortfall} x {item_id}"
+        if added and item.track_stock:
+            note += f"; the stock was short by {added} x {item_id}"
     return note
 
 

@@ -24,7 +24,8 @@ from cartnet.shop.accounts.commands import AssignShard
 from cartnet.shop.accounts.deletion import is_guest, on_session_ended
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.accounts.usernames import directory_key
-from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.catalogue import size
+from cartnet.shop.catalogue.tables import ItemRow, ReloadRow
 from cartnet.shop.checkout.tables import AllocationRow
 from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.tables import InventoryCountersRow, OrderRow
@@ -78,7 +79,7 @@ def after_restore(
         copy.index = index_after_gap(copy.index, now)
     groups.rename(inventory.objects, feed_name)
     _skip_settings_versions(inventory)
-    _bump_item_revisions(inventory)
+    _request_reload(inventory)
     shop.flush()
     return notes
 
@@ -94,7 +95,7 @@ def after_recovery(inventory: GroupCopy, now: int) -> None:
     _skip_feed_offsets(inventory)
     _skip_settings_versions(inventory)
     _skip_order_numbers(inventory, now)
-    _bump_item_revisions(inventory)
+    _request_reload(inventory)
 
 
 def _skip_feed_offsets(inventory: GroupCopy) -> None:
@@ -142,11 +143,15 @@ def _skip_order_numbers(
     objects.put(replace(counts, numbers=counts.numbers + gap))
 
 
-def _bump_item_revisions(inventory: GroupCopy) -> None:
-    """Give every item a new revision, so that caches and subscribers reload it."""
+def _request_reload(inventory: GroupCopy) -> None:
+    """Make every cache of the catalogue and every subscriber reload it."""
     objects = inventory.objects
-    for item in objects.select(ItemRow, "TRUE"):
-        objects.put(replace(item, revision=inventory.index))
+    if size.may_be_large(objects):
+        objects.put(ReloadRow(1, inventory.index))
+    else:
+        # Older releases only notice new item revisions. The catalogue is still small.
+        for item in objects.select(ItemRow, "TRUE"):
+            objects.put(replace(item, revision=inventory.index))
     objects.flush()
 
 

@@ -12,6 +12,7 @@ from cartnet.replication.objects.commands import TimestampedCommand
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.replication.objects.tables import Tables
+from cartnet.shop.catalogue import size
 from cartnet.shop.machines.factory import machine_for
 from cartnet.verification.report import ReportSection, count
 from cartnet.verification.shop_checks import ReplayedGroup, check_stock
@@ -168,7 +169,7 @@ class ShopCopy(ExitStack):
     def summary(self) -> str:
         """Return the numbers of users, items and orders as one line."""
         users = sum(shard.count("accounts") for shard in self.shards)
-        items = self.inventory.count("items", "removed = 0")
+        items = size.current(self.inventory.objects).items
         orders = sum(shard.count("orders") for shard in self.shards)
         return (
             f"{count(users, 'user')}, {count(items, 'item')}, {count(orders, 'order')}"

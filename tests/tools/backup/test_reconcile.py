@@ -10,8 +10,11 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.base.limits import STOCK_MAX
 from cartnet.config.configuration import Configuration
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.commands import AssignShard
+from cartnet.shop.catalogue import import_jobs, rules, view
 from cartnet.shop.catalogue.commands import PutItem, SetStock
 from cartnet.shop.orders.commands import AssignOffsets, CancelOrder
 from cartnet.tools.backup import backup, recover
@@ -27,7 +30,7 @@ def quiet(line: str) -> None:
     """Ignore a command's progress."""
 
 
-class LossTests(SynchronousTestCase):
+class LossCase(SynchronousTestCase):
     def setUp(self) -> None:
         self.shop = Configuration(topology(), data=Path(self.mktemp()))
         self.shop.data.mkdir()
@@ -65,6 +68,8 @@ class LossTests(SynchronousTestCase):
         with closing(sqlite.connect(self.shop.data / f"{name}.db")) as file:
             return file.execute(query).fetchone()[0]
 
+
+class LossTests(LossCase):
     def test_shard(self) -> None:
         """A lost order's stock is returned, and its id is never reused."""
         self.files.add("ann", "s1", "C", None, behind=("s1r0",))
@@ -120,3 +125,75 @@ class LossTests(SynchronousTestCase):
         self.assertIn(
             "4 users", self.settle("dan is on s2, but is missing from the directory")
         )
+
+
+class ImportTests(LossCase):
+    """The loss happens while an import job runs."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.files.shut_out_older_releases()
+
+    def inventory(self) -> Tables:
+        """Return the tables of the inventory's first replica. Changes are discarded."""
+        file = sqlite.connect(self.shop.data / "it0.db")
+        self.addCleanup(file.close)
+        return Tables(file.cursor())
+
+    def stock(self, tables: Tables) -> dict[str, int]:
+        rows = view.get_many(tables, ["B", "C", "y", "z"])
+        return {row.item: row.stock for row in rows}
+
+    def test_lost_allocation_during_merge(self) -> None:
+        """A kept order takes its units from the imported stock, for good."""
+        self.files.begin_merge(replace=True)
+        self.fall_behind("it0")
+        self.files.add("ann", "s1", "y", None)
+        self.files.add("ann", "s1", "z", None)
+        self.files.checkout("ann", "s1", None)
+        self.recover("it0")
+
+        report_lines = self.settle("has no allocation")
+
+        self.assertIn("3 users, 302 items, 8 orders", report_lines)
+        self.assertNotIn("short by", report_lines)
+        tables = self.inventory()
+        # The restore also places Cat's pending order, which has 2 x B.
+        expected = {"B": 6, "y": 7, "z": STOCK_MAX}
+        self.assertEqual(self.stock(tables), expected)
+        import_jobs.step(tables, NOW)
+        self.assertEqual(import_jobs.status(tables, "job").state, "done")
+        self.assertEqual(self.stock(tables), expected)
+
+    def test_lost_order_during_merge(self) -> None:
+        """A lost order's units are added to the imported stock."""
+        self.fall_behind("s1r0")
+        self.files.checkout("ann", "s1", None)
+        self.files.begin_merge(replace=False)
+        self.recover("s1r0")
+
+        self.assertIn("303 items", self.settle("no such order"))
+
+        self.assertEqual(self.stock(self.inventory())["B"], 10 + 2 - 2)
+
+    def test_staged_items_do_not_count(self) -> None:
+        self.files.begin_import(replace=True)
+        self.fall_behind("it0")
+        self.files.checkout("ann", "s1", None)
+        self.recover("it0")
+
+        self.assertIn("3 users, 3 items", self.settle("has no allocation"))
+
+        self.assertEqual(self.stock(self.inventory()), {"B": 54, "C": 100})
+
+    def test_subscribers_reload(self) -> None:
+        """A recovery makes them start again, without rewriting any item."""
+        self.files.begin_merge(replace=False)
+        self.fall_behind("it0")
+        lost = self.groups["it"].propose(SetStock("A", 9)).revision
+        self.recover("it0")
+
+        event = rules.changes(self.inventory(), lost)
+
+        self.assertTrue(event.full and event.revision > lost)
+        self.assertLess(self.value("it0", "SELECT MAX(revision) FROM items"), lost)

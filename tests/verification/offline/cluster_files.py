@@ -18,7 +18,14 @@ from cartnet.replication.storage.journal import NULL_COMMAND
 from cartnet.replication.storage.storage import Owner, Storage, Write
 from cartnet.shop.accounts.commands import AssignShard, CreateAccount, OpenSession
 from cartnet.shop.carts.commands import AddToCart
-from cartnet.shop.catalogue.commands import SetStock
+from cartnet.shop.catalogue.commands import (
+    AddImportItems,
+    BeginImport,
+    CommitImport,
+    ContinueImport,
+    SetStock,
+    StagedItem,
+)
 from cartnet.shop.checkout.commands import (
     Allocated,
     AllocateStock,
@@ -177,6 +184,33 @@ class ClusterFiles:
         assert isinstance(decision, Allocated)
         self.groups[shard].propose(FinishCheckout(begun.order, decision))
         return begun.order
+
+    def shut_out_older_releases(self) -> None:
+        for group in self.groups.values():
+            group.append(b'{"upgrade":7,"required":true}')
+
+    def begin_import(self, *, replace: bool) -> int:
+        """Stage a job that takes two steps to merge, and return its number of items.
+
+        It keeps A, sets the stock of B to 10, and adds 300 items. The stock of the last
+        one, ``z``, is not tracked.
+        """
+        items = (
+            StagedItem("A"),
+            StagedItem("B", stock=10),
+            *(StagedItem(f"{number:03}", "Cup", 5, 9) for number in range(298)),
+            StagedItem("y", "Pot", 5, 9),
+            StagedItem("z", "Course", 5, track_stock=False),
+        )
+        self.groups["it"].propose(BeginImport(None, None, "job", replace))
+        self.groups["it"].propose(AddImportItems(None, None, "job", 0, items))
+        return len(items)
+
+    def begin_merge(self, *, replace: bool) -> None:
+        """Commit that job, and merge only items whose ids are numbers."""
+        count = self.begin_import(replace=replace)
+        self.groups["it"].propose(CommitImport(None, None, "job", count))
+        self.groups["it"].propose(ContinueImport())
 
     def close(self) -> None:
         for group in self.groups.values():

@@ -652,3 +652,33 @@ class ShopTests(CheckCase):
         self.assert_violated(
             "S9", "the username ann is on s1, but is missing from the directory"
         )
+
+
+class MergingImportTests(CheckCase):
+    @classmethod
+    def make_files(cls, data: Path) -> None:
+        files = ClusterFiles(data)
+        files.shut_out_older_releases()
+        files.begin_merge(replace=True)
+        files.checkout("ann", "s1", None)
+        files.close()
+
+    def test_clean(self) -> None:
+        """The report counts the items that customers see, not the stored rows."""
+        report = self.check()
+        self.assertEqual(self.problems(report), {})
+        self.assertIn("302 items, 7 allocations", "\n".join(report.lines()))
+
+    def test_wrong_size(self) -> None:
+        self.edit_group("it", "UPDATE catalogue SET length = length + 1")
+        self.assert_violated("S7", "the catalogue has 302 items", "its stored size")
+
+    def test_lost_import_row(self) -> None:
+        self.edit_group("it", "DELETE FROM import_rows WHERE item = 'y'")
+        self.assert_violated("S7", "has 301 items", "stored size is 302 items")
+
+    def test_unfinished_merge(self) -> None:
+        self.edit_group("it", "UPDATE import_jobs SET state = 'done'")
+        self.assert_violated(
+            "S7", "is done, but the catalogue is merging it", "staged rows", alone=False
+        )
