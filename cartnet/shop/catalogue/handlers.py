@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
@@ -38,9 +38,6 @@ if TYPE_CHECKING:
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.catalogue.results import DescribedItem
 
-LEDGER_REBUILD_SECONDS: Final = 60.0
-"""The stock ledger is updated incrementally for this long, and then rebuilt."""
-
 T = TypeVar("T")
 
 
@@ -50,8 +47,7 @@ class CatalogueHandlers:
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
         self._clock = dispatcher.environment.clock
-        self._ledger = stock_ledger.StockLedger()
-        self._ledger_started_at = 0.0
+        self._auditor = stock_ledger.StockAuditor()
         self._merger = ImportMerger(dispatcher)
         # One feed for the public, and one for staff that includes hidden items.
         self._feeds = {
@@ -89,7 +85,7 @@ class CatalogueHandlers:
 
         Also continue an import that the previous leader was merging.
         """
-        self._ledger = stock_ledger.StockLedger()
+        self._auditor = stock_ledger.StockAuditor()
         self._merger.wake()
 
     def on_applied(self) -> None:
@@ -225,15 +221,10 @@ class CatalogueHandlers:
             raise ApiError(
                 "unavailable", "the stock check is not available on PostgreSQL"
             )
-        now = self._clock.seconds()
-        if now - self._ledger_started_at > LEDGER_REBUILD_SECONDS:
-            self._ledger, self._ledger_started_at = stock_ledger.StockLedger(), now
-        before = self._ledger
-        query = require_initialised(lambda tables: stock_ledger.update(tables, before))
-        updated = await self._dispatcher.read_linearizable(context, query)
-        if self._ledger is before:
-            self._ledger = updated
-        return updated.balance
+        read = partial(self._dispatcher.read_linearizable, context)
+        return await self._auditor.check(
+            lambda step: read(require_initialised(step)), self._clock.seconds()
+        )
 
 
 def require_initialised(query: Callable[[Tables], T]) -> Callable[[Tables], T]:

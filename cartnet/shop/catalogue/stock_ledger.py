@@ -1,23 +1,38 @@
-"""Checks that stock is conserved (guarantee S7).
+"""Checks that stock is conserved (guarantee S7), in steps of bounded size.
 
 For every item that has ever existed, ``initial_stock + operator_changes - stock`` must
-equal its allocated units minus its restocked units. The check is incremental: it reads
-only the allocations, restocks and items that are new since the previous check.
+equal its allocated units minus its restocked units. To need no memory for each item,
+the check multiplies both sides by a hash of the item's id, and compares the sums.
+
+A sweep reads the items in pages. A small catalogue is one page, so each check covers
+all of it. Stored rows balance by themselves, so a merging import makes no difference.
 """
 
 from __future__ import annotations
 
-from collections import Counter
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import partial
+from hashlib import blake2b
 from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from cartnet.shop.catalogue import view
+
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Awaitable, Callable, Mapping
 
     from cartnet.base.environment import Cursor
     from cartnet.replication.objects.tables import Tables
+
+LEDGER_STEP_ROWS: Final = 10_000
+"""The most rows of each table that one step of the stock check reads."""
+
+LEDGER_STEPS_MAX: Final = 20
+"""The most steps that one stock check takes to catch up. Normally it takes one."""
+
+LEDGER_REBUILD_SECONDS: Final = 60.0
+"""The stock check reads only new sales for this long, and then reads them all again."""
 
 _SALES: Final = {
     "taking_lines": "SELECT item, SUM(quantity) FROM taking_lines r",
@@ -31,77 +46,144 @@ the units that its rows ``r`` add to an item's sales.
 
 
 class Balance(msgspec.Struct, frozen=True):
-    """The result of a stock conservation check.
+    """The result of the latest complete sweep.
 
+    :ivar conserved: Null until the first sweep is complete.
     :ivar items: The number of items checked, including removed ones.
-    :ivar revision: The inventory's revision at the time of the check.
+    :ivar revision: The inventory's revision at the end of the sweep.
     """
 
-    conserved: bool
-    items: int
-    revision: int
+    conserved: bool | None = None
+    items: int = 0
+    revision: int = 0
+
+
+@dataclass(frozen=True)
+class Sweep:
+    """The progress of one pass over the items.
+
+    :ivar after: The id of the last item that has been read.
+    :ivar gone: The weighted units that have left the stock of the items read. Later
+        sales of those items are added on trust, and the next sweep verifies them.
+    """
+
+    after: str = ""
+    items: int = 0
+    gone: int = 0
+    has_negative_stock: bool = False
 
 
 @dataclass(frozen=True)
 class StockLedger:
     """Running totals for checking that each item's stock matches its sales.
 
-    The ledger remembers the last rows that it has read. Installing a snapshot renumbers
-    the rows, so the ledger must be discarded then.
-
     :ivar last_rows: The last row that has been read from each table in ``_SALES``.
-    :ivar gone: The units of each item that have left the stock; -1 if its stock is
-        negative.
-    :ivar sold: The allocated minus the restocked units of each item.
-    :ivar wrong: The items for which ``gone`` and ``sold`` differ.
+    :ivar sold: The weighted allocated units minus the weighted restocked units.
+    :ivar is_behind: Whether there are sales that have not been read.
+    :ivar sweeps: The number of complete sweeps.
     """
 
-    revision: int = 0
+    balance: Balance = field(default_factory=Balance)
     last_rows: Mapping[str, int] = field(default_factory=dict)
-    gone: Mapping[str, int] = field(default_factory=dict)
-    sold: Mapping[str, int] = field(default_factory=dict)
-    wrong: frozenset[str] = frozenset()
-
-    @property
-    def balance(self) -> Balance:
-        return Balance(not self.wrong, len(self.gone), self.revision)
+    sold: int = 0
+    is_behind: bool = False
+    sweep: Sweep = Sweep()
+    sweeps: int = 0
 
 
-def update(tables: Tables, before: StockLedger) -> StockLedger:
-    """Return an updated ledger: the given one, plus all changes since it was made."""
-    cursor = tables.cursor
-    cursor.execute(
-        "SELECT item, CASE WHEN stock < 0 THEN -1"
-        " ELSE initial_stock + operator_changes - stock END, revision"
-        " FROM items WHERE revision > ? ORDER BY revision",
-        (before.revision,),
-    )
-    changed = cursor.fetchall()
-    last_rows = {table: _last_row(cursor, table) for table in _SALES}
-    if not changed and last_rows == before.last_rows:
-        return before
-    newly_sold: Counter[str] = Counter()
+Step = partial[StockLedger]
+"""A query that returns the next ledger."""
+
+
+class StockAuditor:
+    """Keeps a ledger between checks.
+
+    Installing a snapshot renumbers the rows, so the auditor must be discarded then.
+    """
+
+    def __init__(self) -> None:
+        self._ledger = StockLedger()
+        self._rebuilt_at = 0.0
+
+    async def check(
+        self, read: Callable[[Step], Awaitable[StockLedger]], now: float
+    ) -> Balance:
+        """Advance the ledger, and return the latest result.
+
+        :param read: Runs a step against one consistent state of the tables.
+        """
+        ledger = self._ledger
+        if not ledger.sweeps:
+            self._rebuilt_at = now
+        elif not ledger.sweep.after and now - self._rebuilt_at > LEDGER_REBUILD_SECONDS:
+            self._ledger, self._rebuilt_at = StockLedger(ledger.balance), now
+        for _ in range(LEDGER_STEPS_MAX):
+            before = self._ledger
+            ledger = await read(partial(advance, ledger=before))
+            if self._ledger is before:
+                self._ledger = ledger
+            if not ledger.is_behind and ledger.balance.conserved is not None:
+                break
+        return ledger.balance
+
+
+def advance(tables: Tables, ledger: StockLedger) -> StockLedger:
+    """Read the next sales. If that leaves none unread, also read the next items."""
+    ledger = _read_sales(tables.cursor, ledger)
+    if ledger.is_behind:
+        return ledger
+    sweep = _read_items(tables.cursor, ledger.sweep)
+    if sweep.items - ledger.sweep.items == LEDGER_STEP_ROWS:
+        return replace(ledger, sweep=sweep)
+    conserved = sweep.gone == ledger.sold and not sweep.has_negative_stock
+    balance = Balance(conserved, sweep.items, view.revision(tables))
+    return replace(ledger, balance=balance, sweep=Sweep(), sweeps=ledger.sweeps + 1)
+
+
+def _read_sales(cursor: Cursor, ledger: StockLedger) -> StockLedger:
+    sold, gone = ledger.sold, ledger.sweep.gone
+    last_rows, is_behind = {}, False
     for table, query in _SALES.items():
+        cursor.execute(f"SELECT COALESCE(MAX(rowid), 0) FROM {table}")  # noqa: S608 (the table name is a constant)
+        start, end = ledger.last_rows.get(table, 0), cursor.fetchone()[0]
+        last_rows[table] = min(end, start + LEDGER_STEP_ROWS)
+        is_behind |= last_rows[table] < end
         cursor.execute(
-            f"{query} WHERE r.rowid > ? AND r.rowid <= ? GROUP BY item ORDER BY item",
-            (before.last_rows.get(table, 0), last_rows[table]),
+            f"{query} WHERE r.rowid > ? AND r.rowid <= ? GROUP BY item",
+            (start, last_rows[table]),
         )
-        newly_sold.update(dict(cursor.fetchall()))
-    gone = {**before.gone, **{item: missing for item, missing, _ in changed}}
-    sold = Counter(before.sold)
-    sold.update(newly_sold)
-    to_check = {item for item, *_ in changed} | newly_sold.keys() | before.wrong
-    wrong = {item for item in to_check if gone.get(item, 0) != sold[item]}
-    return StockLedger(
-        changed[-1][2] if changed else before.revision,
-        last_rows,
-        gone,
-        sold,
-        frozenset(wrong),
+        for item, units in cursor.fetchall():
+            weighted = _weight(item) * units
+            sold += weighted
+            if item <= ledger.sweep.after:
+                gone += weighted
+    sweep = replace(ledger.sweep, gone=gone)
+    return replace(
+        ledger, last_rows=last_rows, sold=sold, is_behind=is_behind, sweep=sweep
     )
 
 
-def _last_row(cursor: Cursor, table: str) -> int:
-    cursor.execute(f"SELECT COALESCE(MAX(rowid), 0) FROM {table}")  # noqa: S608 (the table name is a constant)
-    last: int = cursor.fetchone()[0]
-    return last
+def _read_items(cursor: Cursor, sweep: Sweep) -> Sweep:
+    cursor.execute(
+        "SELECT COUNT(*), MAX(item)"
+        " FROM (SELECT item FROM items WHERE item > ? ORDER BY item LIMIT ?)",
+        (sweep.after, LEDGER_STEP_ROWS),
+    )
+    count, last = cursor.fetchone()
+    cursor.execute(
+        "SELECT item, stock, initial_stock + operator_changes - stock AS gone"
+        " FROM items WHERE item > ? AND item <= ? AND (gone <> 0 OR stock < 0)",
+        (sweep.after, last),
+    )
+    rows = cursor.fetchall()
+    return Sweep(
+        last or sweep.after,
+        sweep.items + count,
+        sweep.gone + sum(_weight(item) * gone for item, _, gone in rows),
+        sweep.has_negative_stock or any(stock < 0 for _, stock, _ in rows),
+    )
+
+
+def _weight(item: str) -> int:
+    """Return an item's factor in the sums. Errors in two items do not cancel out."""
+    return int.from_bytes(blake2b(item.encode(), digest_size=8).digest())
