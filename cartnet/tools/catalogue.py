@@ -2,177 +2,260 @@
 
 from __future__ import annotations
 
+import shutil
+import sys
+import tempfile
+from contextlib import closing, contextmanager
 from os import urandom  # noqa: TID251 (commands use the real system)
-from typing import TYPE_CHECKING
+from typing import IO, TYPE_CHECKING
+
+import msgspec
 
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_FILE_BYTES_MAX
 from cartnet.ops.errors import ToolError
+from cartnet.shop.catalogue.results import DescribedItems
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
-from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan, plan_import
-from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions, ParsedFile
-from cartnet.shop.catalogue.spreadsheets.report import format_report
+from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan
+from cartnet.shop.catalogue.spreadsheets.importer import Progress, read_plan
+from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions
+from cartnet.shop.catalogue.spreadsheets.report import Report, format_report
 from cartnet.shop.catalogue.spreadsheets.text import printable
-from cartnet.shop.catalogue.spreadsheets.writer import export_csv
+from cartnet.shop.catalogue.spreadsheets.writer import CsvExport
 from cartnet.tools.catalogue_upload import (
     UPGRADING_MESSAGE,
     CatalogueUpload,
-    UploadResult,
+    call_directly,
     fetch_currency,
-    fetch_items,
+    fetch_page,
     probe_currency,
+    run_blocking,
 )
 from cartnet.tools.operator_client import OperatorClient, run_as_operator
-from cartnet.web.files.workbook_process import read_catalogue
+from cartnet.web.files.plan_runners import PlanHost
 
 if TYPE_CHECKING:
     from argparse import Namespace
-    from collections.abc import Callable, Iterable
+    from collections.abc import Callable, Iterator
     from pathlib import Path
 
     from cartnet.config.configuration import Configuration
-    from cartnet.shop.catalogue.results import DescribedItem
-    from cartnet.shop.catalogue.spreadsheets.money import IntegerUnit
 
 
 class CatalogueFile:
-    """A catalogue file to import, with the options that control how it is read."""
+    """A catalogue file to import, which is read for the currency of a shop."""
 
-    def __init__(
-        self,
-        path: Path,
-        columns: str | None,
-        stock: int | None,
-        prices: IntegerUnit | None,
-    ) -> None:
-        """Load the file's bytes.
+    def __init__(self, path: Path, options: ImportOptions) -> None:
+        """Open the file.
 
-        :raises ToolError: if the file cannot be read or ``columns`` is invalid.
+        :raises ToolError: if that fails.
         """
         self._path = path
-        self._stock = stock
-        self._contents: ParsedFile | None = None
+        self._options = options
+        self._plan: PlanHost | None = None
         self._currency: Currency | None = None
         try:
-            self._options = ImportOptions(
-                parse_column_map(columns) if columns else {}, stock, prices
-            )
-            with path.open("rb") as file:
-                self._data = file.read(IMPORT_FILE_BYTES_MAX + 1)
-        except UnreadableFile as error:
-            raise ToolError(f"--{error}") from None
+            self._file = _open_seekable(path)
         except OSError as error:
             raise ToolError(f"{path}: {error.strerror or error}") from None
 
-    def parse(self, currency: Currency) -> None:
-        """Parse the file for a shop with the given currency, unless that is done.
+    def read(
+        self, currency: Currency, progress: Callable[[Progress], object]
+    ) -> PlanHost:
+        """Read the file for a shop with the given currency, unless that is done.
 
         :raises ToolError: if the file has errors.
         """
-        if currency == self._currency:
-            return
+        if self._plan is not None:
+            if currency == self._currency:
+                return self._plan
+            self._plan.close()
+        self._currency = None
+        self._plan = plan = PlanHost(self._file, self._options, currency, call_directly)
         try:
-            self._contents = read_catalogue(
-                self._data, self._options, currency.decimals, currency.code
-            )
+            run_blocking(read_plan(plan, progress))
+            _raise_errors(run_blocking(plan.run(ImportPlan.report, str(self._path))))
         except UnreadableFile as error:
             raise ToolError(f"{self._path}: {error}") from None
-        self._raise_errors(self._contents)
         self._currency = currency
-
-    def plan(self, items: Iterable[DescribedItem]) -> ImportPlan:
-        """Compare the parsed file with the shop's current items.
-
-        :raises ToolError: if the comparison finds errors in the file.
-        """
-        assert self._contents is not None, "parse() must be called first"
-        assert self._currency is not None
-        plan = plan_import(self._contents, items, self._stock, self._currency.decimals)
-        self._raise_errors(self._contents)
         return plan
 
-    def _raise_errors(self, contents: ParsedFile) -> None:
-        """Raise a ToolError that lists the file's errors, if it has any."""
-        errors = contents.errors
-        if not errors.count:
-            return
-        lines = [
-            f"row {each.row}{f', {each.column}' if each.column else ''}: {each.reason}"
-            for each in errors.first
-        ]
-        if errors.count > len(lines):
-            lines.append(f"and {errors.count - len(lines)} more")
-        lines.append("nothing was imported")
-        raise ToolError("\n".join(f"{self._path}: {printable(each)}" for each in lines))
+    def close(self) -> None:
+        if self._plan is not None:
+            self._plan.close()
+        self._file.close()
+
+
+def _open_seekable(path: Path) -> IO[bytes]:
+    """Open a file. The data from a pipe is copied, because it is read several times."""
+    file = path.open("rb")
+    if file.seekable():
+        return file
+    copy = tempfile.TemporaryFile()  # noqa: SIM115 (the caller closes it)
+    with file:
+        while copy.tell() <= IMPORT_FILE_BYTES_MAX and (data := file.read(1024**2)):
+            copy.write(data)
+    return copy
+
+
+def _raise_errors(report: Report) -> None:
+    """Raise a ToolError that lists the file's errors, if it has any."""
+    if not report.errors_count:
+        return
+    lines = [
+        f"row {each.row}{f', {each.column}' if each.column else ''}: {each.reason}"
+        for each in report.errors
+    ]
+    if report.errors_count > len(lines):
+        lines.append(f"and {report.errors_count - len(lines)} more")
+    lines.append("nothing was imported")
+    raise ToolError("\n".join(f"{report.name}: {printable(each)}" for each in lines))
+
+
+def describe_progress(progress: Progress) -> str:
+    percent = 100 * progress.done // max(progress.total, 1)
+    match progress.step:
+        case "reading":
+            return f"reading the file: {percent} %"
+        case "waiting":
+            return f"waiting for an earlier import to finish: {percent} %"
+        case step:
+            return f"{step}: {progress.done} of {progress.total} items"
 
 
 def import_catalogue(
-    parsed: Namespace, configuration: Configuration, progress: Callable[[str], object]
+    parsed: Namespace, configuration: Configuration, show: Callable[[str], object]
 ) -> list[str]:
     """Import a catalogue file, and return the lines of the report.
 
     :param parsed: the parsed command line.
-    :param progress: called with progress messages.
+    :param show: called with progress messages.
     :raises ToolError: if the import fails.
     """
-    file = CatalogueFile(parsed.file, parsed.columns, parsed.stock, parsed.prices)
-    if parsed.url is None and configuration.shop.decimals is not None:
-        # Report errors in the file without waiting for the shop, unless they may come
-        # from a currency that the saved settings have replaced.
-        configured = Currency(configuration.shop.currency, configuration.shop.decimals)
+    try:
+        columns = parse_column_map(parsed.columns) if parsed.columns else {}
+    except UnreadableFile as error:
+        raise ToolError(f"--{error}") from None
+    has_waited = False
+
+    def show_progress(progress: Progress) -> None:
+        nonlocal has_waited
+        if progress.step == "waiting" and not (has_waited or sys.stderr.isatty()):
+            has_waited = True
+            print("cartnet: waiting for an earlier import to finish", file=sys.stderr)
+        show(describe_progress(progress))
+
+    def upload(client: OperatorClient) -> list[str]:
+        def progress(progress: Progress) -> None:
+            client.check_interrupt()
+            show_progress(progress)
+
         try:
-            file.parse(configured)
-        except ToolError:
-            if probe_currency(configuration) in (None, configured):
-                raise
-
-    def upload(client: OperatorClient) -> UploadResult:
-        def make_plan(items: list[DescribedItem]) -> ImportPlan:
-            file.parse(fetch_currency(client))
-            return file.plan(items)
-
-        return CatalogueUpload(client, urandom(8).hex(), progress).run(
-            make_plan, replace=parsed.replace, dry_run=parsed.dry_run
+            currency = fetch_currency(client)
+        except (ApiError, OSError) as error:
+            raise ToolError(f"{error}; nothing was imported") from None
+        plan = file.read(currency, progress)
+        return _import(
+            parsed, CatalogueUpload(client, plan, urandom(8).hex(), progress)
         )
 
-    plan, imported, revision = run_as_operator(
-        configuration, parsed.url, parsed.password_file, upload
+    options = ImportOptions(columns, parsed.stock, parsed.prices)
+    with closing(CatalogueFile(parsed.file, options)) as file:
+        if parsed.url is None and configuration.shop.decimals is not None:
+            # Report errors in the file without waiting for the shop, unless they may
+            # come from a currency that the saved settings have replaced.
+            configured = Currency(
+                configuration.shop.currency, configuration.shop.decimals
+            )
+            try:
+                file.read(configured, show_progress)
+            except ToolError:
+                if probe_currency(configuration) in (None, configured):
+                    raise
+        return run_as_operator(configuration, parsed.url, parsed.password_file, upload)
+
+
+def _import(parsed: Namespace, upload: CatalogueUpload) -> list[str]:
+    report, count, is_first, revision = upload.import_file(
+        str(parsed.file), replace=parsed.replace, dry_run=parsed.dry_run
     )
-    items = "1 item" if len(plan.items) == 1 else f"{len(plan.items)} items"
+    _raise_errors(report)
+    items = "1 item" if count == 1 else f"{count} items"
+    at_revision = f"; the inventory is at revision {revision}" if revision else ""
     lines = [
         f"{parsed.file} can be imported: {items}"
         if parsed.dry_run
-        else f"imported {items} from {parsed.file}; the inventory is at revision"
-        f" {revision}"
+        else f"imported {items} from {parsed.file}{at_revision}"
     ]
-    if imported is None:
+    if upload.is_one_by_one:
         lines.append(
             f"{UPGRADING_MESSAGE}, so items are imported one by one, with only their"
             " names, prices and stocks"
         )
-    elif plan.is_first:
+    elif is_first:
         lines.append("the first catalogue replaces the demo items")
-    report = plan.report(str(parsed.file), imported, imported=not parsed.dry_run)
     return [*lines, *format_report(report)]
 
 
-def export_catalogue(parsed: Namespace, configuration: Configuration) -> bytes:
-    """Return the catalogue as a CSV file that can be imported again.
+def export_catalogue(
+    parsed: Namespace, configuration: Configuration, show: Callable[[str], object]
+) -> None:
+    """Write the catalogue as a CSV file that can be imported again.
 
     :param parsed: the parsed command line.
-    :raises ToolError: if the catalogue cannot be fetched.
+    :param show: called with progress messages.
+    :raises ToolError: if the catalogue cannot be fetched or written.
     """
 
-    def download(client: OperatorClient) -> bytes:
-        items, _ = fetch_items(client)
+    def download(client: OperatorClient) -> None:
         decimals = fetch_currency(client).decimals
-        return export_csv(items, decimals, parsed.separator, parsed.decimal)
+        export = CsvExport(decimals, parsed.separator, parsed.decimal)
+        after, count = None, 0
+        while True:
+            client.check_interrupt()
+            page = msgspec.json.decode(
+                fetch_page(client, after)[0], type=DescribedItems
+            )
+            output.write(export.format(page))
+            output.flush()
+            after, count = page.next, count + len(page.items)
+            if after is None:
+                return
+            if parsed.file is not None:
+                show(f"exporting: {count} items")
 
     try:
-        return run_as_operator(
-            configuration, parsed.url, parsed.password_file, download
-        )
-    except (ApiError, OSError) as error:
+        with _output(parsed.file) as output:
+            run_as_operator(configuration, parsed.url, parsed.password_file, download)
+    except BrokenPipeError:
+        raise
+    except OSError as error:
+        is_about_file = parsed.file is not None and error.strerror
+        raise ToolError(
+            f"{parsed.file}: {error.strerror}" if is_about_file else str(error)
+        ) from None
+    except ApiError as error:
         raise ToolError(str(error)) from None
+
+
+@contextmanager
+def _output(path: Path | None) -> Iterator[IO[bytes]]:
+    """Open an export's destination. A regular file is only replaced on success."""
+    if path is None:
+        yield sys.stdout.buffer
+    elif path.exists() and not path.is_file():
+        with path.open("wb") as device:
+            yield device
+    else:
+        target = path.resolve()
+        partial = target.with_name(f".{urandom(4).hex()}.partial")
+        try:
+            with partial.open("xb") as file:
+                if target.exists():
+                    shutil.copymode(target, partial)
+                yield file
+            partial.replace(target)
+        finally:
+            partial.unlink(missing_ok=True)

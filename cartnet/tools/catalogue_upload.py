@@ -1,23 +1,33 @@
-"""Uploads a catalogue to the inventory group.
+"""Connects the import of a catalogue to the command line's blocking client.
 
-The items are staged in parts and then imported atomically. A group that is still on an
-older format version cannot do that, so it receives the items one by one. Each of those
-calls has its own idempotency key, so a retry is never applied twice (guarantee S6).
+An inventory that is still on the format of release 0.1.0 cannot import atomically, so
+it receives the items one by one. Each of those calls has its own idempotency key, so a
+retry is never applied twice (guarantee S6).
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, suppress
 from itertools import chain
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
+from typing_extensions import override
 
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
+from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.ops.errors import ToolError
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Imported
+from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan, Summary
+from cartnet.shop.catalogue.spreadsheets.importer import (
+    Importer,
+    ImportResult,
+    PlanRunner,
+    Progress,
+)
 from cartnet.tools.operator_client import (
     CallResult,
     OperatorClient,
@@ -26,11 +36,11 @@ from cartnet.tools.operator_client import (
 )
 
 if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration
-    from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan
+    from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 
-IMPORT_WINDOW_PARTS: Final = 8
-"""The most parts in flight during an atomic import."""
+    from cartnet.config.configuration import Configuration
+
+T = TypeVar("T")
 
 IMPORT_WINDOW_ITEMS: Final = 32
 """The most items in flight during an item-by-item import. It must be below the number
@@ -60,21 +70,31 @@ class _ItemResponse(msgspec.Struct):
     revision: int
 
 
-def fetch_items(client: OperatorClient) -> tuple[list[DescribedItem], bool]:
-    """Return all items, and whether the inventory has an older format version."""
-    items: list[DescribedItem] = []
-    args: dict[str, str] = {}
-    while True:
-        try:
-            page = client.call("list_items", args, DescribedItems)
-        except ApiError as error:
-            if error.code not in _UNKNOWN_CALL_CODES and not is_upgrading(error):
-                raise
-            return client.call("get_inventory", {}, _InventoryResponse).items, True
-        items += page.items
-        if page.next is None:
-            return items, False
-        args = {"after": page.next}
+def run_blocking(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Run a coroutine that blocks wherever it would otherwise wait."""
+    try:
+        coroutine.send(None)
+    except StopIteration as stop:
+        result: T = stop.value
+        return result
+    raise AssertionError("the coroutine has waited")
+
+
+async def call_directly(function: Callable[..., T], *args: object) -> T:
+    """Call a function that a server would call in a thread."""
+    return function(*args)
+
+
+def fetch_page(client: OperatorClient, after: str | None) -> tuple[bytes, bool]:
+    """Return a page of items as JSON, and whether the inventory cannot import them."""
+    args = {} if after is None else {"after": after}
+    try:
+        return bytes(client.call("list_items", args, msgspec.Raw)), False
+    except ApiError as error:
+        if after or (error.code not in _UNKNOWN_CALL_CODES and not is_upgrading(error)):
+            raise
+    items = client.call("get_inventory", {}, _InventoryResponse).items
+    return msgspec.json.encode(DescribedItems(tuple(items), None)), True
 
 
 def fetch_currency(client: OperatorClient) -> Currency:
@@ -106,124 +126,141 @@ def probe_currency(configuration: Configuration) -> Currency | None:
     return None
 
 
-class UploadResult(NamedTuple):
-    """The result of an upload.
+class _BlockingShop:
+    """Implements :class:`~cartnet.shop.catalogue.spreadsheets.importer.Shop`."""
 
-    :ivar imported: the inventory's counts, or None if the items went one by one.
-    :ivar revision: the inventory's revision after the upload.
-    """
+    def __init__(self, client: OperatorClient) -> None:
+        self._client = client
 
-    plan: ImportPlan
-    imported: Imported | None
-    revision: int
+    async def call_all(
+        self, call: str, arguments: Sequence[Mapping[str, Any]], *, waits: bool = True
+    ) -> list[bytes | ApiError]:
+        try:
+            results = list(
+                self._client.call_all([ShopCall(call, a) for a in arguments])
+            )
+        except KeyboardInterrupt:
+            self._client.close()  # Half a request may have been sent.
+            raise
+        return [
+            each if isinstance(each, ApiError) else bytes(each) for _, each in results
+        ]
+
+    async def pause(self, seconds: float) -> None:
+        self._client.sleep(seconds)
 
 
-class CatalogueUpload:
+class CatalogueUpload(Importer):
     """One run of ``cartnet import-catalog``.
 
-    :param run_id: a random id that makes the batch name and idempotency keys unique.
-    :param progress: called with progress messages.
+    :ivar is_one_by_one: whether the inventory is too old for an atomic import.
     """
 
     def __init__(
-        self, client: OperatorClient, run_id: str, progress: Callable[[str], object]
+        self,
+        client: OperatorClient,
+        plan: PlanRunner,
+        run_id: str,
+        progress: Callable[[Progress], object],
     ) -> None:
+        super().__init__(_BlockingShop(client), plan, run_id, progress)
+        self.is_one_by_one = False
         self._client = client
         self._run_id = run_id
-        self._progress = progress
+        self._replace = False
         # Every error message ends with this, so that the operator knows what changed.
         self._state = "nothing was imported"
 
-    def run(
-        self,
-        make_plan: Callable[[list[DescribedItem]], ImportPlan],
-        *,
-        replace: bool,
-        dry_run: bool,
-    ) -> UploadResult:
-        """Import the items that ``make_plan`` derives from the shop's current ones.
+    def import_file(self, name: str, *, replace: bool, dry_run: bool) -> ImportResult:
+        """Import the file that the plan has read.
 
         :raises ToolError: if the import fails.
         """
+        self._replace = replace
         try:
-            items, is_legacy = fetch_items(self._client)
-            plan = make_plan(items)
-            if not is_legacy and plan.sets_shipping_or_tax_fields:
-                try:
-                    return self._import_atomically(plan, replace, dry_run)
-                except ApiError as error:
-                    if not is_upgrading(error):
-                        raise
-                plan.drop_shipping_and_tax_fields()
-                self._run_id += "-2"  # Some parts of the first batch may be stored.
-            if not is_legacy:
-                try:
-                    return self._import_atomically(plan, replace, dry_run)
-                except ApiError as error:
-                    if not is_upgrading(error):
-                        raise
-            return self._import_one_by_one(plan, replace, dry_run)
+            result = run_blocking(self.run(name, replace=replace, dry_run=dry_run))
+            if self.is_one_by_one and dry_run and not result.report.errors_count:
+                run_blocking(self._item_calls())
+        except UnreadableFile as error:
+            raise ToolError(f"{name}: {error}; {self._state}") from None
         except ApiError as error:
             raise ToolError(f"{error.message.rstrip('.')}; {self._state}") from None
         except OSError as error:
-            raise ToolError(f"{error}; {self._state}") from None
-
-    def _send(
-        self, calls: Sequence[ShopCall], window: int
-    ) -> Iterator[tuple[ShopCall, CallResult]]:
-        """Send calls in batches of size ``window``, and yield each call with its
-        result.
-        """
-        for start in range(0, len(calls), window):
-            yield from self._client.call_all(calls[start : start + window])
-
-    def _import_atomically(
-        self, plan: ImportPlan, replace: bool, dry_run: bool
-    ) -> UploadResult:
-        batch = {"batch": self._run_id}
-        parts = [
-            ShopCall("stage_items", {**batch, "part": number, "items": items})
-            for number, items in enumerate(plan.batches(check=dry_run))
-        ]
-        staged_count = 0
-        for call, result in self._send(parts, IMPORT_WINDOW_PARTS):
-            if isinstance(result, ApiError):
-                raise result
-            staged_count += len(call.args["items"])
-            self._progress(f"{staged_count} of {len(plan.items)} items")
-        flags = {"replace": replace or plan.is_first, "check": dry_run}
-        args = {**batch, "parts": len(parts), **flags}
-        try:
-            imported = self._client.call("import_items", args, Imported)
-        except OSError:
-            if not dry_run:
+            if self.is_committing:
                 self._state = "the import may or may not have happened: run it again"
-            raise
-        if dry_run:
-            imported = plan.correct_counts(imported)
-        return UploadResult(plan, imported, imported.revision)
+            raise ToolError(f"{error}; {self._state}") from None
+        if not self.is_one_by_one:
+            return result
+        unknown = dict.fromkeys(("added", "changed", "unchanged", "removed"), 0)
+        report = msgspec.structs.replace(result.report, items=(), **unknown)
+        return result._replace(report=report)
 
-    def _import_one_by_one(
-        self, plan: ImportPlan, replace: bool, dry_run: bool
-    ) -> UploadResult:
-        if replace:
+    @override
+    async def _list_items(self, after: str | None) -> bytes:
+        page, self.is_one_by_one = fetch_page(self._client, after)
+        return page
+
+    @override
+    async def _upload(self, summary: Summary) -> Imported:
+        if not self.is_one_by_one:
+            try:
+                return await super()._upload(summary)
+            except ApiError as error:
+                # Do not give up atomicity for a file that needs an upgrade anyway.
+                if not is_upgrading(error) or summary.exceeds_old_limits:
+                    raise
+            self.is_one_by_one = True
+        return Imported(self._send_one_by_one(await self._item_calls()), 0, 0, 0, 0)
+
+    @override
+    async def _run_job(self, summary: Summary) -> Imported:
+        counts, revision = await super()._run_job(summary), 0
+        # A job does not report the revision, but a lookup of any id does.
+        with suppress(ApiError, OSError):
+            args = {"ids": ["A"]}
+            revision = self._client.call("get_items", args, _ItemResponse).revision
+        return msgspec.structs.replace(counts, revision=revision)
+
+    async def _item_calls(self) -> list[ShopCall]:
+        """Return a call for each item that has a name, a price or a stock.
+
+        :raises ToolError: if the import needs more than such calls.
+        """
+        if self._replace:
             raise ToolError(
                 f"{UPGRADING_MESSAGE}: --replace is available once that is done;"
                 f" {self._state}"
             )
-        if any(item.hidden for item in plan.items):
+        if (await self._plan.run(ImportPlan.summary)).exceeds_old_limits:
             raise ToolError(
-                f"{UPGRADING_MESSAGE} and cannot hide items until that is done, but"
-                f" the file has hidden items; {self._state}"
+                f"{UPGRADING_MESSAGE}: more than {SMALL_CATALOGUE_ITEMS_MAX} items,"
+                " long names and high prices are accepted once that is done;"
+                f" {self._state}"
             )
-        if dry_run:
-            return UploadResult(plan, None, 0)
+        await self._plan.run(ImportPlan.begin_parts, False)
+        parts = await self._plan.run(ImportPlan.next_parts, SMALL_CATALOGUE_ITEMS_MAX)
+        decode = msgspec.json.Decoder(list[StagedItem]).decode
+        calls = []
+        for number, item in enumerate(i for part in parts for i in decode(part.items)):
+            if item.hidden:
+                raise ToolError(
+                    f"{UPGRADING_MESSAGE} and cannot hide items until that is done, but"
+                    f" the file has hidden items; {self._state}"
+                )
+            values = {name: getattr(item, name) for name in _LEGACY_FIELDS}
+            given = {name: value for name, value in values.items() if value is not None}
+            if given:
+                name = "put_item" if given == values else "change_item"
+                key = f"import-{self._run_id}-{number}"
+                calls.append(ShopCall(name, {"item": item.item, **given}, key))
+        return calls
+
+    def _send_one_by_one(self, calls: list[ShopCall]) -> int:
+        """Make the calls, and return the inventory's revision."""
         # Release 0.1.0 lacks change_item. Sort those calls first and send the first
         # one alone, so that nothing has changed if it fails.
-        calls = sorted(self._item_calls(plan), key=lambda call: call.name)
-        results = chain(
-            self._send(calls[:1], 1), self._send(calls[1:], IMPORT_WINDOW_ITEMS)
-        )
+        calls = sorted(calls, key=lambda call: call.name)
+        results = chain(self._send(calls[:1]), self._send(calls[1:]))
         self._state = f"0 of {len(calls)} items were imported"
         revision = 0
         for done_count, (call, result) in enumerate(results, 1):
@@ -233,18 +270,12 @@ class CatalogueUpload:
             response = msgspec.json.decode(result, type=_ItemResponse)
             revision = max(revision, response.revision)
             self._state = f"{done_count} of {len(calls)} items were imported"
-            self._progress(self._state)
-        return UploadResult(plan, None, revision)
+            self._progress(Progress("uploading", done_count, len(calls)))
+        return revision
 
-    def _item_calls(self, plan: ImportPlan) -> Iterator[ShopCall]:
-        """Yield a call for each item that has a name, a price or a stock."""
-        for number, item in enumerate(plan.items):
-            values = {name: getattr(item, name) for name in _LEGACY_FIELDS}
-            given = {name: value for name, value in values.items() if value is not None}
-            if given:
-                name = "put_item" if given == values else "change_item"
-                key = f"import-{self._run_id}-{number}"
-                yield ShopCall(name, {"item": item.item, **given}, key)
+    def _send(self, calls: Sequence[ShopCall]) -> Iterator[tuple[ShopCall, CallResult]]:
+        for start in range(0, len(calls), IMPORT_WINDOW_ITEMS):
+            yield from self._client.call_all(calls[start : start + IMPORT_WINDOW_ITEMS])
 
 
 def _describe_item_error(call: ShopCall, error: ApiError) -> str:

@@ -100,7 +100,10 @@ class ConsoleSession:
             headers["Content-Type"] = "application/json"
             body = msgspec.json.encode(other_args)
         elif other_args:
-            url += f"?{urlencode(other_args)}"
+            flags = {
+                n: str(v).lower() for n, v in other_args.items() if isinstance(v, bool)
+            }
+            url += f"?{urlencode(other_args | flags, doseq=True)}"
 
         async def exchange() -> tuple[int, bytes]:
             response = await self._http.request(

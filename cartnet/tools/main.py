@@ -595,12 +595,8 @@ def _import_catalog(parsed: argparse.Namespace, configuration: Configuration) ->
 def _export_catalog(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.tools import catalogue
 
-    data = catalogue.export_catalogue(parsed, configuration)
-    if parsed.file is None:
-        sys.stdout.buffer.write(data)
-        return 0
     try:
-        parsed.file.write_bytes(data)
-    except OSError as error:
-        raise ToolError(f"{parsed.file}: {error.strerror or error}") from None
+        catalogue.export_catalogue(parsed, configuration, _progress)
+    finally:
+        _progress("")
     return 0

@@ -71,6 +71,10 @@ class ShopConnection(Protocol):
         """Close the connection."""
 
 
+class _Interrupted(Exception):
+    """Stops a job in a worker thread, which a ``KeyboardInterrupt`` does not reach."""
+
+
 class OperatorClient:
     """Calls the shop as its operator. Every call must be safe to repeat.
 
@@ -91,11 +95,22 @@ class OperatorClient:
         self._addresses = addresses
         self._connect = connect
         self._password = password
-        self._sleep = sleep
+        self.sleep = sleep
         self._monotonic = monotonic
         self._connection: ShopConnection | None = None
         self._failure_count = 0
         self._deadline = 0.0
+        self._is_interrupted = False
+
+    def interrupt(self) -> None:
+        """Make the job stop at its next check or retry. Any thread may call this."""
+        self._is_interrupted = True
+
+    def check_interrupt(self) -> None:
+        """Raise an exception after :meth:`interrupt`; only once, to allow tidying."""
+        if self._is_interrupted:
+            self._is_interrupted = False
+            raise _Interrupted
 
     def close(self) -> None:
         """Close the connection. The next call opens a new one."""
@@ -175,17 +190,18 @@ class OperatorClient:
         passed.
         """
         self.close()
+        self.check_interrupt()
         reason = str(error)
         if isinstance(error, ApiError):
             reason = one_line(error.message)
             seconds = error.details.get("retry_after")
             if isinstance(seconds, int) and 0 < seconds <= RETRY_AFTER_SECONDS_MAX:
-                self._sleep(float(seconds))
+                self.sleep(float(seconds))
                 self._deadline += seconds
         if self._monotonic() >= self._deadline:
             raise OSError(f"{self._address}: {reason}") from None
         self._failure_count += 1
-        self._sleep(RETRY_PAUSE_SECONDS)
+        self.sleep(RETRY_PAUSE_SECONDS)
 
 
 def is_upgrading(error: ApiError) -> bool:
@@ -223,31 +239,50 @@ def run_as_operator(
     timeout = configuration.timing.request_timeout + 2
     password = operator_password(password_file, configuration)
 
-    def run(addresses: Sequence[str], connect: Callable[[str], ShopConnection]) -> T:
+    def client_for(
+        addresses: Sequence[str], connect: Callable[[str], ShopConnection]
+    ) -> OperatorClient:
         sleep, monotonic = threading.Event().wait, Uptime().seconds
-        client = OperatorClient(addresses, connect, password, sleep, monotonic)
+        return OperatorClient(addresses, connect, password, sleep, monotonic)
+
+    def run(client: OperatorClient) -> T:
         with closing(client):
             return job(client)
 
     if url is None:
         balancers = configuration.topology.balancers.members
         return run(
-            [member.address for member in balancers],
-            lambda address: LineConnection(address, timeout, configuration),
+            client_for(
+                [member.address for member in balancers],
+                lambda address: LineConnection(address, timeout, configuration),
+            )
         )
 
+    from twisted.internet.defer import Deferred
     from twisted.internet.threads import deferToThread
 
     from cartnet.server import command_reactor
     from cartnet.tools.http_client import HttpConnection
 
     async def run_in_thread(reactor: Any) -> T:
-        result: T = await deferToThread(
-            run, [url], lambda address: HttpConnection(reactor, address, timeout)
-        )
+        client = client_for([url], lambda at: HttpConnection(reactor, at, timeout))
+        ended: Deferred[None] = Deferred()
+
+        def stop() -> Deferred[None]:
+            client.interrupt()
+            return ended  # The thread needs the reactor until then.
+
+        reactor.addSystemEventTrigger("before", "shutdown", stop)
+        try:
+            result: T = await deferToThread(run, client)
+        finally:
+            ended.callback(None)
         return result
 
-    return command_reactor.run_reactor(run_in_thread)
+    try:
+        return command_reactor.run_reactor(run_in_thread)
+    except _Interrupted:
+        raise KeyboardInterrupt from None
 
 
 def operator_password(given: Path | None, configuration: Configuration) -> str:

@@ -2,23 +2,35 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import closing
+from io import BytesIO
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.base.currencies import Currency
 from cartnet.base.limits import STAGED_ITEMS_MAX
 from cartnet.ops.errors import ToolError
-from cartnet.shop.catalogue.results import DescribedItem, Imported
-from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan, plan_import
-from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions, read_file
-from cartnet.tools.catalogue_upload import IMPORT_WINDOW_ITEMS, CatalogueUpload
+from cartnet.shop.catalogue.spreadsheets.importer import (
+    ImportResult,
+    Progress,
+    read_plan,
+)
+from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions
+from cartnet.shop.catalogue.spreadsheets.report import Report
+from cartnet.tools.catalogue_upload import (
+    IMPORT_WINDOW_ITEMS,
+    CatalogueUpload,
+    call_directly,
+    run_blocking,
+)
 from cartnet.tools.line_client import LineConnection
 from cartnet.tools.operator_client import (
     RETRY_PAUSE_SECONDS,
     STALL_SECONDS_MAX,
     OperatorClient,
 )
+from cartnet.web.files.plan_runners import PlanHost
 from tests.tools.balancers import FakeBalancer, FakeShop, error
 
 RESPONSE_SECONDS_MAX = 30.0
@@ -32,11 +44,21 @@ def table(count: int) -> str:
     return "id,name,price,stock\n" + "".join(rows)
 
 
-def planner(text: str) -> Callable[[Iterable[DescribedItem]], ImportPlan]:
-    """Return a function that plans the import of ``text`` against the shop's items."""
-    return lambda known: plan_import(
-        read_file(text.encode(), ImportOptions(), 2), known, None, 2
-    )
+def import_text(
+    client: OperatorClient,
+    text: str,
+    progress: Callable[[Progress], object] = lambda _: None,
+    *,
+    replace: bool = False,
+    dry_run: bool = False,
+) -> tuple[ImportResult, bool]:
+    """Import a small file. Return the result, and whether the items went one by one."""
+    file, currency = BytesIO(text.encode()), Currency(None, 2)
+    with closing(PlanHost(file, ImportOptions(), currency, call_directly)) as plan:
+        run_blocking(read_plan(plan, progress))
+        upload = CatalogueUpload(client, plan, "0f", progress)
+        result = upload.import_file("items.csv", replace=replace, dry_run=dry_run)
+    return result, upload.is_one_by_one
 
 
 class UploadTests(SynchronousTestCase):
@@ -44,7 +66,7 @@ class UploadTests(SynchronousTestCase):
 
     def setUp(self) -> None:
         self.paused: list[float] = []
-        self.progress: list[str] = []
+        self.progress: list[Progress] = []
 
     def upload(
         self,
@@ -55,7 +77,7 @@ class UploadTests(SynchronousTestCase):
         *,
         replace: bool = False,
         check: bool = False,
-    ) -> Imported | None:
+    ) -> Report | None:
         with FakeBalancer(shop) as self.balancer:
             client = OperatorClient(
                 addresses=[*others, self.balancer.address],
@@ -65,10 +87,11 @@ class UploadTests(SynchronousTestCase):
                 monotonic=lambda: sum(self.paused),
             )
             with closing(client):
-                upload = CatalogueUpload(client, "0f", self.progress.append)
-                result = upload.run(planner(text), replace=replace, dry_run=check)
+                result, is_one_by_one = import_text(
+                    client, text, self.progress.append, replace=replace, dry_run=check
+                )
         self.revision = result.revision
-        return result.imported
+        return None if is_one_by_one else result.report
 
     def calls(self) -> list[str]:
         return [each["call"] for each in self.balancer.requests]
@@ -88,9 +111,9 @@ class AtomicImportTests(UploadTests):
         assert outcome is not None
         self.assertEqual((outcome.added, outcome.changed), (count, 0))
         self.assertEqual(len(shop.items), count)
-        self.assertEqual(self.revision, outcome.revision)
+        self.assertEqual(self.revision, shop.revision)
         self.assertEqual(self.calls()[2:], [*["stage_items"] * 2, "import_items"])
-        self.assertEqual(self.progress[-1], f"{count} of {count} items")
+        self.assertEqual(self.progress[-1], Progress("uploading", count, count))
         self.assertEqual(
             shop.items["I1"],
             {"item": "I1", "name": "Item 1", "price": 100, "stock": 10},
@@ -103,12 +126,11 @@ class AtomicImportTests(UploadTests):
         assert outcome is not None
         self.assertEqual((outcome.added, shop.items), (1, {}))
 
-    def test_check_stages_no_weights(self) -> None:
+    def test_check_stages_nothing(self) -> None:
         """Staging a weight would shut out older releases."""
         self.upload(FakeShop(), "id,name,price,weight_grams\nA,A,1,9", check=True)
 
-        self.assertIn("stage_items", self.calls())
-        self.assertNotIn("weight_grams", str(self.balancer.requests))
+        self.assertEqual(self.calls(), ["login", "list_items"])
 
     def test_weights_are_left_out_during_an_upgrade(self) -> None:
         """The rest of the file is still imported atomically."""
@@ -125,7 +147,7 @@ class AtomicImportTests(UploadTests):
     def test_lost_connection(self) -> None:
         """After a lost connection, only the unacknowledged request is retried."""
         shop = FakeShop({"ok": {"batch": "0f", "part": 0}}, None)
-        shop.staged = {"0f": {0: []}}
+        shop.staged = {"0f-1": {0: []}}
 
         self.upload(shop)
 
@@ -210,7 +232,7 @@ class OlderInventoryTests(UploadTests):
 
         self.assertEqual((len(shop.items), self.revision), (count, count))
         self.assertEqual(len(set(shop.keys)), count)
-        self.assertEqual(self.progress[-1], f"{count} of {count} items were imported")
+        self.assertEqual(self.progress[-1], Progress("uploading", count, count))
 
     def test_lost_connection(self) -> None:
         """After a lost connection, an item is resent with the same idempotency key."""

@@ -20,14 +20,14 @@ from typing_extensions import override
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import STAGED_ITEMS_MAX
 from cartnet.ops.errors import ToolError
-from cartnet.tools.catalogue_upload import CatalogueUpload, UploadResult
+from cartnet.shop.catalogue.spreadsheets.importer import ImportResult
 from cartnet.tools.http_client import ConsoleSession, HttpConnection
 from cartnet.tools.operator_client import (
     RETRY_PAUSE_SECONDS,
     STALL_SECONDS_MAX,
     OperatorClient,
 )
-from tests.tools.test_catalogue_upload import APPLES, planner, table
+from tests.tools.test_catalogue_upload import APPLES, import_text, table
 
 HEAD = b"HTTP/1.1 %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
 
@@ -189,14 +189,14 @@ class _Inventory(Resource):
             # There are two pages. The second is requested with the first one's cursor.
             after = request.args.get(b"after")
             return b'{"items":[],"next":%s}' % (b"null" if after else b'"CH 1042/b"')
-        if request.path == b"/api/v1/imports/0f/parts":
+        if request.path == b"/api/v1/imports/0f-1/parts":
             self.parts.append(json.loads(request.content.read())["part"])
             if len(self.parts) == self.goes_at:
                 self.port.stopListening()
                 request.transport.abortConnection()
                 return b""
             return b'{"batch":"0f","part":%d}' % self.parts[-1]
-        assert request.path == b"/api/v1/imports/0f"
+        assert request.path == b"/api/v1/imports/0f-1"
         body = json.loads(request.content.read())
         assert body == {"parts": 3, "replace": False, "check": False}
         return b'{"revision":7,"added":1,"changed":0,"unchanged":0,"removed":0}'
@@ -214,7 +214,7 @@ class ImportTests(TestCase):
         self.inventory.listen()
         self.addCleanup(lambda: maybeDeferred(self.inventory.port.stopListening))
 
-    def upload(self, url: str, text: str) -> UploadResult:
+    def upload(self, url: str, text: str) -> ImportResult:
         """Import a catalogue. This blocks, so it must run in a thread."""
         client = OperatorClient(
             addresses=[url],
@@ -224,8 +224,7 @@ class ImportTests(TestCase):
             monotonic=lambda: sum(self.paused),
         )
         with closing(client):
-            upload = CatalogueUpload(client, "0f", lambda message: None)
-            return upload.run(planner(text), replace=False, dry_run=False)
+            return import_text(client, text)[0]
 
     def pause(self, seconds: float) -> None:
         self.paused.append(seconds)

@@ -2,42 +2,58 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Final, TypeVar, get_args
+from contextlib import closing
+from io import BytesIO
+from typing import IO, TYPE_CHECKING, Any, Final, get_args
 
 import msgspec
+from twisted.internet.defer import Deferred, DeferredLock, gatherResults
+from twisted.internet.task import LoopingCall
+from twisted.python.failure import Failure
 
+from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import STOCK_MAX
+from cartnet.base.timeouts import pause
 from cartnet.shop.api.responses import ShopInfo
-from cartnet.shop.catalogue.results import (
-    DescribedItem,
-    DescribedItems,
-    Imported,
-)
+from cartnet.shop.catalogue.results import DescribedItems
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
-from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan, plan_import
+from cartnet.shop.catalogue.spreadsheets.importer import Importer, Progress, read_plan
 from cartnet.shop.catalogue.spreadsheets.money import IntegerUnit
 from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions
-from cartnet.shop.catalogue.spreadsheets.writer import DECIMALS, SEPARATORS, export_csv
+from cartnet.shop.catalogue.spreadsheets.writer import DECIMALS, SEPARATORS, CsvExport
+from cartnet.web.files.order_export import ResponseStream
+from cartnet.web.files.plan_runners import PlanHost, needs_child
 from cartnet.web.files.retry import call_with_retry
-from cartnet.web.files.workbook_process import read_catalogue
+from cartnet.web.http.errors import body_of
 from cartnet.web.http.requests import read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Mapping, Sequence
 
     from twisted.internet.interfaces import IReactorTime
-    from twisted.web.server import Request as HttpRequest
+    from twisted.web.server import Request
 
     from cartnet.base.environment import Environment
+    from cartnet.shop.catalogue.spreadsheets.report import Report
+    from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
-T = TypeVar("T")
+PARAMETERS: Final = (
+    "name",
+    "check",
+    "columns",
+    "stock",
+    "prices",
+    "replace",
+    "progress",
+)
 
-PARAMETERS: Final = ("name", "check", "columns", "stock", "prices", "replace")
+IMPORT_PROGRESS_SECONDS: Final = 1.0
+"""The interval between the lines of progress in the response to an import."""
 
 _AFTER_ALL_ITEMS: Final = "\U0010ffff"
 """A cursor that sorts after every item id, so a listing from it is an empty page."""
@@ -49,139 +65,215 @@ class CatalogueFileHandlers:
     def __init__(self, calls: CallDispatcher, environment: Environment) -> None:
         self._calls = calls
         self._environment = environment
+        self._one_child = DeferredLock()
 
     async def import_file(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Import the uploaded file atomically and respond with a report."""
         reject_cross_origin(request)
         query = read_query(request, PARAMETERS)
         options = _parse_options(query)
-        name = query.get("name") or "the file"
-        check, replace = (_parse_flag(query, each) for each in ("check", "replace"))
-        existing_items = await self._list_items(request)
-        shop = await self._get_shop(request)
-        assert request.content is not None, "the body has been received"
-        try:
-            import_plan: ImportPlan = await self._environment.in_thread(
-                _plan_import,
-                request.content.read(),
-                options,
-                existing_items,
-                shop.decimals,
-                shop.currency,
-            )
-        except UnreadableFile as error:
-            raise ApiError("bad_request", f"{name}: {error}") from None
-        if import_plan.parsed.errors.count:
-            report = import_plan.report(name)
-            if check:
-                return respond(request, msgspec.json.encode(report))
-            first_error = import_plan.parsed.errors.first[0]
-            column = f", {first_error.column}" if first_error.column else ""
-            raise ApiError(
-                "bad_request",
-                f"{name}: row {first_error.row}{column}: {first_error.reason}",
-                {"report": msgspec.to_builtins(report)},
-            )
-        outcome = await self._stage_and_import(
-            request, import_plan, check=check, replace=replace
+        check, replace, shows_progress = (
+            _parse_flag(query, each) for each in ("check", "replace", "progress")
         )
-        report = import_plan.report(name, outcome, imported=not check)
-        return respond(request, msgspec.json.encode(report))
+        name, clock = query.get("name") or "the file", self._environment.clock
+        # An import outlives its connection, but a preview would be of no use.
+        status = _ImportStatus(request, clock, needs_client=check)
+        with _take_body(request) as file:
+            await require_catalogue_permission(self._calls, clock, request)
+            work = self._import(request, file, name, options, status, check, replace)
+            if not shows_progress:
+                return respond(request, msgspec.json.encode(await work))
+            status.begin_response()
+            try:
+                return msgspec.json.encode({"report": await work}) + b"\n"
+            except ApiError as error:
+                return body_of(error, request.id) + b"\n"
+            except Exception:
+                return body_of(request.internal_error(Failure()), request.id) + b"\n"
+            finally:
+                status.end_response()
 
-    async def _stage_and_import(
+    async def _import(
         self,
         request: HttpRequest,
-        import_plan: ImportPlan,
-        *,
+        file: IO[bytes],
+        name: str,
+        options: ImportOptions,
+        status: _ImportStatus,
         check: bool,
         replace: bool,
-    ) -> Imported:
+    ) -> Report:
+        environment = self._environment
+        shop = _StaffShop(self._calls, environment.clock, request)
+        # One child process at a time bounds the memory that imports need.
+        lock = self._one_child if needs_child(file) else DeferredLock()
+        await lock.acquire()
         try:
-            batch, parts = await self._stage(request, import_plan, check=check)
-        except ApiError as error:
-            if not (
-                error.details.get("upgrading")
-                and import_plan.sets_shipping_or_tax_fields
-            ):
-                raise
-            import_plan.drop_shipping_and_tax_fields()
-            batch, parts = await self._stage(request, import_plan, check=check)
-        # The shop's first import always removes the demo items.
-        replace = replace or import_plan.is_first
-        args = {"batch": batch, "parts": parts, "replace": replace, "check": check}
-        outcome = await self._call(request, "import_items", args, Imported)
-        return import_plan.correct_counts(outcome) if check else outcome
-
-    async def _stage(
-        self, request: HttpRequest, import_plan: ImportPlan, *, check: bool
-    ) -> tuple[str, int]:
-        """Upload the items as a new batch; return its name and its number of parts."""
-        batch = self._environment.token_bytes(16).hex()
-        awaits_upgrade = not import_plan.sets_shipping_or_tax_fields
-        parts = 0
-        for parts, items in enumerate(import_plan.batches(check=check), 1):
-            await call_with_retry(
-                self._calls,
-                self._environment.clock,
-                request,
-                "stage_items",
-                {"batch": batch, "part": parts - 1, "items": items},
-                first=False,
-                awaits_upgrade=awaits_upgrade,
+            currency = await shop.currency()
+            with closing(
+                PlanHost(file, options, currency, environment.in_thread)
+            ) as plan:
+                await read_plan(plan, status.update)
+                run_id = environment.token_bytes(16).hex()
+                importer = Importer(shop, plan, run_id, status.update)
+                report = (
+                    await importer.run(name, replace=replace, dry_run=check)
+                ).report
+        except UnreadableFile as error:
+            raise ApiError("bad_request", f"{name}: {error}") from None
+        finally:
+            lock.release()
+        if report.errors and not check:
+            first = report.errors[0]
+            column = f", {first.column}" if first.column else ""
+            raise ApiError(
+                "bad_request",
+                f"{name}: row {first.row}{column}: {first.reason}",
+                {"report": msgspec.to_builtins(report)},
             )
-        return batch, parts
+        return report
 
     async def export_file(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        """Respond with the catalogue as CSV, built completely before it is sent."""
+        """Respond with the catalogue as CSV, page by page as the client reads it.
+
+        :raises ApiError: only before anything was sent. A later error aborts the
+            connection, so that the client cannot take the file for complete.
+        """
         reject_cross_origin(request)
         query = read_query(request, ("separator", "decimal"))
         separator = _one_of("separator", query.get("separator", ","), SEPARATORS)
         decimal = _one_of("decimal", query.get("decimal", "."), DECIMALS)
-        items = await self._list_items(request)
-        shop = await self._get_shop(request)
-        data: bytes = await self._environment.in_thread(
-            export_csv, items, shop.decimals, separator, decimal
-        )
+        clock = self._environment.clock
+        await require_catalogue_permission(self._calls, clock, request)
+        shop = _StaffShop(self._calls, clock, request)
+        export = CsvExport((await shop.currency()).decimals, separator, decimal)
+
+        def format_page(response: bytes) -> tuple[bytes, str | None]:
+            page = msgspec.json.decode(response, type=DescribedItems)
+            return export.format(page), page.next
+
+        async def next_part(args: dict[str, str]) -> tuple[bytes, str | None]:
+            response = await shop.call("list_items", args)
+            part: tuple[bytes, str | None]
+            part = await self._environment.in_thread(format_page, response)
+            return part
+
+        data, after = await next_part({})
+        while after is not None and not data:
+            data, after = await next_part({"after": after})
         headers = {
             "Content-Type": "text/csv; charset=utf-8",
             "Content-Disposition": 'attachment; filename="catalogue.csv"',
         }
-        return respond(request, data, headers=headers)
+        if after is None:
+            return respond(request, data, headers=headers)
+        for name, value in headers.items():
+            request.setHeader(name, value)
+        if request.method == b"HEAD" or not request.is_connected:
+            return b""
+        with closing(ResponseStream(request)) as stream:
+            try:
+                await stream.write(data)
+                while after is not None and not stream.closed:
+                    data, after = await next_part({"after": after})
+                    await stream.write(data)
+            except Exception:
+                request.internal_error(Failure())
+                if not stream.closed:
+                    request.channel.forceAbortClient()
+        return b""
 
-    async def _get_shop(self, request: HttpRequest) -> ShopInfo:
-        return await self._call(request, "get_shop", {}, ShopInfo)
 
-    async def _list_items(self, request: HttpRequest) -> list[DescribedItem]:
-        """Return all items. The call requires a staff session."""
-        items: list[DescribedItem] = []
-        after: str | None = None
-        while True:
-            args = {} if after is None else {"after": after}
-            page = await self._call(
-                request, "list_items", args, DescribedItems, first=after is None
-            )
-            items += page.items
-            after = page.next
-            if after is None:
-                return items
+class _ImportStatus:
+    """Keeps an import's progress, and can send it to the client at regular intervals.
 
-    async def _call(
-        self,
-        request: HttpRequest,
-        call: str,
-        args: Mapping[str, Any],
-        response_type: type[T],
-        *,
-        first: bool = False,
-    ) -> T:
+    :param needs_client: whether to stop the import if the client disconnects.
+    """
+
+    def __init__(
+        self, request: HttpRequest, clock: IReactorTime, *, needs_client: bool
+    ) -> None:
+        self._request = request
+        self._needs_client = needs_client
+        self._progress = Progress("waiting")
+        self._timer = LoopingCall(self._send)
+        self._timer.clock = clock
+
+    def update(self, progress: Progress) -> None:
+        if self._needs_client and not self._request.is_connected:
+            raise ApiError("bad_request", "the client has disconnected")
+        self._progress = progress
+
+    def begin_response(self) -> None:
+        self._request.setHeader("Content-Type", "application/x-ndjson")
+        self._request.setHeader("X-Accel-Buffering", "no")  # For nginx.
+        self._timer.start(IMPORT_PROGRESS_SECONDS, now=False)
+
+    def end_response(self) -> None:
+        self._timer.stop()
+
+    def _send(self) -> None:
+        if self._request.is_connected:
+            line = msgspec.json.encode({"progress": self._progress})
+            self._request.write(line + b"\n")
+
+
+class _StaffShop:
+    """Calls the shop with the session of a request whose permission has been checked.
+
+    Implements :class:`~cartnet.shop.catalogue.spreadsheets.importer.Shop`.
+    """
+
+    def __init__(
+        self, calls: CallDispatcher, clock: IReactorTime, request: HttpRequest
+    ) -> None:
+        self._calls = calls
+        self._clock = clock
+        self._request = request
+
+    async def call(
+        self, call: str, args: Mapping[str, Any], *, waits: bool = True
+    ) -> bytes:
         response = await call_with_retry(
-            self._calls, self._environment.clock, request, call, args, first=first
+            self._calls,
+            self._clock,
+            self._request,
+            call,
+            args,
+            first=False,
+            awaits_upgrade=waits,
         )
-        return msgspec.json.decode(msgspec.json.encode(response), type=response_type)
+        return msgspec.json.encode(response)
+
+    async def call_all(
+        self, call: str, arguments: Sequence[Mapping[str, Any]], *, waits: bool = True
+    ) -> list[bytes | ApiError]:
+        async def result(args: Mapping[str, Any]) -> bytes | ApiError:
+            try:
+                return await self.call(call, args, waits=waits)
+            except ApiError as error:
+                return error
+
+        results = [Deferred.fromCoroutine(result(args)) for args in arguments]
+        return await gatherResults(results, consumeErrors=True)
+
+    async def pause(self, seconds: float) -> None:
+        await pause(self._clock, seconds)
+
+    async def currency(self) -> Currency:
+        shop = msgspec.json.decode(await self.call("get_shop", {}), type=ShopInfo)
+        return Currency(shop.currency, shop.decimals)
+
+
+def _take_body(request: HttpRequest) -> IO[bytes]:
+    """Take over a request's body, which Twisted would close with the connection."""
+    body, request.content = request.content, BytesIO()
+    assert body is not None, "the body has been received"
+    return body
 
 
 async def require_catalogue_permission(
-    calls: CallDispatcher, clock: IReactorTime, request: HttpRequest
+    calls: CallDispatcher, clock: IReactorTime, request: Request
 ) -> None:
     """Check that the request's user may change the catalogue.
 
@@ -194,17 +286,6 @@ async def require_catalogue_permission(
     await call_with_retry(
         calls, clock, request, "list_items", {"after": _AFTER_ALL_ITEMS}, first=True
     )
-
-
-def _plan_import(
-    data: bytes,
-    options: ImportOptions,
-    existing_items: list[DescribedItem],
-    decimals: int,
-    currency: str | None,
-) -> ImportPlan:
-    reading = read_catalogue(data, options, decimals, currency)
-    return plan_import(reading, existing_items, options.stock, decimals)
 
 
 def _parse_options(query: Mapping[str, str]) -> ImportOptions:

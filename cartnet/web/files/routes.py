@@ -61,6 +61,11 @@ FILE_ROUTES: Final = (
                 **_FLAG,
                 "description": "remove the items that are not in the file",
             },
+            "progress": {
+                **_FLAG,
+                "description": "respond with lines of JSON (application/x-ndjson):"
+                " `progress` once a second, and finally `report` or `error`",
+            },
             "columns": {
                 "type": "string",
                 "description": "the column of each field, as in name=Title,price=Net",

@@ -25,7 +25,7 @@ HTTP_UPLOADS_PER_ADDRESS_MAX: Final = 2
 """The most concurrent uploads from one client address. Loopback is exempt."""
 
 HTTP_UPLOADS_MAX: Final = 4
-"""The most catalogue and picture uploads in memory at once. Further ones get
+"""The most catalogue and picture uploads at once. Further ones get
 ``overloaded``.
 """
 
@@ -40,7 +40,7 @@ _BYTES_MAX: Final = {
 
 
 class UploadLimiter:
-    """Limits the size and number of the uploads held in memory."""
+    """Limits the size and number of uploads, which are stored on disk."""
 
     def __init__(self, calls: CallDispatcher, clock: IReactorTime) -> None:
         self._calls = calls

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import tempfile
 from http import HTTPStatus
 from io import BytesIO
 from typing import TYPE_CHECKING, Any, Final, Protocol
@@ -27,7 +28,7 @@ if TYPE_CHECKING:
     from cartnet.web.http.proxies import TrustedProxies
 
 HTTP_UPLOAD_SECONDS_MAX: Final = 120.0
-"""The connection is closed if an upload takes longer than this to arrive."""
+"""The connection is closed if a MiB of an upload takes longer than this to arrive."""
 
 HTTP_LINE_BYTES_MAX: Final = 8 * 1024
 """The longest HTTP request line or header. A longer one is a ``bad_request`` and closes
@@ -65,6 +66,7 @@ _TLS: Final = b"\x16\x03"
 break, so the line parser would wait instead of rejecting it.
 """
 
+_MIB: Final = 1024**2
 _ENCODINGS: Final = (b"chunked", b"identity")
 _ABSOLUTE: Final = re.compile(rb"https?://[^/?]*", re.IGNORECASE)
 
@@ -116,6 +118,11 @@ class HttpRequest(server.Request):
         self._body_bytes = 0
         self._body_bytes_max = 0
 
+    @property
+    def is_connected(self) -> bool:
+        """Whether the client is still there."""
+        return not self._disconnected
+
     @override
     def isSecure(self) -> bool:
         """Return whether the client used HTTPS, directly or to a trusted proxy."""
@@ -129,8 +136,7 @@ class HttpRequest(server.Request):
 
     @override
     def gotLength(self, length: int | None) -> None:
-        # Buffer the body in memory: it is either small or one of a limited number of
-        # uploads.
+        # The body is either small, or an upload that moves to a file once permitted.
         self.content = BytesIO()
         method, target = self.channel.request_line
         path = _ABSOLUTE.sub(b"", target.partition(b"?")[0], count=1)
@@ -150,16 +156,22 @@ class HttpRequest(server.Request):
         channel.pause_body()
         try:
             await self._services.acquire_upload_slot(self)
+            if self.is_connected:
+                # The file has no name, so it disappears even if the process is killed.
+                self.content = tempfile.TemporaryFile(buffering=0)  # noqa: SIM115
+        except OSError as error:
+            rejection = _cannot_store(error)
         except ApiError as error:
             rejection = error
         except Exception:
-            rejection = self._internal_error(Failure())
-        if not self._disconnected:
+            rejection = self.internal_error(Failure())
+        if self.is_connected:
             if rejection is not None:
                 channel.reject(rejection)
             channel.resume_body()
 
-    def _internal_error(self, reason: Failure) -> ApiError:
+    def internal_error(self, reason: Failure) -> ApiError:
+        """Log an unexpected failure, and return the error to show to the client."""
         self._services.log_failure(self.id, reason)
         return ApiError(
             "internal", "internal error; search the console's log for the request id"
@@ -167,11 +179,18 @@ class HttpRequest(server.Request):
 
     @override
     def handleContentChunk(self, data: bytes) -> None:
-        self._body_bytes += len(data)
+        before, self._body_bytes = self._body_bytes, self._body_bytes + len(data)
         if self._body_bytes > self._body_bytes_max:
             self._reject_large_body()
-        else:
-            super().handleContentChunk(data)
+            return
+        if before // _MIB != self._body_bytes // _MIB:
+            self.channel.extend_timeout()
+        assert self.content is not None, "the headers have been received"
+        try:
+            while data:
+                data = data[self.content.write(data) :]
+        except OSError as error:
+            self.channel.reject(_cannot_store(error))
 
     def _reject_large_body(self) -> None:
         self.channel.reject(
@@ -222,7 +241,7 @@ class HttpRequest(server.Request):
 
     @override
     def processingFailed(self, reason: Failure) -> Failure:
-        error = self._internal_error(reason)
+        error = self.internal_error(reason)
         body = body_of(error, self.id)
         self.setResponseCode(status_of(error))
         self.setHeader("Content-Type", "application/json")
@@ -230,6 +249,12 @@ class HttpRequest(server.Request):
         self.write(body)
         self.finish()
         return reason
+
+
+def _cannot_store(error: OSError) -> ApiError:
+    return ApiError(
+        "unavailable", f"the server cannot store the upload: {error.strerror or error}"
+    )
 
 
 class HttpChannel(http.HTTPChannel):

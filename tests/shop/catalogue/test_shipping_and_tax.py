@@ -17,12 +17,15 @@ from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import PutItem, StagedItem
 from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.catalogue.size import CatalogueSize
-from cartnet.shop.catalogue.spreadsheets.import_plan import plan_import
 from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions
-from cartnet.shop.catalogue.spreadsheets.writer import export_csv
 from cartnet.shop.catalogue.tables import ItemRow
 from tests import examples
-from tests.shop.catalogue.spreadsheets.files import items, parse
+from tests.shop.catalogue.spreadsheets.files import (
+    changes,
+    export_csv,
+    items,
+    parse,
+)
 from tests.shop.market import Market
 
 BOOK = {"item": "book", "name": "Book", "price": 2000, "stock": 5}
@@ -142,11 +145,11 @@ def described(item_id: str) -> st.SearchStrategy[DescribedItem]:
 @given(st.tuples(described("x"), described("y")), st.sampled_from([",.", ";,"]))
 @examples(40)
 def test_export_then_import_changes_nothing(known: Any, signs: str) -> None:
-    plan = plan_import(parse(export_csv(known, 2, *signs)), known, None, 2)
-    assert plan.items == [StagedItem("x"), StagedItem("y")]
+    plan = changes(export_csv(known, 2, *signs), known)
+    assert plan == [StagedItem("x"), StagedItem("y")]
 
-    elsewhere = plan_import(parse(export_csv(known, 2, *signs)), [], None, 2)
-    for old, new in zip(known, elsewhere.items, strict=True):
+    elsewhere = changes(export_csv(known, 2, *signs), [])
+    for old, new in zip(known, elsewhere, strict=True):
         assert (new.tax_class, new.weight_grams) == (old.tax_class, old.weight_grams)
         assert new.requires_shipping is (None if old.requires_shipping else False)
 
@@ -162,11 +165,11 @@ def test_empty_cells_clear_only_in_an_export() -> None:
     known = [DescribedItem("x", "X", 1, 1, **FIELDS)]
     exported = export_csv(known, 2).replace(b'"reduced","450"', b",")
 
-    cleared = plan_import(parse(exported), known, None, 2)
-    kept = plan_import(parse("id,name,tax_class,weight_grams\nx,X,,\n"), known, None, 2)
+    cleared = changes(exported, known)
+    kept = changes("id,name,tax_class,weight_grams\nx,X,,\n", known)
 
-    assert cleared.items == [StagedItem("x", tax_class="", weight_grams=0)]
-    assert kept.items == [StagedItem("x")]
+    assert cleared == [StagedItem("x", tax_class="", weight_grams=0)]
+    assert kept == [StagedItem("x")]
 
 
 def test_price_list() -> None:

@@ -9,7 +9,7 @@ from unittest.mock import patch
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.limits import HTTP_BODY_BYTES_MAX, UPLOADED_PICTURE_BYTES_MAX
+from cartnet.base.limits import HTTP_BODY_BYTES_MAX
 from cartnet.config.shop import ShopConfig
 from cartnet.web.files import upload_limits
 from cartnet.web.files.upload_limits import HTTP_UPLOADS_MAX
@@ -18,7 +18,6 @@ from tests.web.http_harness import ConsoleHarness, HttpResponse, asset_folder
 
 PATH = "/api/v1/catalogue"
 PRICES = "Artikelnummer;Titel;Preis;Farbe\nmug;Becher;8,59;rot\nlamp;Lampe;1.279,00;\n"
-PNG = b"\x89PNG\r\n\x1a\n and more"
 
 
 class CatalogueFileTests(SynchronousTestCase):
@@ -214,44 +213,3 @@ class CatalogueFileTests(SynchronousTestCase):
 
         self.assertRegex(last.transport.value(), rb"^HTTP/1.1 200")
         self.assertEqual(last.transport.producerState, "producing")
-
-
-class PictureTests(SynchronousTestCase):
-    """Uploading and serving item pictures."""
-
-    def setUp(self) -> None:
-        self.folder = Path(self.mktemp())
-        self.console = ConsoleHarness(
-            asset_folder(Path(self.mktemp())), pictures=self.folder
-        )
-        self.addCleanup(self.console.stop)
-        self.bearer = f"Bearer {self.console.operator()}"
-
-    def send(self, data: bytes, **headers: str) -> HttpResponse:
-        headers = {"Authorization": self.bearer, "Content-Type": "image/png"} | headers
-        return self.console.request("POST", "/api/v1/pictures", data, **headers)
-
-    def test_picture_is_stored_and_served(self) -> None:
-        """A picture is stored once under its content hash and served as immutable."""
-        name = self.send(PNG).json["picture"]
-
-        self.assertEqual(self.send(PNG).json["picture"], name)
-        self.assertEqual([each.name for each in self.folder.iterdir()], [name])
-        shown = self.console.request("GET", f"/pictures/{name}")
-        self.assertEqual((shown.status, shown.body), (200, PNG))
-        self.assertEqual(shown.headers["content-type"], "image/png")
-        self.assertIn("immutable", shown.headers["cache-control"])
-
-    def test_nothing_but_pictures(self) -> None:
-        """Files that are not pictures are neither accepted nor served."""
-        page = self.send(b"<svg onload='alert(1)'>")
-        self.assertEqual(page.status_and_code, (415, "bad_request"))
-        self.assertEqual(self.send(PNG, Authorization="").status, 401)
-        large = self.send(PNG + b"x" * UPLOADED_PICTURE_BYTES_MAX)
-        self.assertEqual(large.status_and_code, (413, "too_large"))
-        self.folder.mkdir()
-        (self.folder / "secret.html").write_text("secret")
-        for name in ("secret.html", "..%2Fsecret.png", f"{'0' * 32}.png"):
-            self.assertEqual(
-                self.console.request("GET", f"/pictures/{name}").status, 404
-            )

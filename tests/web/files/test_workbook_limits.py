@@ -9,10 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from cartnet.base.limits import CATALOGUE_ITEMS_MAX
-from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions
+from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.tools.main import main
-from cartnet.web.files.workbook_process import WORKBOOK_MEMORY_BYTES_MAX, read_catalogue
+from cartnet.web.files.plan_runners import WORKBOOK_MEMORY_BYTES_MAX
 from tests.shop.catalogue.spreadsheets.files import excel, libreoffice
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
@@ -88,13 +87,20 @@ def test_command_line(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Non
     assert OUT_OF_MEMORY in capsys.readouterr().err
 
 
-def test_full_catalogue_fits(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_full_catalogue_fits(
+    shopping: ConsoleHarness, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """The reader also ignores Python files in the current folder."""
     (tmp_path / "python_calamine.py").write_text("raise SystemExit(3)")
     monkeypatch.chdir(tmp_path)
-    rows = [[f"i{n}", "Mug", "8.59", "text " * 200] for n in range(CATALOGUE_ITEMS_MAX)]
+    rows = [
+        [f"i{n}", "Mug", "8.59", "text " * 200]
+        for n in range(SMALL_CATALOGUE_ITEMS_MAX)
+    ]
     data = excel([["id", "name", "price", "description"], *rows])
 
-    reading = read_catalogue(data, ImportOptions(), 2, None)
+    bearer = f"Bearer {shopping.operator()}"
+    path = "/api/v1/catalogue?check=true"
+    report = shopping.request("POST", path, data, Authorization=bearer).json
 
-    assert (len(reading.items), reading.errors.count) == (CATALOGUE_ITEMS_MAX, 0)
+    assert (report["added"], report["errors"]) == (SMALL_CATALOGUE_ITEMS_MAX, [])

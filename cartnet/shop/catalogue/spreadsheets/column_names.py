@@ -27,10 +27,22 @@ Field = Literal[
     "tax_class",
     "weight_grams",
     "requires_shipping",
+    "compare_at_price",
+    "track_stock",
+    "options",
+    "more_pictures",
 ]
 """An item field that a file can set."""
 
 FIELDS: Final[tuple[Field, ...]] = get_args(Field)
+
+EXTRA_FIELDS: Final = FIELDS[FIELDS.index("tax_class") :]
+"""The fields that format version 7 added. Other programs use titles such as "Tax class"
+for values of their own, so these are recognised only as cartnet spells them.
+"""
+
+OPTION_NUMBERS: Final = range(1, 6)
+"""The numbers of the columns in which Shopify and WooCommerce put named options."""
 
 _TITLES_BY_ROLE: Final = {
     "id": "id|product id|item id|item number|listing id",
@@ -132,6 +144,13 @@ FIELD_OF: Final[dict[str, Field]] = {
     "option 1": "option",
     "option 2": "option",
     "option 3": "option",
+    **{f"option {number} name": "options" for number in OPTION_NUMBERS},
+    **{f"attribute {number}": "options" for number in OPTION_NUMBERS},
+    "sale price": "price",
+    "sale start": "price",
+    "sale end": "price",
+    "tracker": "track_stock",
+    "in stock": "track_stock",
 }
 """The item field that each column role contributes to."""
 

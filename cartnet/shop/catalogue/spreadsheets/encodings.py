@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import codecs
 import re
-from typing import Final
+from collections.abc import Iterator
+from functools import partial
+from itertools import chain
+from typing import IO, Final
 
 from charset_normalizer import from_bytes
 
@@ -13,6 +16,7 @@ from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 IMPORT_ENCODING_SAMPLE_BYTES: Final = 64 * 1024
 """The number of bytes that are sampled to detect a catalogue file's encoding."""
 
+_CHUNK_BYTES: Final = 256 * 1024
 
 _BYTE_ORDER_MARKS: Final = (
     (codecs.BOM_UTF8, "utf-8"),
@@ -71,40 +75,61 @@ _OTHER_ENCODINGS: Final = [
 ]
 
 
-def decode_text(data: bytes) -> tuple[str, str]:
-    """Decode a file, and return its text and the display name of its encoding.
+def detect_encoding(file: IO[bytes]) -> str:
+    """Return the encoding of a text file, as a name of one of Python's codecs.
 
     :raises UnreadableFile: if the file is not text.
     """
+    file.seek(0)
+    head = file.read(IMPORT_ENCODING_SAMPLE_BYTES)
     for mark, encoding in _BYTE_ORDER_MARKS:
-        if data.startswith(mark):
-            return _decode(data[len(mark) :], encoding)
-    if (utf16 := _detect_utf16(data)) is not None:
-        return _decode(data, utf16)
-    data = data.replace(b"\0", b"")
+        if head.startswith(mark):
+            return encoding
+    if (utf16 := _detect_utf16(head)) is not None:
+        return utf16
     try:
-        return data.decode(), _DISPLAY_NAMES["utf-8"]
-    except UnicodeDecodeError:
-        return _decode(data, _guess_encoding(data))
+        for _ in decode(file, "utf-8"):
+            pass
+    except UnreadableFile:
+        return _guess_encoding(file)
+    return "utf-8"
 
 
-def _decode(data: bytes, encoding: str) -> tuple[str, str]:
-    name = _DISPLAY_NAMES.get(encoding, encoding.upper())
+def display_name(encoding: str) -> str:
     if re.fullmatch(r"cp125\d", encoding):
-        name = f"Windows-{encoding[2:]}"
+        return f"Windows-{encoding[2:]}"
+    return _DISPLAY_NAMES.get(encoding, encoding.upper())
+
+
+def decode(file: IO[bytes], encoding: str) -> Iterator[str]:
+    """Yield a file's text in chunks, without its byte order mark and null characters.
+
+    :raises UnreadableFile: if the file is not valid in that encoding.
+    """
+    decoder = codecs.getincrementaldecoder(encoding)()
+    has_wide_units = encoding.startswith(("utf-16", "utf-32"))
     try:
-        text = data.decode(encoding)
+        for number, chunk in enumerate(read_chunks(file)):
+            data = chunk if has_wide_units else chunk.replace(b"\0", b"")
+            text = decoder.decode(data).replace("\0", "")
+            yield text if number else text.removeprefix("\ufeff").removeprefix("\ufeff")
+        decoder.decode(b"", final=True)
     except UnicodeDecodeError as error:
+        position = file.tell() - len(error.object) + error.start + 1
         raise UnreadableFile(
-            f"the file looks like {name}, but byte {error.start + 1} is not "
+            f"the file looks like {display_name(encoding)}, but byte {position} is not "
             "valid in that encoding: save it again as UTF-8"
         ) from None
-    return text.removeprefix("\ufeff").replace("\0", ""), name
 
 
-def _detect_utf16(data: bytes) -> str | None:
+def read_chunks(file: IO[bytes]) -> Iterator[bytes]:
+    """Yield a file's bytes from its beginning."""
+    file.seek(0)
+    return iter(partial(file.read, _CHUNK_BYTES), b"")
+
+
+def _detect_utf16(head: bytes) -> str | None:
     """Detect UTF-16 without a byte order mark, from its alternating zero bytes."""
-    head = data[:IMPORT_ENCODING_SAMPLE_BYTES]
     pairs = len(head) // 2
     if pairs and head[1::2].count(0) > 0.6 * pairs > 10 * head[::2].count(0):
         return "utf-16-le"
@@ -113,12 +138,19 @@ def _detect_utf16(data: bytes) -> str | None:
     return None
 
 
-def _guess_encoding(data: bytes) -> str:
+def _guess_encoding(file: IO[bytes]) -> str:
     """Guess a legacy encoding from the lines that contain non-ASCII bytes."""
-    sample = b""
-    for line in data.splitlines(keepends=True):
-        if not line.isascii() and len(sample) < IMPORT_ENCODING_SAMPLE_BYTES:
-            sample += line
+    sample = rest = b""
+    for chunk in chain(read_chunks(file), [b"\n"]):
+        # Keep lines whole, because a character can take several bytes.
+        data = rest + chunk.replace(b"\0", b"")
+        end = max(data.rfind(b"\n"), data.rfind(b"\r")) + 1 or len(data)
+        rest = data[end:]
+        for line in () if data.isascii() else data[:end].splitlines(keepends=True):
+            if not line.isascii() and len(sample) < IMPORT_ENCODING_SAMPLE_BYTES:
+                sample += line
+        if len(sample) >= IMPORT_ENCODING_SAMPLE_BYTES:
+            break
     for encoding, words in _COMMON_ENCODINGS:
         try:
             if words.fullmatch(sample.decode(encoding)):

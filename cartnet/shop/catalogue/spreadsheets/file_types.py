@@ -7,16 +7,23 @@ import io
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
-from typing import Final
+from itertools import chain
+from operator import length_hint
+from typing import IO, Final
 
 from cartnet.base.limits import IMPORT_FILE_BYTES_MAX, IMPORT_HEADER_ROWS_MAX
 from cartnet.shop.catalogue.spreadsheets.column_names import is_known_title
-from cartnet.shop.catalogue.spreadsheets.encodings import decode_text
+from cartnet.shop.catalogue.spreadsheets.encodings import (
+    decode,
+    detect_encoding,
+    display_name,
+    read_chunks,
+)
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.workbooks import is_workbook, read_workbook
 
-IMPORT_ROWS_MAX: Final = 100_000
-"""The most rows in a catalogue file."""
+IMPORT_ROWS_MAX: Final = 5_000_000
+"""The most rows in a CSV file, including those that are not items."""
 
 IMPORT_COLUMNS_MAX: Final = 1_000
 """The most columns in a catalogue file."""
@@ -24,11 +31,18 @@ IMPORT_COLUMNS_MAX: Final = 1_000
 IMPORT_CELL_CHARACTERS_MAX: Final = 100_000
 """The most characters in one cell of a catalogue file."""
 
+IMPORT_ROW_CHARACTERS_MAX: Final = 1_000_000
+"""The most characters in one row of a CSV file."""
+
 
 Cell = str | Decimal
 """A cell's value: a Decimal if the file stores it as a number, and otherwise text."""
 
 Row = Sequence[Cell]
+
+FILE_TOO_LARGE: Final = (
+    f"the file is too large: expected at most {IMPORT_FILE_BYTES_MAX // 1024**2} MiB"
+)
 
 SEPARATORS: Final = {",": "commas", ";": "semicolons", "\t": "tabs", "|": "bars"}
 
@@ -47,24 +61,23 @@ class Sheet:
     rows: Iterator[tuple[int, Row]]
 
 
-def read_sheets(data: bytes) -> Iterator[Sheet]:
+def read_sheets(file: IO[bytes]) -> Iterator[Sheet]:
     """Yield each sheet of a workbook, or the single table of a CSV file.
 
     :raises UnreadableFile: if the file cannot be read. Iterating over the rows may
         raise it too.
     """
-    if len(data) > IMPORT_FILE_BYTES_MAX:
-        raise UnreadableFile(
-            "the file is too large: expected at most "
-            f"{IMPORT_FILE_BYTES_MAX // 1024**2} MiB"
-        )
-    if not data.strip(b"\0 \r\n\t"):
+    if file.seek(0, io.SEEK_END) > IMPORT_FILE_BYTES_MAX:
+        raise UnreadableFile(FILE_TOO_LARGE)
+    if not any(chunk.strip(b"\0 \r\n\t") for chunk in read_chunks(file)):
         raise UnreadableFile("the file is empty")
-    if is_workbook(data):
-        for name, rows in read_workbook(data):
+    if is_workbook(file):
+        for name, rows in read_workbook(file):
             yield Sheet(f"workbook, sheet {name}", None, _check_limits(rows))
         return
-    text, encoding = decode_text(data)
+    encoding = detect_encoding(file)
+    chunks = decode(file, encoding)
+    text = next(chunks)
     if text.lstrip()[:1] == "<":
         raise UnreadableFile(
             "the file is a web page, not a table: save it as CSV or as a workbook"
@@ -77,8 +90,15 @@ def read_sheets(data: bytes) -> Iterator[Sheet]:
     else:
         separator = _detect_separator(text)
     kind = SEPARATORS.get(separator, repr(separator))
-    rows = enumerate(_read_csv(text, separator), 1 + skipped)
-    yield Sheet(f"CSV with {kind}", encoding, _check_limits(rows))
+    rows = enumerate(_read_csv(chain([text], chunks), separator), 1 + skipped)
+    yield Sheet(f"CSV with {kind}", display_name(encoding), _check_limits(rows))
+
+
+def count_lines(file: IO[bytes]) -> int:
+    """Count the lines of a text file, which is much faster than parsing it."""
+    return 1 + sum(
+        chunk.count(b"\n") or chunk.count(b"\r") for chunk in read_chunks(file)
+    )
 
 
 def _detect_separator(text: str) -> str:
@@ -94,12 +114,24 @@ def _detect_separator(text: str) -> str:
     return best
 
 
-def _read_csv(text: str, separator: str) -> Iterator[list[str]]:
-    lines = io.StringIO(text, newline="")
-    reader = csv.reader(lines, delimiter=separator, skipinitialspace=True, strict=True)
+def _read_csv(chunks: Iterator[str], separator: str) -> Iterator[list[str]]:
+    def lines() -> Iterator[str]:
+        nonlocal length
+        for line in _split_lines(chunks):
+            length += len(line)
+            if length > IMPORT_ROW_CHARACTERS_MAX:
+                raise csv.Error(
+                    f"expected at most {IMPORT_ROW_CHARACTERS_MAX} characters in a row"
+                )
+            yield line
+
+    reader = csv.reader(
+        lines(), delimiter=separator, skipinitialspace=True, strict=True
+    )
     number = 0
     while True:
         number += 1
+        length = 0
         try:
             cells = next(reader, None)
         except csv.Error as error:
@@ -107,6 +139,20 @@ def _read_csv(text: str, separator: str) -> Iterator[list[str]]:
         if cells is None:
             return
         yield cells
+
+
+def _split_lines(chunks: Iterator[str]) -> Iterator[str]:
+    """Yield lines with their ends. A line that is too long for a row is cut short."""
+    rest = ""
+    for chunk in chunks:
+        lines = io.StringIO(rest + chunk, newline="").readlines()
+        # The last line may continue in the next chunk, even after a carriage return.
+        rest = lines.pop() if lines else ""
+        yield from lines
+        if len(rest) > IMPORT_ROW_CHARACTERS_MAX:
+            break
+    if rest:
+        yield rest
 
 
 def _explain_csv_error(error: csv.Error) -> str:
@@ -126,10 +172,9 @@ def _check_limits(rows: Iterator[tuple[int, Row]]) -> Iterator[tuple[int, Row]]:
             raise UnreadableFile(
                 f"row {number}: expected at most {IMPORT_COLUMNS_MAX} columns"
             )
-        for cell in row:
-            if isinstance(cell, str) and len(cell) > IMPORT_CELL_CHARACTERS_MAX:
-                raise UnreadableFile(
-                    f"row {number}: expected at most {IMPORT_CELL_CHARACTERS_MAX}"
-                    " characters in a cell"
-                )
+        if max(map(length_hint, row), default=0) > IMPORT_CELL_CHARACTERS_MAX:
+            raise UnreadableFile(
+                f"row {number}: expected at most {IMPORT_CELL_CHARACTERS_MAX}"
+                " characters in a cell"
+            )
         yield number, row

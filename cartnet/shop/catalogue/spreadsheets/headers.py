@@ -6,12 +6,13 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from decimal import Decimal
+from functools import cached_property
 from itertools import chain, islice
 from typing import Final
 
 from cartnet.base.limits import IMPORT_HEADER_ROWS_MAX
-from cartnet.shop.catalogue.commands import ITEM_SHIPPING_AND_TAX_FIELDS
 from cartnet.shop.catalogue.spreadsheets.column_names import (
+    EXTRA_FIELDS,
     FIELD_OF,
     FIELDS,
     Field,
@@ -37,6 +38,9 @@ _TITLE_CHARACTERS_SHOWN: Final = 200
 _IDENTIFYING_ROLES: Final = ("id", "sku", "handle", "name")
 """A header needs a column with one of these meanings, to identify each row's item."""
 
+_INDIRECT_FIELDS: Final = ("hidden", "track_stock", "options")
+"""The fields that a platform's columns determine without holding their values."""
+
 
 @dataclass(frozen=True)
 class Header:
@@ -58,12 +62,12 @@ class Header:
     platform: Platform
     price_titles: tuple[str, ...]
 
-    @property
+    @cached_property
     def source(self) -> str | None:
         """The name of the shop software that exported the file, if known."""
         return self.platform.name
 
-    @property
+    @cached_property
     def is_own_export(self) -> bool:
         """Whether cartnet exported the file, so that its cells are taken literally."""
         return self.source == "cartnet"
@@ -132,9 +136,7 @@ def _parse_header(
     overrides.pop("hidden", None)
     platform = recognise(spellings(titles), set(_candidates(titles, roles, overrides)))
     for position, title in enumerate(titles):
-        # Other programs use titles such as "Tax class" for values of their own, so
-        # these fields are recognised only as cartnet spells them.
-        if title in ITEM_SHIPPING_AND_TAX_FIELDS and platform.name in (None, "cartnet"):
+        if title in EXTRA_FIELDS and platform.name in (None, "cartnet"):
             roles[position] = title, 0
         for role, pattern in platform.columns.items():
             known = roles[position]
@@ -142,6 +144,12 @@ def _parse_header(
             if is_new and re.fullmatch(pattern, normalise_title(title)):
                 roles[position] = role, _PLATFORM_RANK
     candidates = _candidates(titles, roles, column_map)
+    if "sale price" in candidates and "price" not in candidates:
+        candidates["price"] = candidates.pop("sale price")
+    if column_map.get("stock") == "":
+        # Keeping the current stock includes keeping whether it is tracked.
+        for role in ("tracker", "in stock", "track_stock"):
+            candidates.pop(role, None)
     positions = {
         role: _price_position(ranks, titles, currency)
         if role == "price"
@@ -177,7 +185,7 @@ def _candidates(
         for name, each in column_map.items():
             if _is_same_title(each, title):
                 # Naming a column such as Visible must not invert its meaning.
-                keeps_role = known and name == FIELD_OF[known[0]] == "hidden"
+                keeps_role = known and name == FIELD_OF[known[0]] in _INDIRECT_FIELDS
                 found = known if keeps_role else (name, 0)
         if found is not None:
             candidates.setdefault(found[0], {})[position] = found[1]
@@ -219,6 +227,11 @@ def _apply_platform_rules(
         positions.pop("group", None)
     if "price" not in positions:
         positions.pop("currency", None)
+    if "sale price" not in positions:
+        positions.pop("sale start", None)
+        positions.pop("sale end", None)
+    if "stock" not in positions:
+        positions.pop("in stock", None)
 
 
 def _clean_title(cell: str) -> str:

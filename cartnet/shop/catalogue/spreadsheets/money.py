@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from collections.abc import Mapping
-from dataclasses import dataclass
 from decimal import ROUND_HALF_UP, Decimal
-from typing import Final, Literal
+from typing import Final, Literal, NamedTuple
 
 from cartnet.base.currencies import format_amount
 from cartnet.base.limits import PRICE_MAX
@@ -15,6 +13,9 @@ from cartnet.shop.catalogue.spreadsheets.text import quoted
 
 IntegerUnit = Literal["whole", "cents"]
 """The meaning of an integer in a price column: 50 is either 50.00 or 0.50."""
+
+_PLAIN: Final = re.compile(r"[0-9]{1,15}(?:([.,])[0-9]{2})?")
+"""The notation of almost all cells, which is recognised first for speed."""
 
 _SPACES: Final = re.compile(r"(?<=\d)[\s'’`´_٬](?=\d{3}(?!\d))")
 _FIGURE: Final = re.compile(r"\d(?:[\d.,]*\d)?|[.,]\d+")
@@ -29,8 +30,7 @@ _SCIENTIFIC: Final = re.compile(r"\d+([.,]\d+)?E[+-]?\d+", re.IGNORECASE)
 """Scientific notation, which a spreadsheet uses when a column is too narrow."""
 
 
-@dataclass(frozen=True)
-class ParsedNumber:
+class ParsedNumber(NamedTuple):
     """A number parsed from a cell.
 
     :ivar is_money: whether it has a separator, a fraction or a currency.
@@ -59,6 +59,11 @@ def parse_number(cell: str | Decimal, decimals: int = 2) -> ParsedNumber:
             raise ValueError(f"{quoted(cell)} is too large")
         has_fraction = cell != cell.to_integral_value()
         return ParsedNumber(cell, is_money=has_fraction, is_unambiguous=has_fraction)
+    if plain := _PLAIN.fullmatch(cell):
+        if plain[1] is None:
+            return ParsedNumber(Decimal(cell))
+        value = Decimal(cell.replace(",", "."))
+        return ParsedNumber(value, is_money=True, is_unambiguous=True, decimal=plain[1])
     text = _to_ascii(cell)
     bare = _SPACES.sub("", text)
     if _SCIENTIFIC.fullmatch(bare):
@@ -143,72 +148,27 @@ def _is_currency(before: str, after: str) -> bool:
     ) and all(unicodedata.category(each) == "Sc" or each in "-−()+" for each in signs)
 
 
-@dataclass(frozen=True)
-class PriceColumn:
-    """A parsed column of prices.
+def to_minor_units(
+    cell: str | Decimal, value: Decimal, decimals: int, *, is_cents: bool
+) -> tuple[int, bool]:
+    """Return the price that a cell holds, and whether it had to be rounded.
 
-    :ivar amounts: the prices in minor units, by row.
-    :ivar errors: the reason why each invalid price was rejected, by row.
-    :ivar are_unambiguous: whether some price shows that the column is in major units.
-    :ivar are_cents: whether integers were read as minor units.
-    :ivar rounded: the first row that had more decimal places than the currency.
-    :ivar mixed: the first row whose thousands separator is another row's decimal point.
+    :param value: the number in the cell.
+    :param is_cents: whether that number is in minor units already.
+    :raises ValueError: if it is not a valid price. The message is for the user.
     """
-
-    amounts: Mapping[int, int]
-    errors: Mapping[int, str]
-    are_unambiguous: bool
-    are_cents: bool
-    rounded: int | None
-    mixed: int | None
-
-
-def parse_prices(
-    cells: Mapping[int, str | Decimal], decimals: int, unit: IntegerUnit | None
-) -> PriceColumn:
-    """Parse a column of prices, given by row.
-
-    :param unit: whether 50 means 50.00 or 0.50. If it is None, integers are minor units
-        (cents), unless some cell has a separator or a currency.
-    """
-    numbers: dict[int, ParsedNumber] = {}
-    errors: dict[int, str] = {}
-    for row, cell in cells.items():
-        try:
-            numbers[row] = parse_number(cell, decimals)
-        except ValueError as error:
-            errors[row] = str(error)
-    is_money = any(number.is_money for number in numbers.values())
-    are_unambiguous = any(number.is_unambiguous for number in numbers.values())
-    are_cents = unit == "cents" or (unit is None and not is_money)
-    places = 0 if are_cents else decimals
-    points = {number.decimal for number in numbers.values()} - {""}
-    amounts: dict[int, int] = {}
-    rounded = mixed = None
-    for row, number in numbers.items():
-        exact = number.value.scaleb(places)
-        amount = exact.quantize(Decimal(1), ROUND_HALF_UP)
-        if amount != exact:
-            # Round the results of formulas, which have more decimals than are
-            # displayed.
-            if places < 2 or number.value * 100 % 1 == 0:
-                errors[row] = (
-                    f"{quoted(cells[row])} is not a "
-                    f"{_describe_price(places, are_cents)}"
-                )
-                continue
-            rounded = rounded or row
-        if number.thousands in points:
-            mixed = mixed or row
-        if amount < 0:
-            errors[row] = f"{quoted(cells[row])} is negative"
-            continue
-        if amount > PRICE_MAX:
-            maximum = format_amount(PRICE_MAX, decimals)
-            errors[row] = f"{quoted(cells[row])} is more than {maximum}"
-            continue
-        amounts[row] = int(amount)
-    return PriceColumn(amounts, errors, are_unambiguous, are_cents, rounded, mixed)
+    places = 0 if is_cents else decimals
+    exact = value.scaleb(places)
+    amount = exact.to_integral_value(ROUND_HALF_UP)
+    # Round only the results of formulas, which have more decimals than are displayed.
+    if amount != exact and (places < 2 or value * 100 % 1 == 0):
+        raise ValueError(f"{quoted(cell)} is not a {_describe_price(places, is_cents)}")
+    if amount < 0:
+        raise ValueError(f"{quoted(cell)} is negative")
+    if amount > PRICE_MAX:
+        maximum = format_amount(PRICE_MAX, decimals)
+        raise ValueError(f"{quoted(cell)} is more than {maximum}")
+    return int(amount), amount != exact
 
 
 def _describe_price(decimals: int, are_cents: bool) -> str:

@@ -12,6 +12,8 @@ from collections.abc import Mapping, Set
 from dataclasses import dataclass, field, replace
 from typing import Final, Literal
 
+from cartnet.shop.catalogue.spreadsheets.column_names import OPTION_NUMBERS
+
 ParentLink = Literal["handle", "position", "reference", "list"]
 """The way in which an export links a variant's row to its product's row.
 
@@ -39,6 +41,8 @@ class Platform:
     :ivar allows_empty_price: a row without a price updates its item's other fields.
         Otherwise such a row is left out.
     :ivar has_category_lists: the category cell can hold several, separated by commas.
+    :ivar has_category_paths: a category is written with its ancestors, as in ``A > B``.
+    :ivar has_galleries: all of a product's pictures are read, and not only the first.
     :ivar prefers_id: a column ``id`` takes precedence over the SKU.
     :ivar may_use_cents: whole numbers may be meant as cents, so the report asks.
     """
@@ -55,6 +59,8 @@ class Platform:
     omits_repeated_cells: bool = False
     allows_empty_price: bool = False
     has_category_lists: bool = False
+    has_category_paths: bool = False
+    has_galleries: bool = False
     prefers_id: bool = False
     may_use_cents: bool = False
 
@@ -65,12 +71,22 @@ PRICE_LIST: Final = Platform(
 
 WOOCOMMERCE: Final = Platform(
     "WooCommerce",
-    columns={"listing": "visibility in catalog(ue)?"},
+    columns={
+        "listing": "visibility in catalog(ue)?",
+        "sale price": "sale price",
+        "sale start": "date sale price starts",
+        "sale end": "date sale price ends",
+        "in stock": "in stock",
+        **{f"option {n} name": f"attribute {n} name" for n in OPTION_NUMBERS},
+        **{f"attribute {n}": f"attribute {n} value s" for n in OPTION_NUMBERS},
+    },
     type_role="kind",
     parent_link="reference",
     parent_kinds=("variable", "grouped"),
     listed=("visible", "catalog", "search"),
     unlisted=("hidden",),
+    has_galleries=True,
+    has_category_paths=True,
     has_category_lists=True,
 )
 
@@ -94,7 +110,12 @@ PLATFORMS: Final = (
         columns={
             "weight_grams": "variant grams|weight value grams",
             "requires_shipping": "(variant )?requires shipping",
+            "compare_at_price": "(variant )?compare at price",
+            "tracker": "(variant )?inventory tracker",
+            **{f"option {n} name": f"option{n} name" for n in (1, 2, 3)},
         },
+        has_galleries=True,
+        has_category_paths=True,
         type_role="type",
         has_category_lists=True,
     ),

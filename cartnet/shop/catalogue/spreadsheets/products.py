@@ -5,15 +5,25 @@ from __future__ import annotations
 import re
 import unicodedata
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
 from decimal import Decimal
 from hashlib import sha256
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX, ITEM_NAME_CHARACTERS_MAX
+import msgspec
+
+from cartnet.base.limits import (
+    ITEM_ID_CHARACTERS_MAX,
+    ITEM_NAME_CHARACTERS_MAX,
+    LABEL_CHARACTERS_MAX,
+)
+from cartnet.shop.catalogue.spreadsheets.column_names import OPTION_NUMBERS
 from cartnet.shop.catalogue.spreadsheets.file_types import Cell, Row
 from cartnet.shop.catalogue.spreadsheets.headers import Header
+from cartnet.shop.catalogue.spreadsheets.scratch import DiskMap
 from cartnet.shop.catalogue.spreadsheets.text import one_line, unescape_cell
+
+if TYPE_CHECKING:
+    from sqlite3 import Connection
 
 _DEFAULT_OPTIONS: Final = frozenset({"default title", "default", "regular"})
 """The placeholder options that platforms give to products without variants."""
@@ -26,15 +36,26 @@ _ROW_ABOVE: Final = "\n"
 its product only by putting it in a following row.
 """
 
+_NOT_INHERITED: Final = frozenset(
+    (
+        *("id", "sku", "price", "stock", "own picture"),
+        *("option", "option 1", "option 2", "option 3"),
+        *("compare_at_price", "sale price", "sale start", "sale end"),
+        *("track_stock", "tracker", "in stock", "options"),
+        *(f"attribute {number}" for number in OPTION_NUMBERS),
+    )
+)
+"""The roles of the cells that a variant does not take from its parent row."""
+
 _HASH_DIGITS: Final = 8
-_NUMBER: Final = re.compile(r"\d+(\.\d+)?")
+_NOT_ALPHANUMERIC: Final = re.compile(r"[\W_]")
 
 
-@dataclass
-class ProductRow:
+class ProductRow(msgspec.Struct):
     """One row, completed with the values that it inherits from its parent row.
 
     :ivar texts: the text of each cell, by column role.
+    :ivar sale_price: WooCommerce's sale price, unless it depends on the date.
     :ivar id: the item's id, which is its SKU if it has one.
     :ivar group: the name of the product page that it shares with its other variants.
     :ivar skip_reason: why the row is not imported, or an empty string.
@@ -45,6 +66,8 @@ class ProductRow:
     row: int
     texts: dict[str, str]
     price: Cell
+    compare_at_price: Cell
+    sale_price: Cell
     stock: Cell
     id: str = ""
     name: str = ""
@@ -71,16 +94,16 @@ def kind_of(product: ProductRow) -> str:
 class ProductParser:
     """Parses rows in order, remembering parent rows for the variants that follow."""
 
-    def __init__(self, header: Header) -> None:
+    def __init__(self, header: Header, scratch: Connection) -> None:
         self._header = header
-        self._parents: dict[str, dict[str, str]] = {}
-        self._groups: dict[str, str] = {}
+        self._parents = DiskMap[dict[str, str]](scratch, "parents")
+        self._groups = DiskMap[str](scratch, "product_groups")
 
     def parse(self, rows: Iterable[tuple[int, Row]]) -> Iterator[ProductRow]:
         """Yield a product for each non-empty row, even a skipped or invalid one."""
         columns = self._header.cells
         for number, row in rows:
-            if not any(_cell_text(cell, exact=False) for cell in row):
+            if not any(not isinstance(cell, str) or cell.strip() for cell in row):
                 continue
             product = _parse_row(self._header, number, row)
             if len(row) > len(columns) and any(row[len(columns) :]):
@@ -89,11 +112,11 @@ class ProductParser:
                     f"{len(columns)}: put quotation marks around any cell that "
                     "contains the separator"
                 )
-            elif _filled_cells(product) == 1:
+            elif _filled_cells(product.texts) == 1:
                 product.skip_reason = "only one cell is filled in"
-            elif _is_total(product):
+            elif _is_total(product.texts):
                 product.skip_reason = "it is a total"
-            elif tuple(row) == tuple(columns):
+            elif tuple(row) == columns:
                 product.skip_reason = "it repeats the header"
             elif not self._header.is_own_export:
                 self._complete(product)
@@ -110,13 +133,15 @@ class ProductParser:
         family = texts.get("handle", "")
         platform = self._header.platform
         key = _ROW_ABOVE if platform.omits_repeated_cells else family
-        if key and key in parents and not texts.get("name"):
+        parent = parents.get(key) if key and not texts.get("name") else None
+        if parent is not None:
             if product.price == "" and not options:
                 product.skip_reason = "it only adds a picture to the product above"
                 return
             # This row's picture is an extra one of the product, not of the variant.
-            texts["picture"] = parents[key].get("picture") or texts.get("picture", "")
-            texts.update(_inherited(texts, parents[key]))
+            texts["extra picture"] = texts.get("picture", "")
+            texts["picture"] = parent.get("picture") or texts.get("picture", "")
+            texts.update(_inherited(texts, parent))
             product.name = one_line(texts.get("name", ""))
         elif key:
             parents[key] = texts
@@ -137,7 +162,8 @@ class ProductParser:
                 product.name = full_name
             # Two products may have the same name, but must not share a page.
             is_first_of_name = self._groups.setdefault(base, family) == family
-            product.group = base if is_first_of_name else f"{base} ({family})"
+            group = base if is_first_of_name else f"{base} ({family})"
+            product.group = _shorten(group, LABEL_CHARACTERS_MAX)
         needs_price = (
             "price" in self._header.positions and not platform.allows_empty_price
         )
@@ -148,7 +174,8 @@ class ProductParser:
         """Inherit from a WooCommerce variation's parent, and return its options."""
         texts = product.texts
         if kind_of(product) != "variation":
-            self._parents.update(dict.fromkeys(product.reference_keys, texts))
+            for key in product.reference_keys:
+                self._parents[key] = texts
             return []
         parent = self._parents.get(texts.get("parent", ""))
         if parent is None:
@@ -160,54 +187,57 @@ class ProductParser:
         return [option or texts.get("id", "")]
 
 
-def strip_float_suffixes(products: Iterable[ProductRow]) -> ProductRow | None:
-    """Change ids such as 40.0 to 40, if all numeric ids end in ``.0``.
-
-    Ids only all end that way when a program has written them as floats. Return the
-    first changed product, or None.
-    """
-    numbers = [each for each in products if _NUMBER.fullmatch(each.id)]
-    if not all(each.id.endswith(".0") for each in numbers):
-        return None
-    for each in numbers:
-        each.id = each.id.removesuffix(".0")
-    return next(iter(numbers), None)
+def is_certainly_an_item(header: Header, row: Row) -> bool:
+    """Return whether a row has a price and is not skipped, without parsing it fully."""
+    texts = {
+        role: str(row[at]).strip()
+        for role in ("id", "sku", "handle", "name", "price", "stock", "kind")
+        if (at := header.positions.get(role, len(row))) < len(row)
+    }
+    return (
+        texts.get("price", texts.get("stock", ""))[-1:].isdigit()
+        and texts.get("kind", "").lower() not in header.platform.parent_kinds
+        and _filled_cells(texts) > 1
+        and not _is_total(texts)
+    )
 
 
 def _parse_row(header: Header, number: int, row: Row) -> ProductRow:
     cells = {role: row[at] for role, at in header.positions.items() if at < len(row)}
+    exact = header.is_own_export
     texts = {
-        role: _cell_text(cell, exact=header.is_own_export)
+        role: "" if cell == "" else _cell_text(cell, exact=exact)
         for role, cell in cells.items()
     }
+    is_sale_scheduled = texts.get("sale start") or texts.get("sale end")
     return ProductRow(
         number,
         texts,
         _number_cell(cells.get("price", "")),
+        _number_cell(cells.get("compare_at_price", "")),
+        "" if is_sale_scheduled else _number_cell(cells.get("sale price", "")),
         _number_cell(cells.get("stock", "")),
         (texts.get("sku") or texts.get("id", "")).strip(" \t\n\xa0"),
-        texts.get("name", "")
-        if header.is_own_export
-        else one_line(texts.get("name", "")),
+        texts.get("name", "") if exact else one_line(texts.get("name", "")),
         texts.get("group", ""),
         texts.get("option", ""),
         has_own_name=bool(texts.get("name")),
     )
 
 
-def _filled_cells(product: ProductRow) -> int:
+def _filled_cells(texts: Mapping[str, str]) -> int:
     """Count the filled cells, except for a currency, which every row may repeat."""
-    return sum(bool(text) for role, text in product.texts.items() if role != "currency")
+    return sum(map(bool, texts.values())) - bool(texts.get("currency"))
 
 
-def _is_total(product: ProductRow) -> bool:
+def _is_total(texts: Mapping[str, str]) -> bool:
     """Return whether a row is a total of the other rows."""
-    names = [product.texts.get(name, "") for name in ("id", "sku", "handle", "name")]
+    names = [texts.get(name, "") for name in ("id", "sku", "handle", "name")]
     return "".join(names).casefold().rstrip(":") in _TOTALS
 
 
 def _number_cell(cell: Cell) -> Cell:
-    return unescape_cell(cell).strip() if isinstance(cell, str) else cell
+    return unescape_cell(cell).strip() if cell and isinstance(cell, str) else cell
 
 
 def _cell_text(cell: Cell, *, exact: bool) -> str:
@@ -218,27 +248,26 @@ def _cell_text(cell: Cell, *, exact: bool) -> str:
 
 
 def _inherited(texts: Mapping[str, str], parent: Mapping[str, str]) -> dict[str, str]:
-    not_inherited = (
-        *("id", "sku", "price", "stock", "own picture"),
-        *("option", "option 1", "option 2", "option 3"),
-    )
     return {
         name: text
         for name, text in parent.items()
-        if name not in not_inherited and not texts.get(name)
+        if name not in _NOT_INHERITED and not texts.get(name)
     }
 
 
 def _derive_id(parts: list[str]) -> str:
     """Derive a stable item id from some texts. Empty texts give an empty id."""
-    letters = (
+    text = _NOT_ALPHANUMERIC.sub(
         # Keep combining marks, which are the vowels of many scripts.
-        each if each.isalnum() or unicodedata.category(each)[0] == "M" else "-"
-        for each in "-".join(parts).casefold()
+        lambda sign: sign[0] if unicodedata.category(sign[0])[0] == "M" else "-",
+        "-".join(parts).casefold(),
     )
-    slug = re.sub("-+", "-", "".join(letters)).strip("-")
-    if len(slug) <= ITEM_ID_CHARACTERS_MAX:
-        return slug
-    # Append a hash, since two long ids could be the same after truncation.
-    digits = sha256(slug.encode()).hexdigest()[:_HASH_DIGITS]
-    return f"{slug[: ITEM_ID_CHARACTERS_MAX - _HASH_DIGITS - 1]}-{digits}"
+    return _shorten(re.sub("-+", "-", text).strip("-"), ITEM_ID_CHARACTERS_MAX)
+
+
+def _shorten(text: str, length: int) -> str:
+    """Cut a long text short, and append a hash so that different texts stay apart."""
+    if len(text) <= length:
+        return text
+    digits = sha256(text.encode()).hexdigest()[:_HASH_DIGITS]
+    return f"{text[: length - _HASH_DIGITS - 1]}-{digits}"

@@ -1,48 +1,64 @@
-"""Reads a whole file into items, and collects its errors and notices."""
+"""Reads a file into a table of items, and collects its errors and notices.
+
+The meaning of a row can depend on later ones, such as its parent or a price with
+decimals. So a first pass surveys the rows and stores them, and a second converts them.
+"""
 
 from __future__ import annotations
 
+import io
 import re
-import shlex
-from bisect import insort
-from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from decimal import Decimal
-from typing import Final
+from typing import IO, TYPE_CHECKING, Final
 
-from cartnet.base.currencies import format_amount
-from cartnet.base.limits import CATALOGUE_ITEMS_MAX, QUOTED_CHARACTERS_MAX
+import msgspec
+
+from cartnet.base.limits import (
+    CATALOGUE_ITEMS_MAX,
+    IMPORT_FILE_BYTES_MAX,
+    QUOTED_CHARACTERS_MAX,
+)
 from cartnet.shop.catalogue.commands import StagedItem
-from cartnet.shop.catalogue.spreadsheets.column_names import (
-    FIELD_OF,
-    Field,
-    normalise_title,
-)
-from cartnet.shop.catalogue.spreadsheets.currencies import can_mean, currency_in
+from cartnet.shop.catalogue.spreadsheets.column_names import FIELD_OF, Field
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
-from cartnet.shop.catalogue.spreadsheets.file_types import Sheet, read_sheets
-from cartnet.shop.catalogue.spreadsheets.headers import Header, find_header
-from cartnet.shop.catalogue.spreadsheets.money import (
-    IntegerUnit,
-    PriceColumn,
-    parse_prices,
+from cartnet.shop.catalogue.spreadsheets.file_types import (
+    Row,
+    Sheet,
+    count_lines,
+    read_sheets,
 )
+from cartnet.shop.catalogue.spreadsheets.headers import Header, find_header
+from cartnet.shop.catalogue.spreadsheets.money import IntegerUnit
+from cartnet.shop.catalogue.spreadsheets.prices import PriceReader
 from cartnet.shop.catalogue.spreadsheets.products import (
     ProductParser,
     ProductRow,
-    strip_float_suffixes,
+    is_certainly_an_item,
 )
-from cartnet.shop.catalogue.spreadsheets.report import Column, Notice, Remark
-from cartnet.shop.catalogue.spreadsheets.text import printable, quoted
+from cartnet.shop.catalogue.spreadsheets.report import Column, Notice, Remark, Sample
+from cartnet.shop.catalogue.spreadsheets.scratch import DiskList
+from cartnet.shop.catalogue.spreadsheets.text import printable
 from cartnet.shop.catalogue.spreadsheets.values import FieldParser, InvalidCell
 from cartnet.shop.catalogue.spreadsheets.visibility import Visibility
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from sqlite3 import Connection
+
+    from cartnet.base.currencies import Currency
 
 IMPORT_ERRORS_SHOWN_MAX: Final = 20
 """The most invalid rows that an import lists. Further ones are only counted."""
 
+TOO_MANY_ITEMS: Final = f"the catalogue can hold at most {CATALOGUE_ITEMS_MAX} items"
 
-_NET: Final = re.compile(r"\b(excl|netto|ht|net|bez dph)\b")
-"""Words in a column title that indicate prices without tax."""
+_ROWS_PER_STEP: Final = 2_000
+_NUMBER: Final = re.compile(r"\d+(\.\d+)?")
+_COLUMN_OF: Final = {"item": "id", "pictures": "more_pictures"}
+"""The item fields whose columns have another name."""
+
+_encode = msgspec.msgpack.Encoder().encode
+_decode = msgspec.msgpack.Decoder(StagedItem).decode
 
 
 @dataclass(frozen=True)
@@ -60,40 +76,49 @@ class ImportOptions:
     prices: IntegerUnit | None = None
 
 
-@dataclass
-class Remarks:
-    """Collects rows' errors or skip reasons: keeps the first few, and counts all."""
-
-    first: list[Remark] = field(default_factory=list)
-    count: int = 0
-
-    def add(self, row: int, column: str | None, reason: str) -> None:
-        self.count += 1
-        insort(self.first, Remark(row, column, reason), key=lambda each: each.row)
-        del self.first[IMPORT_ERRORS_SHOWN_MAX:]
-
-
-@dataclass
 class ParsedFile:
-    """The result of reading a file.
+    """The result of reading a file. The items must not be used if there are errors."""
 
-    :ivar items: the items, by row number. They must not be used if there are errors.
-    """
+    def __init__(self, sheet: Sheet, header: Header, scratch: Connection) -> None:
+        self.sheet = sheet
+        self.header = header
+        self.item_count = 0
+        self.left_out = Sample[Remark](IMPORT_ERRORS_SHOWN_MAX)
+        self.errors = Sample[Remark](IMPORT_ERRORS_SHOWN_MAX)
+        self.notices: list[Notice] = []
+        self._execute = scratch.execute
+        self._execute(
+            "CREATE TABLE items (row INTEGER PRIMARY KEY, id TEXT UNIQUE, item BLOB)"
+        )
 
-    sheet: Sheet
-    header: Header
-    items: dict[int, StagedItem] = field(default_factory=dict)
-    left_out: Remarks = field(default_factory=Remarks)
-    errors: Remarks = field(default_factory=Remarks)
-    notices: list[Notice] = field(default_factory=list)
+    def add_item(self, row: int, item_id: str, item: StagedItem | None) -> int | None:
+        """Store an item, or only the id of an invalid one.
+
+        :return: the earlier row that has the same id, if there is one.
+        """
+        values = row, item_id, None if item is None else _encode(item)
+        if self._execute(
+            "INSERT OR IGNORE INTO items VALUES (?, ?, ?)", values
+        ).rowcount:
+            self.item_count += item is not None
+            return None
+        query = "SELECT row FROM items WHERE id = ?"
+        return int(self._execute(query, (item_id,)).fetchone()[0])
+
+    def items(self) -> Iterator[tuple[int, StagedItem]]:
+        """Yield each valid item with its row number, sorted by id."""
+        query = "SELECT row, item FROM items WHERE item IS NOT NULL ORDER BY id"
+        return ((row, _decode(item)) for row, item in self._execute(query))
 
     def add_error(self, row: int, name: str, reason: str) -> None:
-        """Record an error in the field ``name`` of a row."""
-        item_field = "id" if name == "item" else name
-        titles = self.header.titles.items()
-        columns = (each for role, each in titles if FIELD_OF[role] == item_field)
-        column = self.header.titles["price"] if name == "price" else next(columns, None)
-        self.errors.add(row, column, reason)
+        """Record an error in a row. ``name`` is an item field or a column role."""
+        self.errors.add(row, Remark(row, self.title_of(name), reason))
+
+    def title_of(self, name: str) -> str | None:
+        """Return the title of the column for an item field or a column role."""
+        titles, column = self.header.titles, _COLUMN_OF.get(name, name)
+        related = (each for role, each in titles.items() if FIELD_OF[role] == column)
+        return titles.get(name) or next(related, None)
 
     @property
     def columns(self) -> tuple[Column, ...]:
@@ -102,24 +127,116 @@ class ParsedFile:
         return tuple(Column(FIELD_OF[role], titles[role]) for role in titles)
 
 
-def read_file(
-    data: bytes, options: ImportOptions, decimals: int, currency: str | None = None
-) -> ParsedFile:
-    """Read a whole file.
+class FileReader:
+    """Reads one file in short steps, so that the caller can show progress or stop.
 
-    :param decimals: the decimal places of the shop's currency.
-    :param currency: the shop's ISO 4217 code, if it has one.
+    :param scratch: an empty database for the items and the working data.
+    :ivar parsed: the result, which is complete when :meth:`steps` has ended.
     :raises UnreadableFile: if the file is not a catalogue.
     """
-    first = None
-    for sheet in read_sheets(data):
-        header, rows = find_header(sheet.rows, options.columns, currency)
-        if header is not None:
-            parsed = ParsedFile(sheet, header)
-            _read_items(
-                parsed, ProductParser(header).parse(rows), options, decimals, currency
+
+    def __init__(
+        self,
+        file: IO[bytes],
+        options: ImportOptions,
+        currency: Currency,
+        scratch: Connection,
+    ) -> None:
+        self._file = file
+        self._size = file.seek(0, io.SEEK_END)
+        if (
+            self._size <= IMPORT_FILE_BYTES_MAX
+            and count_lines(file) > CATALOGUE_ITEMS_MAX
+        ):
+            _reject_too_many_items(*_find_table(file, options, currency)[1:])
+        sheet, header, rows = _find_table(file, options, currency)
+        self.parsed = ParsedFile(sheet, header, scratch)
+        self._products = ProductParser(header, scratch).parse(rows)
+        self._item_rows = DiskList[ProductRow](scratch, "item_rows")
+        self._prices = PriceReader(self.parsed, options, currency)
+        self._visibility = Visibility(self.parsed, scratch)
+        self._fields = FieldParser(
+            header, scratch, has_default_stock=options.stock is not None
+        )
+        # Ids only all end in ".0" when a program has written them as floats.
+        self._has_float_ids = not header.is_own_export
+        self._first_number: str | None = None
+
+    def steps(self) -> Iterator[float]:
+        """Read the file, and yield the fraction that is done after each step.
+
+        :raises UnreadableFile: if the file is not a catalogue.
+        """
+        parsed, item_rows = self.parsed, self._item_rows
+        for count, product in enumerate(self._products, 1):
+            self._survey(product)
+            if count % _ROWS_PER_STEP == 0:
+                yield self._file.tell() / self._size / 2
+        if not item_rows and not parsed.errors.count:
+            raise UnreadableFile("there are no items below the header row")
+        if self._has_float_ids and (first := self._first_number):
+            text = f'The id "{first}" was read as {first.removesuffix(".0")}'
+            parsed.notices.append(
+                Notice(f"{text}, and other ids were shortened in the same way.")
             )
-            return parsed
+        for count, product in enumerate(item_rows, 1):
+            self._convert(product)
+            if count % _ROWS_PER_STEP == 0:
+                yield (1 + count / len(item_rows)) / 2
+        item_rows.clear()
+        self._prices.finish()
+        for change, row in self._fields.adjustments.items():
+            parsed.notices.append(Notice(f"{change}, for example in row {row}."))
+        self._visibility.finish()
+
+    def _survey(self, product: ProductRow) -> None:
+        parsed, row = self.parsed, product.row
+        self._visibility.survey(product)
+        self._fields.survey(product)
+        if product.error:
+            parsed.errors.add(row, Remark(row, None, product.error))
+        elif product.skip_reason:
+            parsed.left_out.add(row, Remark(row, None, product.skip_reason))
+        elif len(self._item_rows) == CATALOGUE_ITEMS_MAX:
+            raise UnreadableFile(TOO_MANY_ITEMS)
+        else:
+            self._item_rows.append(product)
+            self._prices.survey(product)
+            if self._has_float_ids and _NUMBER.fullmatch(product.id):
+                self._has_float_ids = product.id.endswith(".0")
+                self._first_number = self._first_number or product.id
+
+    def _convert(self, product: ProductRow) -> None:
+        parsed, row = self.parsed, product.row
+        if self._has_float_ids and _NUMBER.fullmatch(product.id):
+            product.id = product.id.removesuffix(".0")
+        price, former_price = self._prices.convert(product)
+        hidden = self._visibility.is_hidden(product)
+        item = invalid = None
+        try:
+            item = StagedItem(
+                price=price,
+                compare_at_price=former_price,
+                hidden=hidden,
+                **self._fields.parse(product),
+            )
+        except InvalidCell as error:
+            invalid = error.field, str(error)
+        if (first := parsed.add_item(row, product.id, item)) is not None:
+            invalid = "item", f"{product.id} is already used in row {first}"
+        if invalid is not None:
+            parsed.add_error(row, *invalid)
+
+
+def _find_table(
+    file: IO[bytes], options: ImportOptions, currency: Currency
+) -> tuple[Sheet, Header, Iterator[tuple[int, Row]]]:
+    """Return the first sheet that has a header, that header, and the rows below it."""
+    first = None
+    for sheet in read_sheets(file):
+        header, rows = find_header(sheet.rows, options.columns, currency.code)
+        if header is not None:
+            return sheet, header, rows
         first = first or next(iter(rows), None)
     number, cells = first or (1, [])
     shown = printable(",".join(map(str, cells))[:QUOTED_CHARACTERS_MAX])
@@ -130,165 +247,10 @@ def read_file(
     )
 
 
-def _read_items(
-    parsed: ParsedFile,
-    products: Iterable[ProductRow],
-    options: ImportOptions,
-    decimals: int,
-    currency: str | None,
-) -> None:
-    all_rows: list[ProductRow] = []
-    items: dict[int, ProductRow] = {}
-    for product in products:
-        all_rows.append(product)
-        if product.error:
-            parsed.errors.add(product.row, None, product.error)
-        elif product.skip_reason:
-            parsed.left_out.add(product.row, None, product.skip_reason)
-        else:
-            items[product.row] = product
-        if len(items) > CATALOGUE_ITEMS_MAX:
-            raise UnreadableFile(
-                f"the catalogue can hold at most {CATALOGUE_ITEMS_MAX} items"
-            )
-    if not items and not parsed.errors.count:
-        raise UnreadableFile("there are no items below the header row")
-    first_number = (
-        None if parsed.header.is_own_export else strip_float_suffixes(items.values())
-    )
-    if first_number is not None:
-        text = f'The id "{first_number.id}.0" was read as {first_number.id}'
-        parsed.notices.append(
-            Notice(f"{text}, and other ids were shortened in the same way.")
-        )
-    prices = _read_prices(parsed, items, options, decimals)
-    _check_currency(parsed, items.values(), options, currency)
-    visibility = Visibility(parsed.header, all_rows, list(items.values()))
-    for error in visibility.errors:
-        parsed.errors.add(error.row, error.column, error.reason)
-    values = FieldParser(parsed.header)
-    rows: dict[str, int] = {}
-    for row, product in items.items():
-        first = rows.setdefault(product.id, row)
-        if first != row:
-            parsed.add_error(
-                row, "item", f"{product.id} is already used in row {first}"
-            )
-            continue
-        try:
-            fields = values.parse(product)
-        except InvalidCell as invalid:
-            parsed.add_error(row, invalid.field, str(invalid))
-            continue
-        parsed.items[row] = StagedItem(
-            price=prices.get(row), hidden=visibility.hidden.get(row), **fields
-        )
-    for change, row in values.adjustments.items():
-        parsed.notices.append(Notice(f"{change}, for example in row {row}."))
-    parsed.notices += visibility.notices
-
-
-def _check_currency(
-    parsed: ParsedFile,
-    items: Iterable[ProductRow],
-    options: ImportOptions,
-    currency: str | None,
-) -> None:
-    """Reject prices in another currency, unless the user has named their column."""
-    header = parsed.header
-    title = header.titles.get("price")
-    if title is None:
-        return
-    first_rows: dict[str, int] = {}
-    if label := currency_in(title):
-        first_rows[label] = header.row
-    for product in items:
-        for text in (product.texts.get("currency", ""), str(product.price)):
-            if product.price != "" and (label := currency_in(text)):
-                first_rows.setdefault(label, product.row)
-    if currency is None:
-        labels = {*first_rows, *map(currency_in, header.price_titles)} - {None}
-        if len(labels) > 1:
-            text = "The file has several currencies, and [shop] currency is not set"
-            parsed.notices.append(Notice(f"{text}. {quoted(title)} was used."))
-        return
-    foreign = next((each for each in first_rows if not can_mean(each, currency)), None)
-    if foreign is None:
-        return
-    text = f"Prices in {foreign} are not converted: {quoted(title)}"
-    if "price" in options.columns:
-        parsed.notices.append(Notice(f"{text} was read as {currency}."))
-        return
-    chosen = {**options.columns, "price": title}
-    columns = ",".join(f"{name}={each}" for name, each in chosen.items())
-    parsed.add_error(
-        first_rows[foreign],
-        "price",
-        f"this is in {foreign}, but the shop sells in {currency}; supply prices in"
-        f" {currency}, or use the amounts unconverted with --columns"
-        f" {shlex.quote(columns)}",
-    )
-    parsed.notices.append(
-        Notice(f"{text} can only be read as {currency}.", {"columns": columns})
-    )
-
-
-def _read_prices(
-    parsed: ParsedFile,
-    items: dict[int, ProductRow],
-    options: ImportOptions,
-    decimals: int,
-) -> Mapping[int, int]:
-    """Parse all prices together, since one cell can show if the rest are in cents."""
-    title = parsed.header.titles.get("price", "")
-    cells = {row: each.price for row, each in items.items() if each.price != ""}
-    is_plain_list = parsed.header.source is None and title.lower() == "price"
-    unit = options.prices or (None if is_plain_list else "whole")
-    prices = parse_prices(cells, decimals, unit)
-    for row, reason in prices.errors.items():
-        parsed.add_error(row, "price", reason)
-    is_unit_known = (
-        prices.are_unambiguous
-        or options.prices
-        or not parsed.header.platform.may_use_cents
-    )
-    if decimals and prices.amounts and not is_unit_known:
-        parsed.notices.append(_price_unit_notice(items, prices, decimals))
-    if _NET.search(normalise_title(title)):
-        parsed.notices.append(
-            Notice(
-                f"{title}: these look like prices without tax, but this shop's "
-                "prices include tax."
-            )
-        )
-    if prices.rounded is not None:
-        text = f"Some prices were rounded, for example {quoted(cells[prices.rounded])}"
-        parsed.notices.append(Notice(f"{text} in row {prices.rounded}."))
-    if prices.mixed is not None:
-        text = f"{quoted(cells[prices.mixed])} in row {prices.mixed} was read as"
-        amount = format_amount(prices.amounts[prices.mixed], decimals)
-        parsed.notices.append(
-            Notice(f"{text} {amount}. Please check that this is right.")
-        )
-    return prices.amounts
-
-
-def _price_unit_notice(
-    items: Mapping[int, ProductRow], prices: PriceColumn, decimals: int
-) -> Notice:
-    """Ask whether prices are in cents, with the first and highest as examples."""
-    amounts = prices.amounts
-    first, dearest = next(iter(amounts)), max(amounts, key=lambda row: amounts[row])
-    shift = decimals if prices.are_cents else -decimals
-
-    def cost(row: int, shift: int = 0) -> str:
-        amount = Decimal(amounts[row]).scaleb(shift - decimals)
-        return f"{amount:.{decimals}f}"
-
-    text = f"{items[first].id} will cost {cost(first)}"
-    other = cost(first, shift)
-    if dearest != first:
-        text += f", and {items[dearest].id}, the most expensive item, {cost(dearest)}"
-        other += f" and {cost(dearest, shift)}"
-    other_unit = "whole" if prices.are_cents else "cents"
-    return Notice(f"{text}. Did you mean {other}?", {"prices": other_unit})
+def _reject_too_many_items(header: Header, rows: Iterator[tuple[int, Row]]) -> None:
+    """Count a long file's items roughly, which is much faster than reading them."""
+    count = 0
+    for _, row in rows:
+        count += is_certainly_an_item(header, row)
+        if count > CATALOGUE_ITEMS_MAX:
+            raise UnreadableFile(TOO_MANY_ITEMS)

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from bisect import insort
+from collections.abc import Iterator
 from itertools import groupby
-from typing import Literal
+from operator import itemgetter
+from typing import Generic, Literal, TypeVar
 
 import msgspec
 
 from cartnet.base.limits import IMPORT_SHOWN_ITEMS_MAX, ITEM_ID_CHARACTERS_MAX
 from cartnet.shop.catalogue.spreadsheets.text import printable
+
+T = TypeVar("T")
 
 
 class Column(msgspec.Struct, frozen=True):
@@ -51,6 +55,7 @@ class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
 
     :ivar price: the price in major units, such as ``49.90``.
     :ivar hidden: whether the item is not for sale.
+    :ivar stock_before: the item's present stock, if the import changes it.
     """
 
     id: str
@@ -59,6 +64,7 @@ class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
     stock: int
     change: Literal["added", "changed"]
     hidden: bool = False
+    stock_before: int | None = None
 
 
 class Report(msgspec.Struct, frozen=True):
@@ -97,13 +103,40 @@ class Report(msgspec.Struct, frozen=True):
     imported: bool = False
 
 
-def abbreviate(ids: Sequence[str]) -> str:
+class Sample(Generic[T]):
+    """Counts values that belong to rows, and keeps those of the first few rows."""
+
+    def __init__(self, size: int = IMPORT_SHOWN_ITEMS_MAX) -> None:
+        self.count = 0
+        self._size = size
+        self._kept: list[tuple[int, T]] = []
+
+    @property
+    def first(self) -> list[T]:
+        return [value for _, value in self._kept]
+
+    def has_room_for(self, row: int) -> bool:
+        return len(self._kept) < self._size or row < self._kept[-1][0]
+
+    def add(self, row: int, value: T) -> None:
+        self.count += 1
+        if self.has_room_for(row):
+            insort(self._kept, (row, value), key=itemgetter(0))
+            del self._kept[self._size :]
+
+    def joined(self, other: Sample[T]) -> Sample[T]:
+        both = Sample[T](self._size)
+        for row, value in (*self._kept, *other._kept):
+            both.add(row, value)
+        both.count = self.count + other.count
+        return both
+
+
+def abbreviate(ids: Sample[str]) -> str:
     """List the first item ids, and count the rest."""
-    shown = ", ".join(
-        each[:ITEM_ID_CHARACTERS_MAX] for each in ids[:IMPORT_SHOWN_ITEMS_MAX]
-    )
-    more = len(ids) - IMPORT_SHOWN_ITEMS_MAX
-    return f"{shown} and {more} more" if more > 0 else shown
+    shown = ", ".join(each[:ITEM_ID_CHARACTERS_MAX] for each in ids.first)
+    more = ids.count - len(ids.first)
+    return f"{shown} and {more} more" if more else shown
 
 
 def format_report(report: Report) -> Iterator[str]:

@@ -51,6 +51,8 @@ def _needs_escaping(text: str) -> bool:
     apostrophe, and survives an export and import unchanged.
     """
     text = text.lstrip("'")
+    if not text or (text[0].isalpha() and text[0] not in "eE"):
+        return False
     visible = (
         each
         for each in text

@@ -5,13 +5,18 @@ from __future__ import annotations
 import re
 import unicodedata
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
-from typing import Final, assert_never
+from functools import lru_cache
+from typing import TYPE_CHECKING, Final, NamedTuple, assert_never
 
-from cartnet.shop.catalogue.spreadsheets.headers import Header
 from cartnet.shop.catalogue.spreadsheets.products import ProductRow, kind_of
-from cartnet.shop.catalogue.spreadsheets.report import Notice, Remark, abbreviate
+from cartnet.shop.catalogue.spreadsheets.report import Notice, Sample, abbreviate
+from cartnet.shop.catalogue.spreadsheets.scratch import DiskMap
 from cartnet.shop.catalogue.spreadsheets.text import quoted
+
+if TYPE_CHECKING:
+    from sqlite3 import Connection
+
+    from cartnet.shop.catalogue.spreadsheets.reader import ParsedFile
 
 _YES: Final = frozenset(
     "1 true yes y x ja oui si sí wahr vrai verdadero vero sim tak да active".split()
@@ -26,47 +31,104 @@ _NOT_SHOWN: Final = _NO | {"unpublished", "private", "hidden", "disabled"}
 _SHOWING_ROLES: Final = ("published", "status", "visible", "sellable")
 """The roles of the columns in which "no" hides a product."""
 
+_FLAG_ROLES: Final = ("hidden", *_SHOWING_ROLES)
+
 _VARIANT_SKU: Final = re.compile(r"(?:^|[|,])sku=([^,|]+)")
 """Magento lists a product's variants as ``sku=A,size=S|sku=B,size=M``."""
 
 
-class Visibility:
-    """The visibility of the items in one file.
+class _Parent(NamedTuple):
+    """A parent row, with only the cells that decide its visibility."""
 
-    :ivar hidden: whether each row is hidden; a row that does not say is absent.
-    :ivar errors: the cells that were not understood.
-    :ivar notices: the decisions that the owner should check.
+    row: int
+    texts: dict[str, str]
+
+
+class Visibility:
+    """Decides which items of a file are hidden, and adds errors and notices to it.
+
+    All rows must be passed to :meth:`survey` first, because a parent row may follow its
+    variants.
     """
 
-    def __init__(
-        self, header: Header, rows: Sequence[ProductRow], items: Sequence[ProductRow]
-    ) -> None:
-        """
-        :param rows: all rows, including parents that do not become items.
-        :param items: the rows that become items.
-        """
-        self.hidden: dict[int, bool] = {}
-        self.errors: list[Remark] = []
-        self._header = header
+    def __init__(self, parsed: ParsedFile, scratch: Connection) -> None:
+        self._parsed = parsed
+        self._header = header = parsed.header
         self._platform = header.platform
+        self._flag_roles = [role for role in _FLAG_ROLES if role in header.positions]
         self._unknown_word = ""
-        self._own_flags: dict[int, bool | None] = {}
-        self._noted: dict[str, list[str]] = defaultdict(list)
-        parents: dict[int, list[ProductRow]] = defaultdict(list)
-        for variant, parent in _links(header, rows):
-            parents[variant.row].append(parent)
-        for item in items:
-            hidden = self._decide(item, parents[item.row])
-            if hidden is not None:
-                self.hidden[item.row] = hidden
-            if hidden:
-                self._noted["Hidden, so not for sale"].append(item.id)
-        self.notices = [
-            Notice(f"{text}: {abbreviate(list(dict.fromkeys(ids)))}")
-            for text, ids in self._noted.items()
-        ]
+        self._noted: dict[str, Sample[str]] = defaultdict(Sample)
+        self._last_noted: dict[str, int] = {}
+        self._parents = DiskMap[list[_Parent]](scratch, "visibility_parents")
+        self._reported = DiskMap[bool](scratch, "visibility_errors")
+        self._row_above: list[_Parent] = []
 
-    def _decide(self, item: ProductRow, parents: list[ProductRow]) -> bool | None:
+    def survey(self, product: ProductRow) -> None:
+        """Remember a row if it may be the parent of others."""
+        texts, parents = product.texts, self._parents
+        match self._platform.parent_link:
+            case "handle":
+                handle = texts.get("handle")
+                if handle and self._flag_roles and parents.get(handle) is None:
+                    parents[handle] = [self._as_parent(product)]
+            case "position":
+                if _starts_product(product):
+                    self._row_above = [self._as_parent(product)]
+                elif self._row_above:
+                    parents[str(product.row)] = self._row_above
+            case "reference":
+                if kind_of(product) != "variation":
+                    for key in product.reference_keys:
+                        parents[key] = [self._as_parent(product)]
+            case "list":
+                for sku in _listed_skus(product):
+                    parents[sku] = [*(parents.get(sku) or ()), self._as_parent(product)]
+            case other:
+                assert_never(other)
+
+    def is_hidden(self, item: ProductRow) -> bool | None:
+        """Return whether an item is hidden, or None if the file does not say."""
+        key = self._parent_key(item)
+        hidden = self._decide(item, (key and self._parents.get(key)) or [])
+        if hidden:
+            self._note("Hidden, so not for sale", item)
+        return hidden
+
+    def finish(self) -> None:
+        """Add the notices about the decisions that the owner should check."""
+        self._parsed.notices += (
+            Notice(f"{text}: {abbreviate(ids)}") for text, ids in self._noted.items()
+        )
+
+    def _as_parent(self, product: ProductRow) -> _Parent:
+        roles = (*self._flag_roles, "listing")
+        return _Parent(
+            product.row, {role: product.texts.get(role, "") for role in roles}
+        )
+
+    def _parent_key(self, item: ProductRow) -> str | None:
+        """Return the key under which :meth:`survey` has stored an item's parents."""
+        texts = item.texts
+        match self._platform.parent_link:
+            case "handle":
+                # These files repeat a product's visibility or leave it blank.
+                is_blank = not any(map(texts.get, self._flag_roles))
+                return texts.get("handle") if is_blank and self._flag_roles else None
+            case "position":
+                return None if _starts_product(item) else str(item.row)
+            case "reference":
+                return texts.get("parent") if kind_of(item) == "variation" else None
+            case "list":
+                return texts.get("sku")
+            case other:
+                assert_never(other)
+
+    def _note(self, text: str, item: ProductRow) -> None:
+        if self._last_noted.get(text) != item.row:
+            self._last_noted[text] = item.row
+            self._noted[text].add(item.row, item.id)
+
+    def _decide(self, item: ProductRow, parents: list[_Parent]) -> bool | None:
         own = self._own_flag(item)
         if self._platform.parent_link == "list":
             # A Magento variant is a product in its own right. It depends on a parent
@@ -75,7 +137,7 @@ class Visibility:
                 return own
             if not parents:
                 text = "Not visible individually, and without a parent in the file"
-                self._noted[text].append(item.id)
+                self._note(text, item)
             return all(
                 self._own_flag(each) or self._is_unlisted(each, item)
                 for each in parents
@@ -87,25 +149,22 @@ class Visibility:
             text = (
                 f"Listed here, although {self._header.source} sells them only by link"
             )
-            self._noted[text].append(item.id)
+            self._note(text, item)
         if kind_of(item) == "variation" and not parents:
             text = "Check whether these should be for sale, as no parent row was found"
-            self._noted[text].append(item.id)
+            self._note(text, item)
         return hidden
 
-    def _own_flag(self, product: ProductRow) -> bool | None:
+    def _own_flag(self, product: ProductRow | _Parent) -> bool | None:
         """Return whether a row's own cells hide it, or None if they are empty."""
-        if product.row not in self._own_flags:
-            flags = [self._hides(product, role) for role in ("hidden", *_SHOWING_ROLES)]
-            self._own_flags[product.row] = _any_of(flags)
-        return self._own_flags[product.row]
+        return _any_of([self._hides(product, role) for role in self._flag_roles])
 
-    def _hides(self, product: ProductRow, role: str) -> bool | None:
-        word = _word(product, role)
+    def _hides(self, product: ProductRow | _Parent, role: str) -> bool | None:
+        word = _word(product.texts.get(role, ""))
         if not word:
             return None
         if role == "hidden":
-            if (is_hidden := yes_or_no(product, role)) is not None:
+            if (is_hidden := yes_or_no(word)) is not None:
                 return is_hidden
         elif word in _NOT_SHOWN or word in self._platform.hidden:
             return True
@@ -115,15 +174,18 @@ class Visibility:
             f"expected yes or no, not {quoted(product.texts[role])};"
             " --columns hidden= ignores the visibility columns"
         )
-        self.errors.append(Remark(product.row, self._header.titles[role], reason))
+        cell = f"{product.row} {role}"
+        if not self._reported.get(cell):  # A parent is read once for each variant.
+            self._reported[cell] = True
+            self._parsed.add_error(product.row, role, reason)
         return None
 
-    def _is_unlisted(self, product: ProductRow, item: ProductRow) -> bool:
+    def _is_unlisted(self, product: ProductRow | _Parent, item: ProductRow) -> bool:
         """Return whether the row ``product`` is marked as not listed for shoppers.
 
         :param product: the row of ``item`` itself, or of its parent.
         """
-        word = _word(product, "listing")
+        word = _word(product.texts.get("listing", ""))
         if word and word not in (*self._platform.listed, *self._platform.unlisted):
             # Magento translates these words, so an unknown one is not an error.
             title = self._header.titles["listing"]
@@ -131,19 +193,20 @@ class Visibility:
             text = (
                 f"Unknown words in {title}, such as {self._unknown_word}, are ignored"
             )
-            self._noted[text].append(item.id)
+            self._note(text, item)
         return word in self._platform.unlisted
 
 
-def yes_or_no(product: ProductRow, role: str) -> bool | None:
+def yes_or_no(cell: str) -> bool | None:
     """Return whether a cell says yes or no, or None if it says neither."""
-    word = _word(product, role)
+    word = _word(cell)
     return word in _YES if word in _YES or word in _NO else None
 
 
-def _word(product: ProductRow, role: str) -> str:
+@lru_cache(maxsize=64)
+def _word(cell: str) -> str:
     """Return a cell in lower case, with ``1.00`` as ``1``."""
-    text = unicodedata.normalize("NFKC", product.texts.get(role, ""))
+    text = unicodedata.normalize("NFKC", cell)
     return re.sub(r"[.,]0+$", "", text.casefold())
 
 
@@ -153,70 +216,16 @@ def _any_of(flags: list[bool | None]) -> bool | None:
     return any(known) if known else None
 
 
-def _links(
-    header: Header, rows: Sequence[ProductRow]
-) -> Iterator[tuple[ProductRow, ProductRow]]:
-    """Return pairs of a variant and its parent."""
-    match header.platform.parent_link:
-        case "handle":
-            return _links_by_handle(rows)
-        case "position":
-            return _links_by_position(rows)
-        case "reference":
-            return _links_by_reference(rows)
-        case "list":
-            return _links_by_list(rows)
-        case other:
-            assert_never(other)
+def _starts_product(product: ProductRow) -> bool:
+    """Return whether a row is the parent of the rows that follow it."""
+    kind = kind_of(product)
+    return kind == "product" or (not kind and product.has_own_name)
 
 
-def _links_by_handle(
-    rows: Sequence[ProductRow],
-) -> Iterator[tuple[ProductRow, ProductRow]]:
-    first: dict[str, ProductRow] = {}
-    for row in rows:
-        if handle := row.texts.get("handle"):
-            parent = first.setdefault(handle, row)
-            # These files repeat a product's visibility or leave it blank.
-            if not any(row.texts.get(role) for role in ("hidden", *_SHOWING_ROLES)):
-                yield row, parent
-
-
-def _links_by_position(
-    rows: Sequence[ProductRow],
-) -> Iterator[tuple[ProductRow, ProductRow]]:
-    parent = None
-    for row in rows:
-        kind = kind_of(row)
-        if kind == "product" or (not kind and row.has_own_name):
-            parent = row
-        elif parent is not None:
-            yield row, parent
-
-
-def _links_by_reference(
-    rows: Sequence[ProductRow],
-) -> Iterator[tuple[ProductRow, ProductRow]]:
-    parents = {
-        key: row
-        for row in rows
-        if kind_of(row) != "variation"
-        for key in row.reference_keys
-    }
-    for row in rows:
-        parent = parents.get(row.texts.get("parent", ""))
-        if parent is not None and kind_of(row) == "variation":
-            yield row, parent
-
-
-def _links_by_list(
-    rows: Sequence[ProductRow],
-) -> Iterator[tuple[ProductRow, ProductRow]]:
-    by_sku = {row.texts.get("sku"): row for row in rows if not row.skip_reason}
-    for parent in rows:
-        skus = _VARIANT_SKU.findall(parent.texts.get("variants", ""))
-        # A grouped product lists its members with quantities: ``A=1.0000,B=2.0000``.
-        members = parent.texts.get("members", "").split(",")
-        for sku in (*skus, *(each.partition("=")[0] for each in members if each)):
-            if (variant := by_sku.get(sku.strip())) is not None:
-                yield variant, parent
+def _listed_skus(parent: ProductRow) -> list[str]:
+    """Return the SKUs of a Magento product's variants or members."""
+    skus = _VARIANT_SKU.findall(parent.texts.get("variants", ""))
+    # A grouped product lists its members with quantities: ``A=1.0000,B=2.0000``.
+    members = parent.texts.get("members", "").split(",")
+    skus += (each.partition("=")[0] for each in members if each)
+    return [sku.strip() for sku in skus]

@@ -10,11 +10,17 @@ import zipfile
 import zlib
 from collections.abc import Iterator
 from decimal import Decimal
-from typing import Any, Final
+from typing import IO, Any, Final
 
 import python_calamine
 
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+
+IMPORT_WORKBOOK_BYTES_MAX: Final = 16 * 1024 * 1024
+"""The largest workbook. Unlike a CSV file, a workbook is read into memory."""
+
+IMPORT_WORKBOOK_ROWS_MAX: Final = 100_000
+"""The most rows in a sheet of a workbook."""
 
 IMPORT_UNZIPPED_BYTES_MAX: Final = 128 * 1024 * 1024
 """The largest uncompressed size of a workbook."""
@@ -41,16 +47,26 @@ _DAMAGED: Final = (
 )
 
 
-def is_workbook(data: bytes) -> bool:
+def is_workbook(file: IO[bytes]) -> bool:
     """Return whether a file starts like a ZIP or OLE container."""
-    return data.startswith((_ZIP, _OLE))
+    file.seek(0)
+    return file.read(len(_OLE)).startswith((_ZIP, _OLE))
 
 
-def read_workbook(data: bytes) -> Iterator[tuple[str, Iterator[tuple[int, list[Any]]]]]:
+def read_workbook(
+    file: IO[bytes],
+) -> Iterator[tuple[str, Iterator[tuple[int, list[Any]]]]]:
     """Yield each sheet's name, and its rows with their numbers counting from 1.
 
     :raises UnreadableFile: if the workbook cannot be opened.
     """
+    file.seek(0)
+    data = file.read(IMPORT_WORKBOOK_BYTES_MAX + 1)
+    if len(data) > IMPORT_WORKBOOK_BYTES_MAX:
+        raise UnreadableFile(
+            f"the workbook is larger than {IMPORT_WORKBOOK_BYTES_MAX // _MIB} MiB: "
+            "save the table as CSV"
+        )
     if data.startswith(_ZIP):
         _check_size(data)
     try:
@@ -74,6 +90,11 @@ def read_workbook(data: bytes) -> Iterator[tuple[str, Iterator[tuple[int, list[A
 
 def _rows(sheet: python_calamine.CalamineSheet) -> Iterator[tuple[int, list[Any]]]:
     for number, row in enumerate(sheet.iter_rows(), 1):
+        if number > IMPORT_WORKBOOK_ROWS_MAX:
+            raise UnreadableFile(
+                f"a workbook can have at most {IMPORT_WORKBOOK_ROWS_MAX} rows: save "
+                "the table as CSV"
+            )
         yield number, [_cell(value) for value in row]
 
 

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-import csv
-import io
-from collections.abc import Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from cartnet.base.currencies import format_amount
-from cartnet.shop.catalogue.commands import ITEM_SHIPPING_AND_TAX_FIELDS
-from cartnet.shop.catalogue.results import DescribedItem
-from cartnet.shop.catalogue.spreadsheets.column_names import FIELDS
+from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
+from cartnet.shop.catalogue.spreadsheets.column_names import EXTRA_FIELDS, FIELDS
+from cartnet.shop.catalogue.spreadsheets.options import format_options
 from cartnet.shop.catalogue.spreadsheets.text import escape_cell
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
 
 SEPARATORS: Final = (",", ";", "\t")
 DECIMALS: Final = (".", ",")
@@ -20,39 +22,87 @@ _BYTE_ORDER_MARK: Final = "\ufeff"
 """Spreadsheet programs need a byte order mark to recognise UTF-8."""
 
 
-def export_csv(
-    items: Sequence[DescribedItem],
-    decimals: int,
-    separator: str = ",",
-    decimal: str = ".",
-) -> bytes:
-    """Return a CSV file with a header row and one row for each item.
+class CsvExport:
+    """Formats the pages of the catalogue as the consecutive parts of a CSV file.
 
-    The shipping and tax fields get columns only if some item uses one of them.
+    Every part but the last ends inside a quoted cell. A file that was cut off after any
+    part is therefore invalid, and cannot be imported in place of the whole catalogue.
+
+    A small catalogue gets the columns of ``EXTRA_FIELDS`` only if it uses one of them.
+    Its pages are held back until that is known.
     """
-    names = list(FIELDS)
-    if not any(map(_has_shipping_or_tax_fields, items)):
-        names = [name for name in names if name not in ITEM_SHIPPING_AND_TAX_FIELDS]
-    text = io.StringIO()
-    text.write(_BYTE_ORDER_MARK)
-    # Quoting every cell preserves leading spaces.
-    writer = csv.writer(
-        text, delimiter=separator, lineterminator="\r\n", quoting=csv.QUOTE_ALL
+
+    def __init__(self, decimals: int, separator: str = ",", decimal: str = ".") -> None:
+        self._decimals = decimals
+        self._separator = separator
+        self._decimal = decimal
+        self._held: list[DescribedItem] = []
+        self._columns = 0
+
+    def format(self, page: DescribedItems) -> bytes:
+        """Return the next part of the file, which may be empty."""
+        items, self._held = [*self._held, *page.items], []
+        text = ""
+        if not self._columns:
+            if len(items) > SMALL_CATALOGUE_ITEMS_MAX or any(map(_has_extras, items)):
+                self._columns = len(FIELDS)
+            elif page.next is None:
+                self._columns = len(FIELDS) - len(EXTRA_FIELDS)
+            else:
+                self._held = items
+                return b""
+            text = _BYTE_ORDER_MARK + self._open_row(FIELDS)
+        text += "".join(f'"\r\n{self._open_row(self._cells(item))}' for item in items)
+        return (f'{text}"\r\n' if page.next is None else text).encode()
+
+    def _open_row(self, cells: Sequence[str]) -> str:
+        """Return a row without its closing quotation mark."""
+        # Quoting every cell preserves leading spaces.
+        escaped = [cell.replace('"', '""') for cell in cells[: self._columns]]
+        return '"' + f'"{self._separator}"'.join(escaped)
+
+    def _cells(self, item: DescribedItem) -> tuple[str, ...]:
+        """Return an item's cells in the order of ``FIELDS``."""
+        return (
+            _text(item.id),
+            _text(item.name),
+            self._amount(item.price),
+            str(item.stock) if item.track_stock else "",
+            _text(item.description),
+            _text(item.category),
+            _text(item.picture),
+            _flag(item.hidden),
+            _text(item.tax),
+            _text(item.group),
+            _text(item.option),
+            _text(item.tax_class),
+            str(item.weight_grams or ""),
+            _flag(item.requires_shipping),
+            self._amount(item.compare_at_price) if item.compare_at_price else "",
+            _flag(item.track_stock),
+            _text(format_options(item.options or {})),
+            _text(" ".join((item.pictures or ())[1:])),
+        )
+
+    def _amount(self, amount: int) -> str:
+        return format_amount(amount, self._decimals, self._decimal)
+
+
+def _has_extras(item: DescribedItem) -> bool:
+    return bool(
+        item.tax_class
+        or item.weight_grams
+        or not item.requires_shipping
+        or item.compare_at_price
+        or not item.track_stock
+        or item.options
+        or len(item.pictures or ()) > 1
     )
-    writer.writerow(names)
-    for item in items:
-        writer.writerow([_cell(item, name, decimals, decimal) for name in names])
-    return text.getvalue().encode()
 
 
-def _has_shipping_or_tax_fields(item: DescribedItem) -> bool:
-    return bool(item.tax_class or item.weight_grams or not item.requires_shipping)
+def _text(text: str | None) -> str:
+    return escape_cell(text) if text else ""
 
 
-def _cell(item: DescribedItem, name: str, decimals: int, decimal: str) -> str:
-    if name == "price":
-        return format_amount(item.price, decimals, decimal)
-    value = getattr(item, name)
-    if isinstance(value, bool):
-        return "yes" if value else "no"
-    return str(value) if isinstance(value, int) else escape_cell(value or "")
+def _flag(value: bool) -> str:
+    return "yes" if value else "no"

@@ -4,17 +4,21 @@ from __future__ import annotations
 
 import csv
 import io
+import sqlite3
+import weakref
 import zipfile
 from collections.abc import Sequence
 from decimal import Decimal
 from html import escape
 
+import msgspec
+
+from cartnet.base.currencies import Currency
 from cartnet.shop.catalogue.commands import StagedItem
-from cartnet.shop.catalogue.spreadsheets.reader import (
-    ImportOptions,
-    ParsedFile,
-    read_file,
-)
+from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
+from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan
+from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions, ParsedFile
+from cartnet.shop.catalogue.spreadsheets.writer import CsvExport
 
 Cells = Sequence[Sequence[str | Decimal]]
 
@@ -29,14 +33,65 @@ def items(data: bytes | str, options: ImportOptions | None = None) -> list[Stage
     """Read a file, assert that it has no errors, and return its items."""
     parsed = parse(data, options)
     assert not parsed.errors.count, parsed.errors.first
-    return list(parsed.items.values())
+    return list(by_row(parsed).values())
+
+
+def by_row(parsed: ParsedFile) -> dict[int, StagedItem]:
+    return dict(sorted(parsed.items()))
+
+
+def read(
+    data: bytes | str,
+    options: ImportOptions | None = None,
+    decimals: int = 2,
+    currency: str | None = None,
+) -> ImportPlan:
+    """Return a plan that has read a file."""
+    file = io.BytesIO(data.encode() if isinstance(data, str) else data)
+    scratch = sqlite3.connect(":memory:", check_same_thread=False)
+    plan = ImportPlan(
+        file, options or ImportOptions(), Currency(currency, decimals), scratch
+    )
+    try:
+        while plan.read() is not None:
+            pass
+    except BaseException:
+        scratch.close()
+        raise
+    weakref.finalize(plan.parsed, scratch.close)
+    return plan
 
 
 def parse(
-    data: bytes | str, options: ImportOptions | None = None, decimals: int = 2
+    data: bytes | str,
+    options: ImportOptions | None = None,
+    decimals: int = 2,
+    currency: str | None = None,
 ) -> ParsedFile:
-    content = data.encode() if isinstance(data, str) else data
-    return read_file(content, options or ImportOptions(), decimals)
+    return read(data, options, decimals, currency).parsed
+
+
+def compare(plan: ImportPlan, known: Sequence[DescribedItem] = ()) -> ImportPlan:
+    """Compare a plan's file with a small catalogue, which it is to replace."""
+    plan.begin_comparison(replace=True, dry_run=False)
+    page = msgspec.json.encode(DescribedItems(tuple(known), None))
+    assert plan.compare_page(page) is None
+    return plan
+
+
+def changes(data: bytes | str, known: Sequence[DescribedItem] = ()) -> list[StagedItem]:
+    """Return the items that an import would upload, sorted by id."""
+    plan = compare(read(data), known)
+    assert plan.report("").errors == ()
+    plan.begin_parts(for_job=True)
+    decode = msgspec.json.Decoder(list[StagedItem]).decode
+    return [item for part in plan.next_parts(100) for item in decode(part.items)]
+
+
+def export_csv(
+    known: Sequence[DescribedItem], decimals: int, *separators: str
+) -> bytes:
+    return CsvExport(decimals, *separators).format(DescribedItems(tuple(known), None))
 
 
 def csv_text(rows: Cells, separator: str = ",") -> str:

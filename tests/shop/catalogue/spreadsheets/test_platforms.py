@@ -10,16 +10,20 @@ import io
 
 import pytest
 
-from cartnet.shop.catalogue.results import Imported
 from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
-from cartnet.shop.catalogue.spreadsheets.import_plan import plan_import
 from cartnet.shop.catalogue.spreadsheets.reader import (
     ImportOptions,
     ParsedFile,
-    read_file,
 )
 from cartnet.shop.catalogue.spreadsheets.report import format_report
-from tests.shop.catalogue.spreadsheets.files import csv_text, excel
+from tests.shop.catalogue.spreadsheets.files import (
+    by_row,
+    compare,
+    csv_text,
+    excel,
+    parse,
+    read,
+)
 
 MAGENTO = """\
 sku,store_view_code,product_type,name,product_online,visibility,price,\
@@ -195,12 +199,12 @@ EXPORTS = {
 
 def read_text(text: str, currency: str | None = "EUR", columns: str = "") -> ParsedFile:
     options = ImportOptions(parse_column_map(columns)) if columns else ImportOptions()
-    return read_file(text.encode(), options, 2, currency)
+    return parse(text.encode(), options, 2, currency)
 
 
 def prices(parsed: ParsedFile, *, hidden: bool = False) -> dict[str, int | None]:
     assert parsed.errors.first == []
-    items = parsed.items.values()
+    items = by_row(parsed).values()
     return {item.item: item.price for item in items if bool(item.hidden) == hidden}
 
 
@@ -221,19 +225,16 @@ def test_visibility_and_whole_prices(case: str, form: str) -> None:
         "workbook": excel([titles, *rows], above=2),
     }[form]
 
-    parsed = read_file(data, ImportOptions(), 2, "EUR")
+    parsed = parse(data, ImportOptions(), 2, "EUR")
 
     assert parsed.header.source == source
     assert prices(parsed) == for_sale
     assert prices(parsed, hidden=True) == hidden
-    assert plan_import(parsed, [], 0, 2).parsed.errors.first == []
+    assert compare(read(data, currency="EUR")).report("").errors == ()
 
 
 def test_report_names_hidden_items() -> None:
-    planned = plan_import(read_text(WOOCOMMERCE), [], 0, 2)
-    outcome = Imported(revision=1, added=4, changed=0, unchanged=0, removed=0)
-
-    lines = list(format_report(planned.report("products.csv", outcome)))
+    lines = list(format_report(compare(read(WOOCOMMERCE)).report("products.csv")))
 
     assert "+ pen-f  Pen - F  30.00  stock 0  hidden" in lines
     assert "+ ink-r  Ink - Red  8.00  stock 0" in lines
@@ -275,7 +276,7 @@ def test_doubtful_visibility_is_reported() -> None:
 def test_magento_update_without_prices() -> None:
     parsed = read_text("sku,product_online,price,qty\nink,2,,4\n")
 
-    (ink,) = parsed.items.values()
+    (ink,) = by_row(parsed).values()
     assert (ink.item, ink.price, ink.stock, ink.hidden) == ("ink", None, 4, True)
 
 

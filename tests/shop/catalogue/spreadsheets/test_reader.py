@@ -10,16 +10,17 @@ from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import CATALOGUE_ITEMS_MAX, IMPORT_FILE_BYTES_MAX
 from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.spreadsheets import reader
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
 from cartnet.shop.catalogue.spreadsheets.reader import (
     IMPORT_ERRORS_SHOWN_MAX,
     ImportOptions,
-    read_file,
 )
+from cartnet.shop.catalogue.spreadsheets.workbooks import IMPORT_WORKBOOK_BYTES_MAX
 from tests.shop.catalogue.spreadsheets.files import (
+    by_row,
     csv_text,
     excel,
     items,
@@ -92,7 +93,7 @@ class ReadFileTests(SynchronousTestCase):
         found = parse(text.encode(encoding))
 
         self.assertEqual(found.errors.first, [])
-        self.assertEqual(summarise(list(found.items.values())), summarise(CLEAN))
+        self.assertEqual(summarise(list(by_row(found).values())), summarise(CLEAN))
         self.assertEqual(found.sheet.encoding, ENCODINGS[encoding])
 
     def test_code_pages(self) -> None:
@@ -132,7 +133,7 @@ class ReadFileTests(SynchronousTestCase):
         found = parse(text, options)
 
         self.assertEqual(
-            summarise(list(found.items.values())), [("1", "Mug", 859, None)]
+            summarise(list(by_row(found).values())), [("1", "Mug", 859, None)]
         )
         self.assertEqual(found.header.left_out, ("stock", "id"))
         for wrong, message in (
@@ -152,7 +153,7 @@ class ReadFileTests(SynchronousTestCase):
             text = csv_text([["id", "name", title], *rows])
             self.found = parse(text, ImportOptions(**options))
             self.assertEqual(self.found.errors.first, [])
-            return [item.price for item in self.found.items.values()]
+            return [item.price for item in by_row(self.found).values()]
 
         self.assertEqual(prices("180", "50", "900"), [180, 50, 900])
         (notice,) = self.found.notices
@@ -178,7 +179,7 @@ class ReadFileTests(SynchronousTestCase):
         found = parse(
             "id,Name,price,stock\n"
             "A,Apples,cheap,5\n"
-            f"B,{'ü' * 101},1,1\n"
+            f"B,{'ü' * 256},1,1\n"
             "C,Cherries,1,1.5\n"
             "D,Dates,1,1,1\n"
             "E,Figs,1,1\n"
@@ -186,7 +187,7 @@ class ReadFileTests(SynchronousTestCase):
             "F,\x1b[31mred,1,1\n"
             "8,9E+12,Grapes,1,1\n"
             "G,Grapes,-1,1\n"
-            "H,Ham,900000.01,1\n"
+            "H,Ham,10000000000000.01,1\n"
         )
 
         errors = [(each.row, each.column, each.reason) for each in found.errors.first]
@@ -201,7 +202,7 @@ class ReadFileTests(SynchronousTestCase):
                 (
                     3,
                     "Name",
-                    "it must be 1 to 100 characters without control characters, not"
+                    "it must be 1 to 255 characters without control characters, not"
                     f' "{"ü" * 60}..."',
                 ),
                 (4, "stock", '"1.5" is not a whole number'),
@@ -209,11 +210,11 @@ class ReadFileTests(SynchronousTestCase):
                 (
                     8,
                     "Name",
-                    "it must be 1 to 100 characters without control characters, not"
+                    "it must be 1 to 255 characters without control characters, not"
                     ' "\\u001b[31mred"',
                 ),
                 (10, "price", '"-1" is negative'),
-                (11, "price", '"900000.01" is more than 900000.00'),
+                (11, "price", '"10000000000000.01" is more than 10000000000000.00'),
             ],
         )
 
@@ -225,7 +226,7 @@ class ReadFileTests(SynchronousTestCase):
         )
 
         self.assertEqual([each.row for each in found.left_out.first], [2, 4, 5])
-        self.assertEqual(list(found.items), [3])
+        self.assertEqual(list(by_row(found)), [3])
         many = parse("id,name,price\nA,B,1\n" + "x\n" * 50)
         self.assertEqual(many.left_out.count, 50)
         self.assertEqual(len(many.left_out.first), IMPORT_ERRORS_SHOWN_MAX)
@@ -245,7 +246,8 @@ class ReadFileTests(SynchronousTestCase):
             ("<html><table>", "web page"),
             (b"PK\x03\x04 no zip", "workbook is damaged"),
             (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + b"\0" * 600, "not a readable Excel"),
-            (b"x" * (IMPORT_FILE_BYTES_MAX + 1), "at most 16 MiB"),
+            (b"id,name\n" + b"x," * 600_000, "row 2: .* characters in a row"),
+            (b"PK\x03\x04".ljust(IMPORT_WORKBOOK_BYTES_MAX + 1), "larger than 16 MiB"),
         ):
             self.assertRegex(self.refusal(data), message)
 
@@ -261,16 +263,19 @@ class ReadFileTests(SynchronousTestCase):
     def test_item_limit(self) -> None:
         """A catalogue of the maximum size is read, and a larger one is rejected."""
         names = ("สบู่ก้อนกลิ่นมะลิสูตรอ่อนโยน", "Большая кружка с крышкой", "陶瓷馬克杯 藍色")
-        rows = [f"i{n},{names[n % 3]} {n},{n}.50,5" for n in range(CATALOGUE_ITEMS_MAX)]
-        text = "\n".join(["id,name,price,stock", *rows])
-        self.assertEqual(len(items(text)), CATALOGUE_ITEMS_MAX)
-        self.assertIn("at most 4000 items", self.refusal(f"{text}\nx,y,1.00,1\n"))
+        rows = [f"i{n},{names[n % 3]} {n},{n}.50,5" for n in range(50)]
+        self.patch(reader, "CATALOGUE_ITEMS_MAX", 50)
+        text = "\n".join(["id,name,price,stock", *rows, "Total,,9,9", "Lamps,,,"])
+        self.assertEqual(len(items(text)), 50)
+        # The rough count of a long file sees the first, but not the second.
+        for row in ("x,y,1.00,1", "x,y,1 EUR,1"):
+            self.assertIn("can hold at most", self.refusal(f"{text}\n{row}\n"))
 
 
 def is_read_or_refused(data: bytes) -> bool:
     """Read a file, and let any exception but ``UnreadableFile`` fail the test."""
     try:
-        return bool(read_file(data, ImportOptions(), 2).header.positions)
+        return bool(parse(data).header.positions)
     except UnreadableFile as refused:
         return bool(str(refused))
 

@@ -5,13 +5,17 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from msgspec.structs import asdict
 
 from cartnet.shop.catalogue.commands import StagedItem as Item
 from cartnet.shop.catalogue.results import DescribedItem
-from cartnet.shop.catalogue.spreadsheets.import_plan import plan_import
 from cartnet.shop.catalogue.spreadsheets.reader import ParsedFile
-from cartnet.shop.catalogue.spreadsheets.writer import export_csv
-from tests.shop.catalogue.spreadsheets.files import parse
+from tests.shop.catalogue.spreadsheets.files import (
+    by_row,
+    changes,
+    export_csv,
+    parse,
+)
 
 EXPORTS = Path(__file__).with_name("exports")
 
@@ -77,7 +81,7 @@ def test_price_lists(case: str) -> None:
     if expected is None:
         assert "shortened by a spreadsheet" in found.errors.first[0].reason
         return
-    assert (found.errors.first, list(found.items.values())) == ([], expected)
+    assert (found.errors.first, list(by_row(found).values())) == ([], expected)
 
 
 def exported(name: str) -> ParsedFile:
@@ -90,20 +94,36 @@ def test_shopify() -> None:
     """Variants have their own price and stock, and share a product page."""
     found = exported("shopify")
 
-    small, medium, card = found.items.values()
+    small, medium, card = by_row(found).values()
     text = "Cool in summer.\n\n- 100 % linen\n- Made in Porto"
     picture = "https://pictures.example/white.jpg"
     shared = {"description": text, "category": "Shirts", "group": "Linen Shirt"}
     name, option = "Linen Shirt - S / White", "S / White"
     shared |= {"picture": picture, "option": option}
+    gallery = [
+        f"https://pictures.example/{each}.jpg" for each in ("shirt", "back", "side")
+    ]
+    shared |= {
+        "pictures": (picture, *gallery),
+        "options": {"Size": "S", "Colour": "White"},
+    }
+    shared |= {"compare_at_price": 5990, "track_stock": True}
     assert small == Item(
         "LS-S-W", name, 4990, 4, hidden=False, weight_grams=300, **shared
     )
     assert (medium.item, medium.price, medium.stock) == ("LS-M-W", 18000, 0)
     assert medium.picture == "https://pictures.example/shirt.jpg"
     assert (medium.group, medium.option) == ("Linen Shirt", "M / White")
+    assert (medium.pictures, medium.compare_at_price) == (tuple(gallery), 0)
     assert card == Item(
-        "gift-card", "Gift Card", 2500, category="cards", hidden=True, weight_grams=0
+        "gift-card",
+        "Gift Card",
+        2500,
+        category="cards",
+        hidden=True,
+        weight_grams=0,
+        compare_at_price=0,
+        track_stock=False,
     )
     assert found.header.source == "Shopify"
     assert [each.row for each in found.left_out.first] == [4]
@@ -114,9 +134,13 @@ def test_woocommerce() -> None:
     """Parent rows are skipped but inherited from, and http:// pictures get a notice."""
     found = exported("woocommerce")
 
-    small, large, pot = found.items.values()
-    shared = {"description": "Fresh", "category": "Tea", "group": "Green Tea"}
+    small, large, pot = by_row(found).values()
+    shared = {"description": "Fresh", "category": "Drinks > Tea", "group": "Green Tea"}
     picture = "https://pictures.example/tea.jpg"
+    shared |= {
+        "pictures": (picture, "https://pictures.example/leaf.jpg"),
+        "track_stock": True,
+    }
     name = "Green Tea - 100 g"
     assert small == Item(
         "41", name, 700, 12, picture=picture, hidden=False, option="100 g", **shared
@@ -134,7 +158,7 @@ def test_prestashop() -> None:
     """Prices without tax get a notice."""
     found = exported("prestashop")
 
-    desk, floor = found.items.values()
+    desk, floor = by_row(found).values()
     assert (desk.item, desk.name, desk.price, desk.stock) == (
         "70458844",
         "Desk Lamp",
@@ -151,7 +175,7 @@ def test_prestashop() -> None:
 
 def test_odoo() -> None:
     """An empty internal reference falls back to Odoo's own id."""
-    chair, assembly = exported("odoo").items.values()
+    chair, assembly = by_row(exported("odoo")).values()
     assert chair == Item("CH 1042/b", "Oak Chair", 8999)
     assert assembly == Item(
         "product_template_2", "Assembly", 249_900, description="At your home"
@@ -161,32 +185,20 @@ def test_odoo() -> None:
 @pytest.mark.parametrize("path", sorted(EXPORTS.iterdir()), ids=lambda path: path.stem)
 def test_export_round_trip(path: Path) -> None:
     """Exporting an imported catalogue and importing it again changes nothing."""
-    planned = plan_import(exported(path.stem), [], None, 2)
     known = [
         DescribedItem(
             item.item,
-            *(getattr(item, name) for name in ("name", "price", "stock")),
-            item.category,
-            item.picture,
-            bool(item.hidden),
-            item.tax,
-            item.group,
-            item.option,
-            description=item.description,
+            **{n: v for n, v in asdict(item).items() if n != "item" and v is not None},
         )
-        for item in planned.items
+        for item in changes(path.read_bytes())
     ]
-    for separator, decimal in ((",", "."), (";", ",")):
-        again = plan_import(
-            parse(export_csv(known, 2, separator, decimal)), known, None, 2
-        )
-        assert (len(again.items), again.outcomes) == (len(known), [])
+    for separators in ((",", "."), (";", ",")):
+        again = changes(export_csv(known, 2, *separators), known)
+        assert again == [Item(item.id) for item in known]
 
 
 def test_only_changed_fields_are_sent() -> None:
     """An unchanged stock is not sent, so sales during the import are not undone."""
     known = [DescribedItem("mug", "Mug", 500, 10)]
-    planned = plan_import(
-        parse("id,name,price,stock\nmug,Mug,6.00,10\n"), known, None, 2
-    )
-    assert planned.items == [Item("mug", price=600)]
+    sent = changes("id,name,price,stock\nmug,Mug,6.00,10\n", known)
+    assert sent == [Item("mug", price=600)]

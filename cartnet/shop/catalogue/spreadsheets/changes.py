@@ -1,0 +1,56 @@
+"""Reduces a file's item to the fields that differ from the shop's.
+
+The other fields, such as the stock, may change before the import is applied, and must
+not be overwritten. Leaving them out also keeps most imports free of the fields of
+format version 7, whose first use shuts out older releases.
+"""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+from msgspec.structs import astuple
+
+from cartnet.config.shop import parse_tax_rate
+from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.results import DescribedItem
+from cartnet.shop.settings.model import STANDARD_CLASS
+
+_FIELDS: Final = StagedItem.__struct_fields__[1:]
+_BLANK: Final = DescribedItem("", "", 0, 0)
+
+
+def changed_fields(old: DescribedItem | None, new: StagedItem) -> dict[str, Any]:
+    """Return the fields to send, treating an empty value as a missing one.
+
+    :param old: the shop's item, or None for a new one.
+    """
+    current = old or _BLANK
+    changes = {
+        name: wanted
+        for name, wanted in zip(_FIELDS, astuple(new)[1:], strict=True)
+        if wanted is not None and _differs(name, wanted, current)
+    }
+    if "options" in changes and new.option is not None:
+        changes["option"] = new.option  # Otherwise the shop would derive it.
+    if old is None:
+        changes["price"] = new.price
+    if not changes.get("track_stock", current.track_stock):
+        changes.pop("stock", None)
+    elif new.stock is not None and (old is None or not old.track_stock):
+        changes["stock"] = new.stock
+    return changes
+
+
+def _differs(name: str, wanted: Any, item: DescribedItem) -> bool:
+    current = getattr(item, name)
+    match name:
+        case "tax_class" if wanted == STANDARD_CLASS:
+            return bool(current)
+        case "tax" if wanted and current:
+            return parse_tax_rate(wanted) != parse_tax_rate(current)
+        case "options" if current:
+            return list(wanted.items()) != list(current.items())
+        case "pictures" if len(wanted) <= 1 and len(current or ()) <= 1:
+            return False  # The field ``picture`` says it all.
+    return bool((wanted or None) != (current or None))

@@ -1,0 +1,218 @@
+"""Runs the steps of an import plan, for the web server and the command line.
+
+Large files and all workbooks are read in a child process with limited memory. Parsing
+holds the GIL, which would slow down checkouts, or make a Raft leader in the same
+process lose its leadership. And a workbook of a few hundred bytes can describe
+gigabytes of cells, in too many ways to detect in advance.
+"""
+
+from __future__ import annotations
+
+import io
+import os
+import pickle
+import resource
+import select
+import sqlite3
+import subprocess
+import sys
+import tempfile
+from contextlib import suppress
+from typing import IO, TYPE_CHECKING, Any, Concatenate, Final, ParamSpec, TypeVar
+
+from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan
+from cartnet.shop.catalogue.spreadsheets.workbooks import is_workbook
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    from cartnet.base.currencies import Currency
+    from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+WORKBOOK_SECONDS_MAX: Final = 60.0
+"""A workbook is rejected if opening it takes longer than this."""
+
+WORKBOOK_MEMORY_BYTES_MAX: Final = 768 * 1024**2
+"""The address space of the process that reads a file, including Python itself."""
+
+IMPORT_IN_PROCESS_BYTES_MAX: Final = 128 * 1024
+"""The largest CSV file that is read without starting a child process."""
+
+_SCRATCH_CACHE_KIB: Final = 32 * 1024
+_CHILD_NICENESS: Final = 5
+
+_OUT_OF_MEMORY: Final = (b"memory allocation of", b"MemoryError")
+"""What Rust and Python write to standard error when an allocation fails."""
+
+_IMPORT_PATH: Final = os.pathsep.join(map(os.path.abspath, sys.path))
+
+
+def needs_child(file: IO[bytes]) -> bool:
+    """Return whether a file is too costly to read in this process."""
+    return is_workbook(file) or file.seek(0, io.SEEK_END) > IMPORT_IN_PROCESS_BYTES_MAX
+
+
+class PlanHost:
+    """Holds the plan for one file, in this process or in a child.
+
+    Implements :class:`~cartnet.shop.catalogue.spreadsheets.importer.PlanRunner`.
+
+    :param file: must stay open, and be a file on disk if :func:`needs_child` is true.
+    :param in_thread: calls a function that blocks.
+    """
+
+    def __init__(
+        self,
+        file: IO[bytes],
+        options: ImportOptions,
+        currency: Currency,
+        in_thread: Callable[..., Awaitable[Any]],
+    ) -> None:
+        self._in_thread = in_thread
+        kind = _ChildPlan if needs_child(file) else _LocalPlan
+        self._plan = kind(file, options, currency)
+
+    async def run(
+        self,
+        step: Callable[Concatenate[ImportPlan, P], T],
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> T:
+        """Call a method of the plan.
+
+        :raises UnreadableFile: the file is not a catalogue, or exceeds a limit.
+        """
+        result: T = await self._in_thread(self._plan.call, step, args, kwargs)
+        return result
+
+    def close(self) -> None:
+        """End the child process, and free the temporary disk space."""
+        self._plan.close()
+
+
+class _LocalPlan:
+    def __init__(
+        self, file: IO[bytes], options: ImportOptions, currency: Currency
+    ) -> None:
+        # An unnamed database has no directory entry, so it vanishes with its process.
+        self._scratch = scratch = sqlite3.connect("", check_same_thread=False)
+        scratch.execute("PRAGMA journal_mode = OFF")
+        scratch.execute(f"PRAGMA cache_size = -{_SCRATCH_CACHE_KIB}")
+        self._plan = ImportPlan(file, options, currency, scratch)
+
+    def call(self, step: Callable[..., Any], args: Any, kwargs: Any) -> Any:
+        try:
+            return step(self._plan, *args, **kwargs)
+        except sqlite3.OperationalError as error:
+            raise UnreadableFile(
+                f"the import's temporary file cannot be written ({error}): free some"
+                " disk space, or set TMPDIR to another folder"
+            ) from None
+
+    def close(self) -> None:
+        self._scratch.close()
+
+
+class _ChildPlan:
+    """Sends each call to a child process. The first call starts the child."""
+
+    def __init__(
+        self, file: IO[bytes], options: ImportOptions, currency: Currency
+    ) -> None:
+        self._arguments = file.fileno(), options, currency
+        self._is_workbook = is_workbook(file)
+        self._errors = tempfile.TemporaryFile()  # noqa: SIM115 (see `close`)
+        self._child: subprocess.Popen[bytes] | None = None
+
+    def call(self, step: Callable[..., Any], args: Any, kwargs: Any) -> Any:
+        message = pickle.dumps((step, args, kwargs))
+        if self._child is None:
+            self._child = self._start()
+            message = pickle.dumps(self._arguments) + message
+        requests, replies = self._child.stdin, self._child.stdout
+        assert requests is not None
+        assert replies is not None
+        try:
+            requests.write(message)
+            requests.flush()
+            if self._is_workbook:
+                _await_reply(replies)
+            result = pickle.load(replies)  # noqa: S301 (our own child)
+        except (BrokenPipeError, EOFError, pickle.UnpicklingError):
+            raise UnreadableFile(self._explain_exit(self._child.wait())) from None
+        if isinstance(result, UnreadableFile):
+            raise result
+        return result
+
+    def close(self) -> None:
+        if self._child is not None:
+            with suppress(BrokenPipeError), self._child:
+                self._child.kill()
+        self._errors.close()
+
+    def _start(self) -> subprocess.Popen[bytes]:
+        return subprocess.Popen(
+            # Import what this process imports, not files in the current folder.
+            [sys.executable, "-P", "-m", __name__],
+            env={**os.environ, "PYTHONPATH": _IMPORT_PATH},
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=self._errors,
+            pass_fds=self._arguments[:1],
+            start_new_session=True,  # Ctrl-C is for the parent.
+        )
+
+    def _explain_exit(self, status: int) -> str:
+        self._errors.seek(0)
+        output = self._errors.read()
+        if self._is_workbook and any(sign in output for sign in _OUT_OF_MEMORY):
+            return (
+                "reading the workbook needs more than "
+                f"{WORKBOOK_MEMORY_BYTES_MAX // 1024**2} MiB of memory: delete the "
+                "cells outside the table, or save the table as CSV"
+            )
+        lines = output.decode(errors="replace").strip().splitlines()
+        cause = lines[-1] if lines else f"exit status {status}"
+        if self._is_workbook:
+            return f"the workbook reader failed ({cause!r}): save it as CSV"
+        return f"the process that reads the file failed ({cause!r})"
+
+
+def _await_reply(replies: IO[bytes]) -> None:
+    poll = select.poll()
+    poll.register(replies, select.POLLIN)
+    if not poll.poll(1000 * WORKBOOK_SECONDS_MAX):
+        raise UnreadableFile("the workbook takes too long to read: save it as CSV")
+
+
+def _limit_resources() -> None:
+    os.nice(_CHILD_NICENESS)
+    # Rust aborts when an allocation fails, which would leave a large core file.
+    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+    if sys.platform == "linux":  # macOS rejects or ignores such a limit.
+        current, _ = resource.getrlimit(resource.RLIMIT_AS)
+        if current == resource.RLIM_INFINITY or current > WORKBOOK_MEMORY_BYTES_MAX:
+            resource.setrlimit(resource.RLIMIT_AS, (WORKBOOK_MEMORY_BYTES_MAX,) * 2)
+
+
+def _child_main() -> None:
+    """Answer calls until the parent closes the pipe or dies."""
+    _limit_resources()
+    requests, replies = sys.stdin.buffer, sys.stdout.buffer
+    descriptor, options, currency = pickle.load(requests)  # noqa: S301 (our own parent)
+    plan = _LocalPlan(os.fdopen(descriptor, "rb"), options, currency)
+    while requests.peek(1):  # type: ignore[attr-defined]
+        try:
+            result = plan.call(*pickle.load(requests))  # noqa: S301
+        except UnreadableFile as error:
+            result = error
+        pickle.dump(result, replies)
+        replies.flush()
+
+
+if __name__ == "__main__":
+    _child_main()
