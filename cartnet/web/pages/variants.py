@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from cartnet.base.i18n import _
-from cartnet.shop.search.text import option_key
+from cartnet.shop.search.text import is_size, option_key
 from cartnet.web.pages.urls import item_url
 
 if TYPE_CHECKING:
@@ -154,7 +154,6 @@ def _option_names(variants: Sequence[DisplayItem]) -> tuple[str, ...]:
 def _prompt(name: str | None, values: Iterable[OptionValue]) -> str:
     if name is not None:
         return _("Choose %(option)s") % {"option": name}
-    # The key of a word starts with "w", unlike that of a size or an amount.
-    if not any(" w" in f" {option_key(value.name)}" for value in values):
+    if all(is_size(value.name) for value in values):
         return _("Choose a size")
     return _("Choose an option")

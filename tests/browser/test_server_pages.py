@@ -1,0 +1,114 @@
+"""The pages that the server renders, in a browser with and without scripts."""
+
+from __future__ import annotations
+
+import io
+import itertools
+import json
+import string
+
+from PIL import Image
+from playwright.sync_api import Page, expect
+
+from cartnet.shop.settings.model import Settings
+from cartnet.web.pages.placeholders import placeholder
+from cartnet.web.pages.prices import format_money
+from tests.browser.browsers import Browsers, ShopHelper, log_in, violations
+
+IMPORT = (
+    """(path) => import(new URL(path, document.querySelector("[type=module]").src))"""
+)
+
+
+def upload_pictures(page: Page, shop: ShopHelper, count: int) -> list[str]:
+    """Upload plain pictures of different shapes, and return their names."""
+    log_in(page, "operator", shop.cluster.operator_password())
+    names = []
+    for n in range(count):
+        data = io.BytesIO()
+        Image.new("RGB", (900, 500 + 400 * n), "teal").save(data, "PNG")
+        response = page.context.request.post(
+            "/api/v1/pictures",
+            data=data.getvalue(),
+            headers={"Content-Type": "image/png"},
+        )
+        names.append(response.json()["picture"])
+    return names
+
+
+def test_browsing_without_scripts(browsers: Browsers, shop: ShopHelper) -> None:
+    """Search, sort, filter, variants and the gallery all work without scripts."""
+    pictures = upload_pictures(browsers.page(), shop, 3)
+    shop.put_item("TOWEL", "Linen towel", 900, 0)
+    shop.put_item("CLOTH", "Linen cloth", 1900)
+    for size, colour in itertools.product("SM", ("Red", "Blue")):
+        options = {"Size": size, "Colour": colour}
+        details = {"group": "Linen shirt", "options": options, "pictures": pictures}
+        shop.put_item(f"{size}-{colour}", "Linen shirt", 4900, **details)
+    page = browsers.page(width=360, scripts=False)
+    page.goto("/")
+
+    page.get_by_role("searchbox").fill("linen")
+    page.get_by_role("button", name="Search").click()
+    expect(page.locator(".item")).to_have_count(3)
+    page.get_by_label("Sort by").select_option("-price")
+    page.get_by_role("switch", name="In stock").check()
+    page.get_by_role("button", name="Apply").click()
+    expect(page.locator(".item-name")).to_have_text(["Linen shirt", "Linen cloth"])
+    expect(page.get_by_role("button", name="Add")).to_have_count(0)
+    page.get_by_role("link", name="Choose Linen shirt").click()
+    page.get_by_role("group", name="Colour").get_by_role("link", name="Red").click()
+    page.get_by_role("group", name="Size").get_by_role("link", name="M").click()
+    expect(page).to_have_url(f"{browsers.url}/items/M-Red")
+    expect(page.locator("#picture-3")).not_to_be_in_viewport()
+    page.get_by_role("link", name="Picture 3 of 3").click()
+
+    expect(page.locator("#picture-3")).to_be_in_viewport(ratio=0.9)
+    expect(page.locator("article")).to_contain_text("enable JavaScript")
+
+
+def test_extreme_items_fit_a_phone(browsers: Browsers, shop: ShopHelper) -> None:
+    """The longest names and largest prices cause no overflow or accessibility fault."""
+    name = "</script><img src=x>".ljust(255, "W")
+    details = {"category": "W" * 255, "compare_at_price": 10**15, "description": name}
+    shop.put_item("LONG", name, 10**15 - 1, **details)
+    page = browsers.page(width=360)
+
+    for url in ("/", "/categories", f"/categories/{'W' * 255}", "/items/LONG"):
+        page.goto(url)
+        assert page.evaluate("document.documentElement.scrollWidth") == 360, url
+        assert violations(page) == [], url
+
+    expect(page.get_by_role("heading", level=1)).to_have_text(name)
+    data = page.locator("[type='application/ld+json']").first
+    assert data.evaluate("script => JSON.parse(script.textContent).name") == name
+
+
+def test_server_and_scripts_agree(browsers: Browsers, shop: ShopHelper) -> None:
+    """Prices in any currency and placeholders look the same from either source."""
+    codes = map("".join, itertools.product(string.ascii_uppercase, repeat=3))
+    prices = [(code, 2, 123_450) for code in codes] + [
+        (None, decimals, amount)
+        for decimals in range(5)
+        for amount in (0, 7, 1000, 10**15 - 1, 10**15)
+    ]
+    names = ["A", "LAMP-01", "Linen shirt", "Café 🪔", "x" * 255]
+    page = browsers.page()
+    page.goto("/")
+
+    formatted = page.evaluate_handle(IMPORT, "../lib/format.js").evaluate(
+        """({ formatMoney }, text) => JSON.parse(text).map(
+          ([currency, decimals, sum]) => formatMoney(sum, { currency, decimals }))""",
+        json.dumps(prices),
+    )
+    drawn = page.evaluate_handle(IMPORT, "components.js").evaluate(
+        "(module, ids) => ids.map((id) => module.placeholderImage(id).innerHTML)",
+        names,
+    )
+
+    assert formatted == [
+        format_money(Settings(currency=code, decimals=decimals), amount)
+        for code, decimals, amount in prices
+    ]
+    for name, shapes in zip(names, drawn, strict=True):
+        assert shapes.replace("></path>", "/>") in placeholder(name)

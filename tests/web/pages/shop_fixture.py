@@ -1,0 +1,60 @@
+"""An in-memory shop with the real pages."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base.resources import resource
+from cartnet.config.shop import ShopConfig
+from cartnet.web.http.proxies import TrustedProxies
+from tests.web.http_harness import HOST, ConsoleHarness
+from tests.web.pages.documents import Document
+
+ORIGIN = f"http://{HOST}"
+PROXY = "10.0.0.1"
+PICTURES = [f"{digit * 64}.jpg" for digit in "abc"]
+
+
+class PagesTestCase(SynchronousTestCase):
+    """A shop in euros that starts without items, and trusts the proxy at ``PROXY``."""
+
+    config = ShopConfig(name="Lumen", currency="EUR")
+
+    def setUp(self) -> None:
+        self.console = ConsoleHarness(
+            resource("web_console"),
+            proxies=TrustedProxies([PROXY]),
+            settings=self.config,
+        )
+        self.addCleanup(self.console.stop)
+        self._session = self.console.operator()
+        for item in "ABC":
+            self.call("remove_item", item=item)
+
+    def call(self, call: str, **arguments: Any) -> Any:
+        """Make a call at the inventory's leader, as the operator."""
+        shop = self.console.shop
+        assert shop.inventory.leader is not None
+        sent = shop.send(shop.inventory.leader, call, arguments, session=self._session)
+        return self.successResultOf(sent)
+
+    def put(self, item: str, name: str = "", **fields: Any) -> None:
+        defaults = {"name": name or item, "price": 1250, "stock": 9}
+        self.call("put_item", item=item, **defaults | fields)
+
+    def put_variant(self, size: str, colour: str, **fields: Any) -> None:
+        options = {"Size": size, "Colour": colour}
+        self.put(f"{size}-{colour}", group="Shirt", options=options, **fields)
+
+    def get(self, url: str) -> bytes:
+        """Return the body of a page that must exist, following a redirect."""
+        response = self.console.request("GET", url)
+        if response.status == 302:
+            response = self.console.request("GET", response.headers["location"])
+        self.assertEqual(response.status, 200, url)
+        return response.body
+
+    def page(self, url: str) -> Document:
+        return Document(self.get(url))

@@ -1,0 +1,115 @@
+"""The shop's pages while the inventory does not answer, and under a rate limit."""
+
+from __future__ import annotations
+
+from twisted.internet.defer import Deferred, fail
+from twisted.internet.task import Clock
+
+from cartnet.base.errors import ApiError
+from cartnet.config.shop import ShopConfig
+from cartnet.web.pages.catalogue import (
+    PAGE_WAIT_SECONDS_MAX,
+    RECENT_RESULT_SECONDS_MAX,
+    RECENT_RESULT_WAIT_SECONDS,
+    RECENT_RESULTS_BYTES_MAX,
+    RecentResults,
+)
+from tests.web.pages.documents import Document
+from tests.web.pages.shop_fixture import PagesTestCase
+
+
+class OutageTests(PagesTestCase):
+    """Recent results stand in for current ones."""
+
+    def start_outage(self) -> None:
+        error = ApiError("unavailable", "the inventory is down")
+        self.patch(self.console.calls, "call", lambda *_: fail(error))
+
+    def test_recent_pages_survive(self) -> None:
+        """Pages that were shown before are still served, and marked as stale."""
+        self.put("lamp", category="Light")
+        self.put_variant("S", "Red")
+        self.put_variant("M", "Red")
+        urls = ("/", "/categories/Light", "/search?q=lamp", "/items/S-Red?choose")
+        before = [self.page(url) for url in urls]
+        self.start_outage()
+
+        for url, fresh in zip(urls, before, strict=True):
+            stale = self.page(url)
+            self.assertEqual(stale.values("a", "href"), fresh.values("a", "href"))
+            self.assertEqual(fresh.values("div[@data-stale]", "id"), [])
+            self.assertEqual(stale.values("div[@data-stale]", "id"), ["content"])
+
+    def test_other_pages_are_unavailable(self) -> None:
+        """Other pages have status 503, but still load the scripts for the cart."""
+        self.put("gone")
+        self.get("/items/gone")
+        self.call("remove_item", item="gone")
+        self.assertEqual(self.console.request("GET", "/items/gone").status, 404)
+        self.start_outage()
+
+        for url in ("/", "/items/gone", "/categories/Light", "/sitemap.xml"):
+            response = self.console.request("GET", url, If_None_Match="*")
+            self.assertEqual(response.status, 503, url)
+            self.assertEqual(response.headers["retry-after"], "30")
+            self.assertEqual(response.headers["cache-control"], "no-store")
+        home = Document(self.console.request("GET", "/").body)
+        self.assertIn("/js/shop/main.js", home.values("script", "src")[-1])
+        self.assertNotIn("robots", home.meta)
+
+    def test_silent_inventory(self) -> None:
+        """A page waits once for all its calls, and briefly if it has recent results."""
+        self.put("lamp", category="Light")
+        self.get("/categories/Light")
+        self.patch(self.console.calls, "call", lambda *_: Deferred())
+        for url, seconds, status in (
+            ("/categories/Light", RECENT_RESULT_WAIT_SECONDS, 200),
+            ("/items/lamp", PAGE_WAIT_SECONDS_MAX, 503),
+        ):
+            wire = self.console.connect()
+            wire.send("GET", url)
+            self.assertFalse(wire.has_response)
+            self.console.clock.advance(seconds)
+            self.assertEqual(wire.read_response().status, status)
+
+    def test_item_without_search(self) -> None:
+        """An item can be bought while only the search index is unavailable."""
+        self.put_variant("S", "Red")
+        self.put_variant("M", "Red")
+        self.console.calls.holds = "find_items"
+        wire = self.console.connect()
+        wire.send("GET", "/items/S-Red")
+        self.console.clock.advance(PAGE_WAIT_SECONDS_MAX)
+
+        page = Document(wire.read_response().body)
+
+        self.assertEqual(page.chosen_item, "S-Red")
+        self.assertEqual(page.texts("h1"), ["Shirt, S / Red"])
+
+    def test_recent_results_are_bounded(self) -> None:
+        """Results are dropped when they are too old, or to make room."""
+        clock = Clock()
+        recent, large = RecentResults(clock), b"x" * (RECENT_RESULTS_BYTES_MAX // 3)
+        for key in (b"a", b"b", b"a", b"c"):
+            recent.put(key, large)
+
+        self.assertEqual(
+            [recent.get(k) for k in (b"a", b"b", b"c")], [large, None, large]
+        )
+        clock.advance(RECENT_RESULT_SECONDS_MAX + 1)
+        self.assertIsNone(recent.get(b"c"))
+
+
+class RateLimitTests(PagesTestCase):
+    """Pages under ``[shop] address_limit``."""
+
+    config = ShopConfig(address_limit=(("all", 2),))
+
+    def test_page_counts_as_one_call(self) -> None:
+        """A page counts once however many calls it makes, and then gets 429."""
+        responses = [
+            self.console.request("GET", "/", address="192.0.2.1") for _ in "123"
+        ]
+
+        self.assertEqual([each.status for each in responses], [200, 200, 429])
+        self.assertIn("retry-after", responses[2].headers)
