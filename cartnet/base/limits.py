@@ -228,7 +228,7 @@ ORDERS_PAGE_BYTES_MAX: Final = 960 * 1024
 
 # --- Catalogue imports ----------------------------------------------------------------
 
-IMPORT_FILE_BYTES_MAX: Final = 16 * 1024 * 1024
+IMPORT_FILE_BYTES_MAX: Final = 2 * 1024**3
 """The largest catalogue file. A larger one is rejected unread."""
 
 IMPORT_HEADER_ROWS_MAX: Final = 50

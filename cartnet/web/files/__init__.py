@@ -6,7 +6,7 @@ Read in this order::
     upload_limits.py     limits the size and number of uploads
     retry.py             retries a call across an election
     catalogue.py         imports and exports the catalogue
-    workbook_process.py  reads workbooks in a process with limited memory
+    plan_runners.py      reads large files and workbooks in a child process
     order_export.py      streams orders as a CSV file
     order_rows.py        formats orders as CSV rows
     pictures.py          uploads and serves pictures of items
