@@ -83,7 +83,7 @@ class ItemTracker:
         self._requested: set[str] = set()
         self._workers = 0
         self._reloads = 0
-        self._retry: IDelayedCall | None = None
+        self._timer: IDelayedCall | None = None
         self._stopped = False
         self._unlisten = cache.listen(self._on_cache_change)
 
@@ -91,8 +91,9 @@ class ItemTracker:
         """Stop following the cache, and send no more requests."""
         self._stopped = True
         self._unlisten()
-        if self._retry is not None and self._retry.active():
-            self._retry.cancel()
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
 
     def add(self, interest: Interest) -> None:
         """Start tracking an interest's items. Cached ones get their value at once."""
@@ -106,7 +107,7 @@ class ItemTracker:
                 # A caller is waiting, so go ahead of the refresh after a reload.
                 self._missing[item] = None
                 self._missing.move_to_end(item, last=False)
-        self._start_workers()
+        self._schedule_fetches(0)
 
     def remove(self, interest: Interest) -> None:
         """Stop tracking an interest that was added."""
@@ -176,9 +177,18 @@ class ItemTracker:
             # An earlier callback may have removed this interest.
             if interest in self._interests.get(interest.ids[0], ()):
                 interest.on_change(ids)
-        self._start_workers()
+        self._schedule_fetches(0)
+
+    def _schedule_fetches(self, seconds: float) -> None:
+        """Fetch the missing items after a delay.
+
+        Even a delay of 0 combines the misses of the requests that arrive together.
+        """
+        if self._missing and self._timer is None and not self._stopped:
+            self._timer = self._clock.callLater(seconds, self._start_workers)
 
     def _start_workers(self) -> None:
+        self._timer = None
         for _ in range(FETCHES_IN_FLIGHT_MAX):
             if self._workers == FETCHES_IN_FLIGHT_MAX or not self._next_batch():
                 return
@@ -198,10 +208,8 @@ class ItemTracker:
                 pass
         finally:
             self._workers -= 1
-            if self._next_batch() and not (self._retry and self._retry.active()):
-                self._retry = self._clock.callLater(
-                    FETCH_RETRY_SECONDS, self._start_workers
-                )
+            if self._next_batch():
+                self._schedule_fetches(FETCH_RETRY_SECONDS)
 
     async def _fetch(self, ids: list[str]) -> bool:
         """Fetch items into the cache, and return whether none is still missing."""

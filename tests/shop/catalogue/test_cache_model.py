@@ -188,7 +188,7 @@ class Run:
         watcher = random.choice(self.watchers) if self.watchers else None
         match random.choices(
             ("change", "event", "respond", "load", "watch", "slow", "wait", "fault"),
-            (6, 5, 6, 4, 2, 1, 2, 2),
+            (6, 5, 6, 4, 2, 1, 6, 2),
         )[0]:
             case "change":
                 inventory.change()
@@ -208,7 +208,7 @@ class Run:
                 watcher.writable = not watcher.writable
                 watcher.subscription.wake()
             case "wait":
-                self.clock.advance(random.choice((0.1, 0.3, 1)))
+                self.clock.advance(random.choice((0, 0, 0, 0.3, 1)))
             case "fault":
                 random.choice((inventory.replace_all, inventory.fail_over))()
         self.check_cache()

@@ -11,7 +11,6 @@ from typing_extensions import override
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LINE_BYTES_MAX
 from cartnet.shop.catalogue import cache, cache_item_feed
-from cartnet.shop.catalogue.cache_tracker import FETCHES_IN_FLIGHT_MAX
 from cartnet.web.monitoring.history import TOTAL
 from cartnet.web.monitoring.stock_levels import SUMMARY_SECONDS, StockLevels
 from tests.replication.client.scripted import error, ok
@@ -106,7 +105,7 @@ class CartTests(LargeCatalogueTestCase):
             self.successResultOf(add)
         ids = [item for batch in self.fetched for item in batch]
         self.assertEqual(sorted(ids), sorted(self.items))
-        self.assertEqual(len(self.fetched), FETCHES_IN_FLIGHT_MAX + 2)
+        self.assertEqual([len(batch) for batch in self.fetched], [50, 50, 2])
 
     def test_shard_checks_an_unknown_or_hidden_item(self) -> None:
         self.items["H"] = {**APPLE, "id": "H", "hidden": True}
