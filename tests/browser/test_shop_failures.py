@@ -452,12 +452,12 @@ def test_items_are_loaded_without_the_websocket(
     with page.expect_request(LOOKUP):
         page.clock.fast_forward(5000)
     expect(page.locator(".line-note")).to_have_count(0)
-    expect(page.locator("#to-checkout")).to_be_enabled()
 
     held[0].continue_()
 
     expect(line(page, gone)).to_contain_text("No longer sold")
     expect(line(page, kept)).to_contain_text("Only 1 left")
+    expect(page.locator("#to-checkout")).to_be_enabled()
 
 
 def test_cart_without_prices_recovers(browsers: Browsers, shop: ShopHelper) -> None:

@@ -32,7 +32,6 @@ class LineChange {
  * - `total` is meaningful once `loaded` is true.
  * - `shipping` is the part of the total that is shipping, or null if the shop has no such setting.
  * - `asOf` is the Date of a stale read, or null if the lines are current.
- * - `lacksPrices` is true if the server could not price every line, so that `total` is incomplete.
  * - `pending` is the pending order that locks the cart, or null.
  * - `checkoutArguments` names the optional checkout arguments that the server accepts. Older
  *   releases reject arguments that they do not know.
@@ -45,7 +44,6 @@ export class Cart extends Store {
   loaded = false;
   error = null;
   asOf = null;
-  lacksPrices = false;
   version = -1;
   checkoutArguments = [];
   #changes = new Map();
@@ -71,6 +69,15 @@ export class Cart extends Store {
   /** Whether all changes have been saved. Totals and checkout wait for this. */
   get settled() {
     return [...this.#changes.values()].every((change) => !change.running);
+  }
+
+  /**
+   * Whether the server could not price every line, so that `total` is incomplete. Only in a current
+   * cart does a missing price mean that the item is not for sale.
+   */
+  get lacksPrices() {
+    const isUnpriced = ({ item, price }) => price === null && !this.inventory.isRemoved(item);
+    return this.asOf !== null && this.lines.some(isUnpriced);
   }
 
   /** The total including unfinished changes, or null while the server lacks prices. */
@@ -213,10 +220,8 @@ export class Cart extends Store {
   /** Apply a cart from a response or an event, unless a newer version is already known. */
   applyServerCart(cart) {
     if (cart.version < this.version) return;
-    // In a current cart, a line without a price is not for sale. In a stale one it may be.
-    const lacksPrices = cart.stale === true && cart.items.some((line) => line.price === null);
-    if (lacksPrices && cart.version === this.version && !this.lacksPrices) return;
-    this.lacksPrices = lacksPrices;
+    const isUnpriced = cart.stale && cart.items.some((line) => line.price === null);
+    if (isUnpriced && cart.version === this.version && this.asOf === null) return;
     this.asOf = cart.stale ? new Date() : null;
     this.version = cart.version;
     this.checkoutArguments = cart.checkout_takes ?? [];
@@ -364,7 +369,6 @@ export class Cart extends Store {
     this.loaded = false;
     this.error = null;
     this.asOf = null;
-    this.lacksPrices = false;
     this.version = -1;
     this.#changes.clear();
     this.#acceptedPrices = {};
