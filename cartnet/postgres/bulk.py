@@ -15,6 +15,7 @@ from psycopg.conninfo import conninfo_to_dict
 from cartnet.base.limits import DATABASE_CONNECT_SECONDS_MAX
 from cartnet.postgres import schema
 from cartnet.postgres.older_releases import DECLARE_VERSION
+from cartnet.postgres.pictures import BulkPictures
 
 if TYPE_CHECKING:
     from collections.abc import Generator, Iterable, Iterator
@@ -66,6 +67,7 @@ class BulkDatabase:
 
     def __init__(self, connection: psycopg.Connection[Any]) -> None:
         self._connection = connection
+        self.pictures = BulkPictures(connection)
 
     def groups(self) -> set[str]:
         """Return the names of all schemas that have tables, not only the shop's."""

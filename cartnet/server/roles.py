@@ -31,6 +31,7 @@ from cartnet.server.replicas import ReplicaFactory, log_file_error
 from cartnet.server.system_environment import system_environment
 from cartnet.shop.api.admin_commands import RUN_REPLICA
 from cartnet.shop.api.missing_shards import ShardCheck
+from cartnet.shop.pictures.replicated_store import ReplicatedStore
 from cartnet.supervisor.certificate_expiry import certificate_expiries, expiry_warnings
 from cartnet.supervisor.child import command
 from cartnet.supervisor.child_processes import ChildProcessSupervisor
@@ -264,11 +265,13 @@ def _make_cluster_view(
         options = plan.options(name) if name in membership.configured.names else ()
         return " ".join([RUN_REPLICA, name, *options])
 
+    inventory = clients[plan.configuration.topology.inventory.name]
+    pictures = ReplicatedStore(inventory, membership, environment)
     return Cluster(
         environment.clock,
         environment.network,
         membership,
-        MembershipAdmin(plan, membership, clients),
+        MembershipAdmin(plan, membership, clients, pictures),
         supervisor,
         clients,
         run_command,

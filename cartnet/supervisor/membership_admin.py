@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import GroupCalls
     from cartnet.replication.cluster.membership_view import MembershipView
     from cartnet.replication.cluster.topology import Group
+    from cartnet.shop.pictures.replicated_store import ReplicatedStore
 
 
 class MembershipChange(msgspec.Struct, frozen=True):
@@ -46,6 +47,7 @@ class MembershipAdmin:
     retry when their outcome is unknown.
 
     :param groups: a client for each group, by group name.
+    :param pictures: the replicas' picture store, which a removal must not damage.
     """
 
     def __init__(
@@ -53,7 +55,9 @@ class MembershipAdmin:
         plan: ProcessPlan,
         membership: MembershipView,
         groups: Mapping[str, GroupCalls],
+        pictures: ReplicatedStore | None = None,
     ) -> None:
+        self._pictures = pictures
         self._plan = plan
         self._membership = membership
         self._groups = groups
@@ -86,14 +90,25 @@ class MembershipAdmin:
     async def remove(self, name: str) -> MembershipChange:
         """Permanently remove a replica from its group.
 
-        :raises ApiError: ``not_found`` for an unknown replica, or the leader's error.
+        :raises ApiError: ``not_found`` for an unknown replica, ``conflict`` if pictures
+            would be lost, or the leader's error.
         """
         self._require_changeable()
         for group in self._membership.topology.groups:
             if group.is_replica_name(name):
+                if group.kind == "inventory":
+                    await self._require_pictures_copied(name)
                 await self._call_leader(group.name, "remove_replica", name=name)
                 return self._describe_change(group.name, name)
         raise ApiError("not_found", f"no replica is called {one_line(name)}")
+
+    async def _require_pictures_copied(self, name: str) -> None:
+        if self._pictures is not None and await self._pictures.holds_last_copy(name):
+            raise ApiError(
+                "conflict",
+                f"{name} has pictures that no other replica has copied yet: try "
+                "again later",
+            )
 
     def _require_changeable(self) -> None:
         if self._plan.configuration.engine is not None:

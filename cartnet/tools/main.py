@@ -205,6 +205,12 @@ def _parser() -> argparse.ArgumentParser:
         "their database files",
     )
     tool.add_argument(
+        "--share-pictures",
+        action="store_true",
+        help="keep the pictures in the folder 'pictures' beside FILE, and copy only "
+        "the new ones",
+    )
+    tool.add_argument(
         "--verify",
         action="store_true",
         help="check that the existing backup FILE can be restored, instead of "
@@ -504,6 +510,7 @@ def _backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
                 _warn,
                 credentials=credentials,
                 files=parsed.data is not None and not parsed.running,
+                share_pictures=parsed.share_pictures,
             )
     finally:
         _progress("")

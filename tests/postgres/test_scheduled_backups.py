@@ -30,7 +30,7 @@ def test_scheduled_backup_is_complete(tmp_path: Path, engine: str) -> None:
             lambda: metrics(cluster).get(("cartnet_backup_overdue",)) == 0, "a backup"
         )
         cluster.stop()
-        [file] = (cluster.folder / "daily").iterdir()
+        [file] = (cluster.folder / "daily").glob("*.backup")
 
         verified = cluster.tool("backup", "--verify", str(file))
         path.write_text(path.read_text().replace("[shard:s2]\n", ""))

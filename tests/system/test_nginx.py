@@ -8,6 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from cartnet.base.limits import IMPORT_FILE_BYTES_MAX, UPLOADED_PICTURE_BYTES_MAX
+from tests.shop.pictures.photos import small
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.https import NGINX, SINGLE, certify, curl, nginx, shipped_nginx
@@ -103,7 +104,7 @@ def test_client_address(cluster: ProcessCluster, urls: tuple[str, str]) -> None:
 def test_uploads(cluster: ProcessCluster, urls: tuple[str, str]) -> None:
     """nginx lets through the largest uploads that cartnet accepts."""
     log_in(cluster, urls[1])
-    picture = b"\x89PNG\r\n\x1a\n".ljust(UPLOADED_PICTURE_BYTES_MAX, b"x")
+    picture = small(0).ljust(UPLOADED_PICTURE_BYTES_MAX, b"x")
     rows = IMPORT_FILE_BYTES_MAX // 8_192
     catalogue = b"id,name,price,stock,unused\n" + b"".join(
         (b"i%d,Item,100,1," % row).ljust(8_191, b"x") + b"\n" for row in range(rows)

@@ -14,6 +14,10 @@ from cartnet.shop.machines.tables import TABLES
 FORMAT: Final = 1
 CONTENTS: Final = "contents.json"
 PICTURES: Final = "pictures"
+"""The folder of pictures, inside a backup or beside those that share their pictures."""
+
+MISSING_PICTURES: Final = "the backup lacks pictures"
+"""The beginning of the warning that the schedule passes on from ``cartnet backup``."""
 
 UNREADABLE: Final = (
     KeyError,
@@ -51,9 +55,10 @@ class Contents(msgspec.Struct, frozen=True):
     """A backup's table of contents.
 
     :ivar made_at: when the backup was made, in Unix seconds.
-    :ivar pictures: the file names of the uploaded pictures.
+    :ivar pictures: the file names of the uploaded pictures in the archive.
     :ivar credentials: whether password hashes and API tokens are included.
     :ivar epoch: the greatest epoch of any group (see ``cartnet recover``), or 0.
+    :ivar shared_pictures: the names of those in the folder beside the archive.
     """
 
     format: int
@@ -64,6 +69,17 @@ class Contents(msgspec.Struct, frozen=True):
     groups: tuple[GroupPart, ...]
     pictures: tuple[str, ...] = ()
     epoch: int = 0
+    shared_pictures: tuple[str, ...] = ()
+
+    @property
+    def picture_count(self) -> int:
+        return len(self.pictures) + len(self.shared_pictures)
+
+
+class _Groups(msgspec.Struct):
+    """The table of contents without its long lists of pictures."""
+
+    groups: tuple[GroupPart, ...]
 
 
 def column(table: str, name: str, rows: list[list[Any]]) -> list[Any]:
@@ -81,7 +97,7 @@ def read_group_ids(archive: zipfile.ZipFile) -> dict[str, str | None]:
     The ids identify the shop, because a group that starts without its data generates a
     new id. Raises one of :data:`UNREADABLE` if the file is damaged.
     """
-    contents = msgspec.json.decode(archive.read(CONTENTS), type=Contents)
+    contents = msgspec.json.decode(archive.read(CONTENTS), type=_Groups)
     return {group.name: _read_group_id(archive, group) for group in contents.groups}
 
 

@@ -12,6 +12,7 @@ from twisted.internet.utils import getProcessOutputAndValue
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.ops.backups.folder import BackupFolder, Listing
+from cartnet.ops.backups.format import MISSING_PICTURES
 from cartnet.replication.replica.status import BackupStatus
 from cartnet.shop.orders.results import OffsetRanges
 
@@ -62,6 +63,7 @@ class BackupSchedule:
         self._listing = Listing()
         self._checked = False
         self._failure: str | None = None
+        self._command_warnings: tuple[str, ...] = ()
         self._stopped = False
         self._running: Deferred[None] | None = None
         self._sleep: Deferred[None] | None = None
@@ -76,7 +78,7 @@ class BackupSchedule:
             last_good_at=good[-1].made_at if good else None,
             last_good_file=str(good[-1].path) if good else None,
             failure=self._failure,
-            warnings=self._listing.warnings,
+            warnings=self._listing.warnings + self._command_warnings,
         )
 
     def start(self, inventory: Client) -> None:
@@ -169,18 +171,22 @@ class BackupSchedule:
         command = [
             *("-m", "cartnet", "backup", "--config", self._configuration.source),
             *("--data", str(self._configuration.data), "--running"),
-            *("--with-credentials", str(file)),
+            *("--with-credentials", "--share-pictures", str(file)),
         ]
         ended = getProcessOutputAndValue(
             sys.executable, command, env=None, reactor=self._reactor
         )
         _, errors, status = await ended.addErrback(_on_killed)
+        lines = errors.decode("utf-8", "replace").strip().splitlines()
+        messages = tuple(line.removeprefix("cartnet: ") for line in lines)
         if status:
-            # Earlier lines are progress notes or the beginning of a traceback.
-            last = errors.decode("utf-8", "replace").strip().rpartition("\n")[2]
-            raise BackupFailed(
-                last.removeprefix("cartnet: ") or f"exit status {status}"
-            )
+            # Earlier lines are warnings or the beginning of a traceback.
+            raise BackupFailed(messages[-1] if messages else f"exit status {status}")
+        self._command_warnings = tuple(
+            message for message in messages if message.startswith(MISSING_PICTURES)
+        )
+        for warning in self._command_warnings:
+            self._logger.warn("{warning}", warning=warning)
         self._logger.info("a backup was made: {file}", file=str(file))
 
     def _on_stopped(self, failure: Failure) -> None:

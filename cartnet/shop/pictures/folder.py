@@ -15,7 +15,7 @@ from cartnet.shop.pictures.names import BUCKETS, NAME, is_intact, stem_of
 from cartnet.shop.pictures.store import CHUNK_BYTES
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Iterator
     from pathlib import Path
 
 SYNC_BYTES: Final = 16 * CHUNK_BYTES
@@ -50,7 +50,12 @@ class PictureFolder:
         """Return those of the pictures that are here."""
         return [name for name in names if os.path.exists(self.file(name))]
 
-    def names(self, bucket: str) -> list[str]:
+    def names(self) -> Iterator[str]:
+        """Yield the names of all pictures."""
+        for bucket in BUCKETS:
+            yield from self.names_in(bucket)
+
+    def names_in(self, bucket: str) -> list[str]:
         """Return the sorted names of a bucket's pictures."""
         try:
             found = os.listdir(self.path / bucket)
@@ -72,16 +77,16 @@ class PictureFolder:
             return None
         known_version, digest = self._digests.get(bucket, (None, None))
         if known_version != version:
-            names = self.names(bucket)
+            names = self.names_in(bucket)
             digest = stem_of(" ".join(names).encode()) if names else None
             self._digests[bucket] = version, digest
         return digest
 
     def read(self, name: str) -> bytes | None:
-        """Return a picture, or None if it is missing or damaged."""
+        """Return a picture, or None if it is missing, unreadable or damaged."""
         try:
             data = self.file(name).read_bytes()
-        except FileNotFoundError:
+        except OSError:
             return None
         return data if is_intact(name, data) else None
 
@@ -93,6 +98,7 @@ class PictureFolder:
 
     def write(self, name: str, data: bytes) -> None:
         """Store a whole picture durably."""
+        make_folder(self.path)
         make_folder(self._incoming)
         descriptor, part = mkstemp(dir=self._incoming)
         os.close(descriptor)

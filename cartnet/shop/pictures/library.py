@@ -30,9 +30,9 @@ if TYPE_CHECKING:
 PICTURE_FETCHES_MAX: Final = 3
 """The most pictures that a console fetches from the store at once."""
 
-PICTURE_MISSES_MAX: Final = 512
-"""The most uncached pictures that a console looks for at once. Requests for further
-ones get ``overloaded``.
+PICTURE_MISSES_MAX: Final = 1_000
+"""The most requests that wait at one console for uncached pictures. Further ones
+get ``overloaded``.
 """
 
 LEGACY_POLL_SECONDS: Final = 5.0
@@ -140,7 +140,7 @@ class PictureLibrary:
         key = name if width is None else f"{width}-{name}"
         if file := await self._in_thread(self._cache.open, key):
             return file
-        if key not in self._misses and len(self._misses) >= PICTURE_MISSES_MAX:
+        if sum(map(len, self._misses.values())) >= PICTURE_MISSES_MAX:
             raise ApiError("overloaded", "too many pictures are being fetched")
         loaded: Deferred[bytes | None] = Deferred()
         waiting = self._misses.setdefault(key, [])
@@ -205,7 +205,9 @@ class PictureLibrary:
         """
         clock, names = self._environment.clock, self._legacy.names()
         count, seconds, since = 0, 0.0, clock.seconds()
-        while batch := await self._in_thread(list, islice(names, NAMES_PER_CALL_MAX)):
+        while batch := await self._in_thread(
+            lambda: [*islice(names, NAMES_PER_CALL_MAX)]
+        ):
             lacking = await self._store.lacking(batch)
             seconds += clock.seconds() - since
             for name in lacking:

@@ -122,7 +122,7 @@ class PictureReplica:
         return Names(await self._on_disk(self._folder.find, context.args.names))
 
     async def _list(self, context: RequestContext) -> object:
-        names = await self._on_disk(self._folder.names, context.args.bucket)
+        names = await self._on_disk(self._folder.names_in, context.args.bucket)
         start = bisect_right(names, context.args.after or "")
         return Names(names[start : start + NAMES_PER_CALL_MAX])
 
@@ -176,7 +176,9 @@ class PictureReplica:
             if digest == ours.get(bucket) or self._compared.get((peer, bucket)) == both:
                 continue
             missing = set(await self._peers.list_at(peer, bucket))
-            missing.difference_update(await self._on_disk(self._folder.names, bucket))
+            missing.difference_update(
+                await self._on_disk(self._folder.names_in, bucket)
+            )
             if not missing:
                 self._compared[peer, bucket] = both
             for name in sorted(missing):
@@ -201,7 +203,7 @@ class PictureReplica:
         # A replica that restarts often still checks every bucket sooner or later.
         self._environment.random.shuffle(buckets)
         for bucket in buckets:
-            for name in await self._on_disk(self._folder.names, bucket):
+            for name in await self._on_disk(self._folder.names_in, bucket):
                 seconds = await self._check(name) / PICTURE_SCRUB_BYTES_PER_SECOND
                 await pause(self._environment.clock, seconds)
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
@@ -104,13 +105,26 @@ class ReplicatedStore:
         copies = Counter(name for held in found.values() for name in held)
         return [name for name in names if copies[name] < majority(len(voters))]
 
-    async def names(self, bucket: str) -> set[str]:
+    async def names_in(self, bucket: str) -> set[str]:
         """Return the names of a bucket's pictures, from a majority or more."""
         found, errors = await _ask(
             self.members, lambda member: self.list_at(member, bucket)
         )
         self._require_majority(errors)
         return {name for held in found.values() for name in held}
+
+    async def holds_last_copy(self, member: str) -> bool:
+        """Return whether a member responds, and has a picture that no other one has."""
+        digests, _ = await _ask(self.members, self.digests_at)
+        own = digests.pop(member, {})
+        for bucket, digest in own.items():
+            if all(theirs.get(bucket) != digest for theirs in digests.values()):
+                listed, _ = await _ask(
+                    [member, *digests], partial(self.list_at, bucket=bucket)
+                )
+                if set(listed.pop(member, ())).difference(*listed.values()):
+                    return True
+        return False
 
     async def _find_holder(self, name: str, members: Sequence[str]) -> str | None:
         """Return the member that is first to report having the picture."""

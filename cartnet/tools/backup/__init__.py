@@ -7,6 +7,7 @@ The shared steps, in reading order::
     archive.py         reads and writes a backup file
     file_reader.py     reads a group's tables from replica files
     file_writer.py     writes replica files for a new cluster
+    picture_sources.py reads all pictures from folders or PostgreSQL
     database.py        reads and writes a shop in PostgreSQL
     pending_orders.py  finishes the checkouts and restocks in a copy
     allocations.py     corrects the stock allocations in a copy
@@ -16,6 +17,7 @@ The commands and their own checks::
 
     backup.py          cartnet backup
     completeness.py    checks that a backup has every shard
+    picture_references.py  finds the pictures that a backup lacks
     verification.py    cartnet backup --verify
     restore.py         cartnet restore
     live_shop.py       keeps a restore from replacing a running shop

@@ -7,6 +7,7 @@ has a checksum for each member, and the table of contents has a digest for each 
 from __future__ import annotations
 
 import os
+import re
 import zipfile
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -29,8 +30,10 @@ from cartnet.ops.errors import ToolError
 from cartnet.replication.storage import digest
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.shop.machines.tables import TABLES
-from cartnet.shop.pictures.names import NAME, stem_of
+from cartnet.shop.pictures.folder import PictureFolder
+from cartnet.shop.pictures.names import NAME, is_intact
 from cartnet.tools.backup.completeness import Coverage
+from cartnet.verification.report import count
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -41,21 +44,41 @@ EXCLUDED_TABLES: Final = frozenset({"sessions", "resets"})
 """Tables that are never backed up: their rows grant account access and are expendable.
 """
 
+SHARED_PICTURES_CHECK_DAYS: Final = 16
+"""Daily backups that share their pictures check each of them once in this many days.
+"""
+
+_PICTURE_NAME: Final = re.compile(f'"({NAME.pattern})'.encode())
+
+
+def shared_folder(backup: Path) -> PictureFolder:
+    """Return the folder in which the backups of one folder share their pictures."""
+    return PictureFolder(backup.with_name(PICTURES))
+
 
 class BackupWriter:
     """Writes the groups into a backup archive, one after another.
 
     :ivar coverage: the groups written so far, and the shards that they refer to.
+    :param shared: where to keep the pictures, if not in the archive.
     """
 
-    def __init__(self, archive: zipfile.ZipFile, *, credentials: bool) -> None:
+    def __init__(
+        self,
+        archive: zipfile.ZipFile,
+        *,
+        credentials: bool,
+        shared: PictureFolder | None = None,
+    ) -> None:
         self.epoch = 0
         self.coverage = Coverage()
         self._archive = archive
         self._credentials = credentials
         self._groups: list[GroupPart] = []
         self._file_count = 0
-        self._pictures: list[str] = []
+        self._shared = shared
+        self._pictures: set[str] = set()
+        self._mentioned_pictures: set[str] = set()
         self.begin()
 
     def begin(self) -> None:
@@ -83,7 +106,11 @@ class BackupWriter:
             kept.append((table, kept_rows))
         self._file_count += 1
         self._files.append(f"{self._file_count}.json")
-        self._archive.writestr(self._files[-1], msgspec.json.encode(kept))
+        encoded = msgspec.json.encode(kept)
+        self._archive.writestr(self._files[-1], encoded)
+        if kind == "inventory":
+            found = _PICTURE_NAME.findall(encoded)
+            self._mentioned_pictures.update(name.decode() for name, _ in found)
 
     def end(
         self, group: Group, index: int, version: int, expected: str | None = None
@@ -108,10 +135,34 @@ class BackupWriter:
         )
         self.begin()
 
-    def write_picture(self, path: Path) -> None:
+    def reuse_shared_pictures(self, now: int) -> None:
+        """Count the pictures that earlier backups have left in the shared folder.
+
+        Some are checked, so that a damaged one is eventually copied again.
+        """
+        if self._shared is None:
+            return
+        for name in self._shared.names():
+            is_due = (
+                int(name[:2], 16) + now // 86_400
+            ) % SHARED_PICTURES_CHECK_DAYS == 0
+            if not is_due or self._shared.read(name) is not None:
+                self._pictures.add(name)
+
+    def lacks_picture(self, name: str) -> bool:
+        return name not in self._pictures
+
+    def write_picture(self, name: str, data: bytes) -> None:
         """Add an item's picture without compression, since it is already compressed."""
-        self._archive.write(path, f"{PICTURES}/{path.name}", zipfile.ZIP_STORED)
-        self._pictures.append(path.name)
+        if self._shared is None:
+            self._archive.writestr(f"{PICTURES}/{name}", data, zipfile.ZIP_STORED)
+        else:
+            self._shared.write(name, data)
+        self._pictures.add(name)
+
+    def unresolved_pictures(self) -> set[str]:
+        """Return the picture names in the inventory's rows that have no picture."""
+        return self._mentioned_pictures - self._pictures
 
     def _redact(self, table: str, row: list[Any], kind: Kind) -> list[Any] | None:
         """Return the row with its secrets removed, or None to omit the whole row."""
@@ -125,6 +176,7 @@ class BackupWriter:
 
     def finish(self, cluster: str, made_at: int) -> Contents:
         """Write the table of contents, without which the backup is invalid."""
+        pictures = tuple(sorted(self._pictures))
         contents = Contents(
             FORMAT,
             __version__,
@@ -132,8 +184,9 @@ class BackupWriter:
             made_at,
             self._credentials,
             tuple(self._groups),
-            tuple(self._pictures),
+            () if self._shared else pictures,
             self.epoch,
+            pictures if self._shared else (),
         )
         self._archive.writestr(CONTENTS, msgspec.json.encode(contents))
         return contents
@@ -176,11 +229,13 @@ class BackupReader:
     """Reads a backup archive and verifies what it reads.
 
     :ivar contents: the backup's table of contents.
+    :ivar lost_pictures: the shared pictures that :meth:`pictures` could not read.
     """
 
     def __init__(self, path: Path, archive: zipfile.ZipFile) -> None:
         self._path = path
         self._archive = archive
+        self.lost_pictures: list[str] = []
         self.contents = self._read(CONTENTS, Contents)
         newest = max((each.version for each in self.contents.groups), default=0)
         if self.contents.format > FORMAT or newest > versions.NEWEST:
@@ -203,16 +258,40 @@ class BackupReader:
         if digest.to_hex(total) != group.digest:
             raise self._damaged(group.name)
 
-    def picture(self, name: str) -> bytes:
-        """Return the bytes of a picture.
+    def pictures(self) -> Iterator[tuple[str, bytes]]:
+        """Yield each picture with its name.
 
-        :raises ToolError: if they do not match the content hash in its name.
+        :raises ToolError: if one in the archive is damaged, or if the backup was
+            separated from its shared folder.
         """
+        for name in self.contents.pictures:
+            yield name, self._picture(name)
+        shared = shared_folder(self._path)
+        if self.contents.shared_pictures and not shared.path.is_dir():
+            raise ToolError(
+                f"{self._path} keeps its pictures in {shared.path}, which is missing: "
+                "copy that folder too, or create it empty to do without the pictures"
+            )
+        for name in self.contents.shared_pictures:
+            if NAME.fullmatch(name) and (data := shared.read(name)):
+                yield name, data
+            else:
+                self.lost_pictures.append(name)
+
+    def describe_lost_pictures(self) -> str:
+        """Describe :attr:`lost_pictures`, which must not be empty."""
+        return (
+            f"{shared_folder(self._path).path} lacks an intact copy of "
+            f"{count(len(self.lost_pictures), 'picture')}, such as "
+            f"{self.lost_pictures[0]}"
+        )
+
+    def _picture(self, name: str) -> bytes:
         try:
             data = self._archive.read(f"{PICTURES}/{name}")
         except UNREADABLE:
             raise self._damaged(name) from None
-        if not NAME.fullmatch(name) or not name.startswith(stem_of(data)):
+        if not NAME.fullmatch(name) or not is_intact(name, data):
             raise self._damaged(name)
         return data
 

@@ -27,10 +27,13 @@ from cartnet.replication.replica.backup_source import CopyInfo, CopyStatus
 from cartnet.replication.storage import owner
 from cartnet.server import command_reactor
 from cartnet.server.clients import group_clients
+from cartnet.server.pictures import connect_to_replicas
 from cartnet.shop.api.missing_shards import describe_missing, shards_with_files
-from cartnet.shop.pictures.names import NAME
-from cartnet.tools.backup.archive import BackupWriter, create_archive
+from cartnet.shop.pictures.names import BUCKETS
+from cartnet.tools.backup.archive import BackupWriter, create_archive, shared_folder
 from cartnet.tools.backup.file_reader import open_group
+from cartnet.tools.backup.picture_references import describe_missing_pictures
+from cartnet.tools.backup.picture_sources import read_pictures, replica_folders
 from cartnet.tools.backup.working_copy import (
     TableStore,
     groups_in_copy_order,
@@ -47,6 +50,8 @@ if TYPE_CHECKING:
     from cartnet.replication.client.group import GroupClient
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.objects.layout import Table
+    from cartnet.shop.pictures.replicated_store import ReplicatedStore
+    from cartnet.tools.backup.picture_sources import PictureSource
     from cartnet.verification.report import Progress
 
 POLL_SECONDS: Final = 0.1
@@ -75,11 +80,14 @@ def run(
     *,
     credentials: bool,
     files: bool = False,
+    share_pictures: bool = False,
 ) -> str:
     """Write a backup of the shop, and return a summary of its contents.
 
-    :param warn: called with warnings about an unavailable group, and about orders that
-        belong to no shard.
+    :param warn: called with warnings about an unavailable group, orders that belong
+        to no shard, and pictures that cannot be found.
+    :param share_pictures: keep the pictures in a folder beside the backup, where only
+        new ones are added.
     :param files: read the files in the data folder instead of querying the replicas.
     :param credentials: include password hashes and API tokens.
     :raises ToolError: if no backup was written.
@@ -88,7 +96,8 @@ def run(
     if configuration.engine is None:
         _require_configured(shards_with_files(configuration.data), configuration)
     with create_archive(path) as archive:
-        writer = BackupWriter(archive, credentials=credentials)
+        shared = shared_folder(path) if share_pictures else None
+        writer = BackupWriter(archive, credentials=credentials, shared=shared)
         if files:
             made_at = _copy_files(configuration, writer, progress)
         elif configuration.engine is not None:
@@ -102,13 +111,15 @@ def run(
         _require_configured(writer.coverage.home_shards, configuration)
         for warning in writer.coverage.check():
             warn(warning)
-        for picture in _pictures(configuration.picture_folder):
-            writer.write_picture(picture)
         contents = writer.finish(topology.cluster, made_at)
+    if missing := describe_missing_pictures(
+        path, topology, writer.unresolved_pictures()
+    ):
+        warn(missing)
     rows = sum(each.rows for each in contents.groups)
     return (
         f"{count(len(contents.groups), 'group')}, {count(rows, 'row')},"
-        f" {count(len(contents.pictures), 'uploaded picture')}"
+        f" {count(contents.picture_count, 'uploaded picture')}"
     )
 
 
@@ -122,11 +133,11 @@ def _require_configured(shards: set[str], configuration: Configuration) -> None:
         )
 
 
-def _pictures(folder: Path) -> list[Path]:
-    """Return the uploaded pictures that are stored on this host."""
-    if not folder.is_dir():
-        return []
-    return sorted(path for path in folder.iterdir() if NAME.fullmatch(path.name))
+def _copy_pictures(
+    configuration: Configuration, sources: Iterable[PictureSource], writer: BackupWriter
+) -> None:
+    for name, data in read_pictures(configuration, sources, writer.lacks_picture):
+        writer.write_picture(name, data)
 
 
 # --- From running replicas -----------------------------------------------------------
@@ -143,6 +154,7 @@ async def _copy_cluster(
     environment = command_reactor.client_environment(configuration, reactor, membership)
     clients = group_clients(configuration, environment, "backup", membership=membership)
     discovery = Discovery(membership, clients, environment.clock)
+    pictures = connect_to_replicas("backup", configuration, environment, membership)
     discovery.start()
     try:
         if not await _is_any_replica_up(clients.values()):
@@ -155,6 +167,11 @@ async def _copy_cluster(
             await _copy_group(
                 environment, clients[group.name], group, writer, progress, warn
             )
+        # Pictures come last, so that every picture of the saved items exists by now.
+        made_at = int(environment.wall())
+        writer.reuse_shared_pictures(made_at)
+        await _fetch_pictures(environment, pictures, writer, progress)
+        _copy_pictures(configuration, (), writer)
         reports = (
             membership.latest_report(group.name)
             for group in configuration.topology.groups
@@ -162,9 +179,10 @@ async def _copy_cluster(
         writer.epoch = max((report.epoch for report in reports if report), default=0)
     finally:
         discovery.stop()
+        pictures.stop()
         for client in clients.values():
             client.stop()
-    return int(environment.wall())
+    return made_at
 
 
 async def _is_any_replica_up(clients: Iterable[GroupClient]) -> bool:
@@ -222,6 +240,32 @@ async def _copy_group(
         return
 
 
+async def _fetch_pictures(
+    environment: Environment,
+    store: ReplicatedStore,
+    writer: BackupWriter,
+    progress: Progress,
+) -> None:
+    clock, buckets = environment.clock, list(BUCKETS)
+    deadline = clock.seconds() + RETRY_SECONDS_MAX
+    while buckets:
+        progress(f"copying pictures, {100 - 100 * len(buckets) // len(BUCKETS)} %")
+        try:
+            for name in filter(writer.lacks_picture, await store.names_in(buckets[-1])):
+                if data := await store.get(name):
+                    writer.write_picture(name, data)
+                    deadline = clock.seconds() + RETRY_SECONDS_MAX
+        except ApiError as error:
+            if clock.seconds() > deadline:
+                raise ToolError(
+                    f"the pictures cannot be copied: {error.message}"
+                ) from None
+            await deferLater(clock, POLL_SECONDS)
+        else:
+            buckets.pop()
+            deadline = clock.seconds() + RETRY_SECONDS_MAX
+
+
 async def _wait_for_copy(
     environment: Environment, client: GroupClient, copy: str
 ) -> CopyInfo:
@@ -246,7 +290,10 @@ def _copy_database(url: str, configuration: Configuration, writer: BackupWriter)
         _require_configured(database.shards(), configuration)
         for group in groups_in_copy_order(topology):
             _write(database.group(group.name), group, writer)
-        return database.now()
+        made_at = database.now()
+        writer.reuse_shared_pictures(made_at)
+        _copy_pictures(configuration, [database.pictures], writer)
+        return made_at
 
 
 def _copy_files(
@@ -265,6 +312,8 @@ def _copy_files(
             _write(copy, group, writer)
             writer.epoch = max(writer.epoch, owner.epoch(owner.read(copy.cursor)))
             times |= copy.column("SELECT log_time - ahead FROM machine")
+    writer.reuse_shared_pictures(max(times))
+    _copy_pictures(configuration, replica_folders(configuration), writer)
     return max(times)
 
 

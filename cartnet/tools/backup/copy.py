@@ -12,10 +12,11 @@ from cartnet.tools.backup.database import database_destination, open_shop, read_
 from cartnet.tools.backup.file_reader import read_files
 from cartnet.tools.backup.file_writer import file_destination
 from cartnet.tools.backup.pending_orders import rebuild_counters, settle_orders
+from cartnet.tools.backup.picture_sources import read_pictures, replica_folders
 from cartnet.tools.backup.pipeline import transfer_shop
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
+    from collections.abc import Callable, Iterable, Iterator
     from pathlib import Path
 
     from cartnet.config.configuration import Configuration
@@ -39,7 +40,10 @@ def into_database(configuration: Configuration, url: str, progress: Progress) ->
         return settle_orders(shop, configuration.shop.terms)
 
     topology = _replica_topology(configuration)
-    with database_destination(url, topology, progress, "cartnet-copy-") as destination:
+    pictures = read_pictures(configuration, replica_folders(configuration))
+    with database_destination(
+        url, topology, progress, "cartnet-copy-", pictures
+    ) as destination:
         files = find_replica_files(configuration)
         read = partial(read_files, configuration, files, progress)
         summary = transfer_shop(topology, read, settle, destination)
@@ -61,8 +65,13 @@ def into_files(
     # Connect first, so that a wrong URL fails before the data folder is created.
     with open_shop(url, topology) as database:
         now, is_running = database.now(), database.is_in_use()
+
+    def pictures() -> Iterator[tuple[str, bytes]]:
+        with open_shop(url, topology) as database:
+            yield from read_pictures(configuration, [database.pictures])
+
     with file_destination(
-        configuration, progress, token_bytes, "copying-", now=now
+        configuration, progress, token_bytes, "copying-", now=now, pictures=pictures()
     ) as destination:
         read = partial(read_database, url, progress)
         summary = transfer_shop(topology, read, rebuild_counters, destination)

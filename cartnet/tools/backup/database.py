@@ -71,23 +71,32 @@ def read_database(url: str, progress: Progress, shop: ShopCopy) -> None:
 
 @contextmanager
 def database_destination(
-    url: str, topology: Topology, progress: Progress, prefix: str
+    url: str,
+    topology: Topology,
+    progress: Progress,
+    prefix: str,
+    pictures: Iterable[tuple[str, bytes]],
 ) -> Iterator[Destination]:
     """Yield a destination that writes a shop to a database in one transaction.
 
     The shop must have no pending orders, because PostgreSQL cannot finish them.
 
     :param prefix: the beginning of the temporary folder's name.
+    :param pictures: the shop's pictures, with their names.
     :raises ToolError: if the database already has a shop.
     """
     # Check now, to fail before the slow steps. The write checks again.
     with _connect(url, writes=True) as database:
         _require_no_shop(database, topology)
     with writing_to(gettempdir()), TemporaryDirectory(prefix=prefix) as folder:
-        yield Destination(Path(folder), lambda shop: _write(shop, url, progress))
+        yield Destination(
+            Path(folder), lambda shop: _write(shop, url, progress, pictures)
+        )
 
 
-def _write(shop: ShopCopy, url: str, progress: Progress) -> None:
+def _write(
+    shop: ShopCopy, url: str, progress: Progress, pictures: Iterable[tuple[str, bytes]]
+) -> None:
     with _connect(url, writes=True) as database:
         _require_no_shop(database, shop.topology)
         database.create(shop.topology)
@@ -97,6 +106,8 @@ def _write(shop: ShopCopy, url: str, progress: Progress) -> None:
             tables = database.group(name)
             _copy_tables(copy.group, copy, tables, progress)
             tables.resume_indexes_after(copy.index)
+        progress("copying the pictures")
+        database.pictures.write(pictures)
         counters = shop.inventory.objects.get(InventoryCountersRow, 1)
         if counters is not None:
             inventory = database.group(shop.topology.inventory.name)

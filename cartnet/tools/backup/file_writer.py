@@ -6,6 +6,7 @@ The files describe a group that has already been bootstrapped.
 from __future__ import annotations
 
 import importlib
+import os
 import shutil
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
@@ -27,15 +28,16 @@ from cartnet.replication.storage import (
     schema,
 )
 from cartnet.replication.storage.database import choose_library
-from cartnet.replication.storage.folders import sync_folder
+from cartnet.replication.storage.folders import make_folder, sync_folder
 from cartnet.replication.storage.owner import FILE_ID_BYTES, Owner, StartError
 from cartnet.shop.machines.factory import machine_for
+from cartnet.tools.backup.picture_sources import replica_folders
 from cartnet.tools.backup.pipeline import Destination
 from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 from cartnet.verification.offline.files import PARTS
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable, Iterable, Iterator
 
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group
@@ -70,6 +72,7 @@ def file_destination(
     *,
     now: int,
     source_epoch: int = 0,
+    pictures: Iterable[tuple[str, bytes]] = (),
 ) -> Iterator[Destination]:
     """Yield a destination that creates the files of all replicas in the data folder.
 
@@ -79,6 +82,7 @@ def file_destination(
     :param prefix: the beginning of the temporary folder's name.
     :param now: the current time in Unix seconds.
     :param source_epoch: the greatest epoch recorded in the shop's source.
+    :param pictures: the shop's pictures, with their names.
     :raises ToolError: if a file already exists, or another process holds its lock.
     """
     data = configuration.data
@@ -94,9 +98,40 @@ def file_destination(
     with (
         writing_to(data),
         _reserve_replica_files(configuration),
+        _write_pictures(configuration, pictures, progress),
         TemporaryDirectory(prefix=prefix, dir=data) as folder,
     ):
         yield Destination(Path(folder), write)
+
+
+@contextmanager
+def _write_pictures(
+    configuration: Configuration,
+    pictures: Iterable[tuple[str, bytes]],
+    progress: Progress,
+) -> Iterator[None]:
+    """Give each inventory replica the pictures.
+
+    If the block fails, the folders that this created are deleted again.
+    """
+    folders, is_written = replica_folders(configuration), False
+    with ExitStack() as undo:
+        for folder in folders:
+            if not folder.path.exists():
+                undo.callback(shutil.rmtree, folder.path, ignore_errors=True)
+        for number, (name, data) in enumerate(pictures, start=1):
+            progress(f"copying picture {number:,}")
+            for folder in folders:
+                with writing_to(folder.path):
+                    if folder.read(name) is None:
+                        make_folder(folder.path)
+                        folder.file(name).parent.mkdir(exist_ok=True)
+                        folder.file(name).write_bytes(data)
+                        is_written = True
+        if is_written:
+            os.sync()  # Far quicker than a sync for each file.
+        yield
+        undo.pop_all()
 
 
 def add_empty_group(

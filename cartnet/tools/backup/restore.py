@@ -8,8 +8,7 @@ number), which shuts out the former cluster's replicas.
 
 from __future__ import annotations
 
-import os
-from contextlib import AbstractContextManager, ExitStack, contextmanager
+from contextlib import AbstractContextManager
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -18,23 +17,22 @@ from cartnet.base import versions
 from cartnet.ops.errors import ToolError
 from cartnet.replication.objects import group as groups
 from cartnet.replication.storage import apply, digest
-from cartnet.replication.storage.folders import sync_folder
 from cartnet.tools.backup.archive import open_backup
 from cartnet.tools.backup.file_writer import (
     add_empty_group,
     file_destination,
-    writing_to,
 )
 from cartnet.tools.backup.pipeline import Destination, transfer_shop
 from cartnet.tools.backup.reconcile import after_restore
 from cartnet.tools.backup.working_copy import tables_of
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable, Iterable
 
     from cartnet.base.environment import Cursor
     from cartnet.config.configuration import Configuration
     from cartnet.ops.backups.format import GroupPart
+    from cartnet.replication.cluster.topology import Group
     from cartnet.tools.backup.archive import BackupReader
     from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
     from cartnet.verification.report import Progress
@@ -69,6 +67,8 @@ def restore(
     progress: Progress,
     token_bytes: Callable[[int], bytes],
     now: int,
+    *,
+    with_pictures: bool = True,
 ) -> str:
     """Restore a backup, and return a report for the operator.
 
@@ -92,13 +92,13 @@ def restore(
             )
 
         read = partial(_read_backup, backup, now, progress)
-        with (
-            _destination(
-                configuration, progress, token_bytes, now, contents.epoch
-            ) as destination,
-            _pictures(backup, configuration.picture_folder),
-        ):
+        pictures = backup.pictures() if with_pictures else ()
+        with _destination(
+            configuration, progress, token_bytes, now, contents.epoch, pictures
+        ) as destination:
             report = transfer_shop(configuration.topology, read, reconcile, destination)
+    if backup.lost_pictures:
+        report += f"\nWarning: {backup.describe_lost_pictures()}."
     report += LOGGED_OUT_NOTE
     if not contents.credentials:
         report += NO_CREDENTIALS_NOTE
@@ -117,6 +117,7 @@ def _destination(
     token_bytes: Callable[[int], bytes],
     now: int,
     epoch: int,
+    pictures: Iterable[tuple[str, bytes]],
 ) -> AbstractContextManager[Destination]:
     """Return the data folder or the database, whichever is configured."""
     if configuration.engine is None:
@@ -127,6 +128,7 @@ def _destination(
             "restoring-",
             now=now,
             source_epoch=epoch,
+            pictures=pictures,
         )
     try:
         from cartnet.tools.backup.database import database_destination
@@ -136,31 +138,12 @@ def _destination(
             "install '.[postgresql]' in cartnet's source directory"
         ) from None
     return database_destination(
-        configuration.engine, configuration.topology, progress, "cartnet-restore-"
+        configuration.engine,
+        configuration.topology,
+        progress,
+        "cartnet-restore-",
+        pictures,
     )
-
-
-@contextmanager
-def _pictures(backup: BackupReader, folder: Path) -> Iterator[None]:
-    """Restore the pictures missing from ``folder``; undo that if the restore fails."""
-    with ExitStack() as undo:
-        with writing_to(folder):
-            for name in backup.contents.pictures:
-                data, path = backup.picture(name), folder / name
-                if path.exists() and path.read_bytes() == data:
-                    continue
-                if not folder.exists():
-                    folder.mkdir(parents=True)
-                    undo.callback(folder.rmdir)
-                undo.callback(path.unlink, missing_ok=True)
-                with path.open("wb") as file:
-                    file.write(data)
-                    file.flush()
-                    os.fsync(file.fileno())
-            if backup.contents.pictures:
-                sync_folder(folder)
-        yield
-        undo.pop_all()
 
 
 def _require_same_groups(backup: BackupReader, configuration: Configuration) -> None:
@@ -178,13 +161,17 @@ def _read_backup(
     backup: BackupReader, now: int, progress: Progress, shop: ShopCopy
 ) -> None:
     """Add a copy of each group in the backup to ``shop``."""
-    parts = {part.name: part for part in backup.contents.groups}
     for group in shop.topology.groups:
         progress(f"restoring {group.name}")
-        part = parts[group.name]
-        copy = add_empty_group(shop, group, part.version)
-        _fill(copy, backup, part)
-        groups.advance(copy.objects, now)
+        groups.advance(load_group(backup, shop, group).objects, now)
+
+
+def load_group(backup: BackupReader, shop: ShopCopy, group: Group) -> GroupCopy:
+    """Add a copy of one of the backup's groups to ``shop``, and return it."""
+    (part,) = (each for each in backup.contents.groups if each.name == group.name)
+    copy = add_empty_group(shop, group, part.version)
+    _fill(copy, backup, part)
+    return copy
 
 
 def _fill(copy: GroupCopy, backup: BackupReader, part: GroupPart) -> None:

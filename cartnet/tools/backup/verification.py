@@ -8,6 +8,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
 from cartnet.config.configuration import Configuration
+from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
 from cartnet.tools.backup.archive import open_backup
 from cartnet.tools.backup.completeness import Coverage
@@ -42,15 +43,21 @@ def verify(
             for table, rows in backup.rows(group):
                 coverage.add_rows(table, rows)
             coverage.end_group(group.name)
+        progress("reading the pictures")
+        for _ in backup.pictures():
+            pass
+        if backup.lost_pictures:
+            raise ToolError(backup.describe_lost_pictures())
     for warning in coverage.check():
         warn(warning)
     with TemporaryDirectory(prefix="cartnet-verify-") as folder:
         trial = Configuration(_topology(contents), data=Path(folder))
-        summary = restore(trial, path, progress, token_bytes, now).partition("\n")[0]
+        report = restore(trial, path, progress, token_bytes, now, with_pictures=False)
+    summary = report.partition("\n")[0]
     made_at = datetime.fromtimestamp(contents.made_at, UTC)
     return [
         f"{path} can be restored: {summary},"
-        f" {count(len(contents.pictures), 'uploaded picture')}",
+        f" {count(contents.picture_count, 'uploaded picture')}",
         f"made {made_at:%Y-%m-%d %H:%M:%S} UTC by cartnet {contents.release},"
         f" {'with' if contents.credentials else 'without'} credentials;"
         f" cluster {contents.cluster},"

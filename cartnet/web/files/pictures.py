@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from typing import TYPE_CHECKING, BinaryIO, Final
+from typing import TYPE_CHECKING, BinaryIO, Final, cast
 
 import msgspec
 
@@ -97,7 +97,7 @@ class PictureHandlers:
             return b""
 
     async def _stream(self, request: HttpRequest, file: BinaryIO) -> None:
-        if request.channel is None:
+        if cast("object", request.channel) is None:
             return  # The client has disconnected.
         stream = ResponseStream(request)
         try:

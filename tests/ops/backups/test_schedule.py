@@ -18,6 +18,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base import versions
 from cartnet.config.configuration import Backups, Configuration
 from cartnet.ops.backups import schedule
+from cartnet.ops.backups.format import MISSING_PICTURES
 from cartnet.replication.replica.status import BackupStatus
 from cartnet.tools.backup.archive import BackupWriter, create_archive
 from tests.shop.memory import counting_bytes, memory_seams
@@ -145,6 +146,18 @@ class ScheduleTests(SynchronousTestCase):
         self.clock.advance(schedule.CHECK_SECONDS)
 
         self.assertEqual(len(self.files()), 1)
+
+    def test_missing_pictures(self) -> None:
+        """The command's warning about missing pictures reaches the status."""
+        warning = f"{MISSING_PICTURES} that items use"
+        errors = f"cartnet: waiting for it\ncartnet: {warning}\n".encode()
+        self.outcome = succeed((b"", errors, 0))
+        self.task.on_elected()
+        self.assertEqual(self.status().warnings, (warning,))
+
+        self.clock.advance(schedule.CHECK_SECONDS)
+
+        self.assertEqual(self.status().warnings, ())
 
     def test_unusable_folder(self) -> None:
         self.folder.write_text("a file")

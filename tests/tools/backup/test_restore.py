@@ -27,6 +27,7 @@ from cartnet.shop.checkout.commands import Restock
 from cartnet.shop.orders.commands import AssignOffsets
 from cartnet.shop.pictures.names import stem_of
 from cartnet.tools.backup.archive import BackupWriter, create_archive
+from cartnet.tools.backup.picture_sources import replica_folders
 from cartnet.tools.backup.restore import restore
 from cartnet.tools.backup.working_copy import groups_in_copy_order
 from cartnet.verification.offline import check
@@ -229,17 +230,17 @@ class RestoreTests(SynchronousTestCase):
         """Uploaded pictures are restored."""
         data = b"\x89PNG\r\n\x1a\n and so on"
         name = f"{stem_of(data)}.png"
-        (self.folder / name).write_bytes(data)
         with create_archive(self.backup) as archive:
             writer = BackupWriter(archive, credentials=True)
             for group in groups_in_copy_order(topology()):
                 self.copy(group, writer)
-            writer.write_picture(self.folder / name)
+            writer.write_picture(name, data)
             writer.finish("demo", NOW)
 
         self.restore()
 
-        self.assertEqual((self.target.picture_folder / name).read_bytes(), data)
+        for folder in replica_folders(self.target):
+            self.assertEqual(folder.read(name), data)
 
     def test_damaged(self) -> None:
         """A flipped bit in any archive member is detected, and so is truncation."""
