@@ -40,7 +40,7 @@ class LiveCheckTests(SynchronousTestCase):
         """Check that no cart lines or sessions remain. Accounts and orders may."""
         for group in ("s1", "s2", "it"):
             cluster.wait_until_caught_up(group)
-        for path in sorted((cluster.folder / "db").glob("*.db")):
+        for path in sorted((cluster.folder / "db").glob("*[0-9].db")):
             for table in ("cart_lines", "sessions"):
                 eventually(
                     lambda path=path, table=table: not self.rows(path, table),

@@ -59,7 +59,7 @@ _AS_LETTERS: Final = {
 """Maps ASCII punctuation to its full-width forms, which FTS5 treats as letters."""
 
 _DAMAGE: Final = re.compile(
-    "malformed|corrupt|not a database|no such (table|column)|disk I/O|unable to open"
+    "malformed|corrupt|not a database|no such (table|column)|disk|unable to open"
     "|vtable constructor|file format|not decode"
 )
 """Matches the errors of a query that are the fault of the file, not of the query."""

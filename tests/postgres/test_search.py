@@ -1,0 +1,73 @@
+"""The search index in PostgreSQL."""
+
+from __future__ import annotations
+
+from random import Random
+
+import pytest
+from twisted.internet.defer import Deferred, gatherResults
+from twisted.logger import Logger
+
+from cartnet.config.shop import Terms
+from cartnet.postgres.search_index import DatabaseIndex
+from cartnet.shop.catalogue.commands import StagedItem
+from tests.postgres.server import Server
+from tests.postgres.shop import DatabaseShop
+from tests.shop.search import model
+from tests.shop.search.harness import ModelCase, Searcher
+
+TRIGRAM_INDEXES = "SELECT count(*) FROM pg_indexes WHERE indexdef LIKE '%trgm%'"
+
+
+class DatabaseIndexTests(ModelCase):
+    @pytest.fixture(autouse=True)
+    def _database(self, server: Server, engine: str) -> None:
+        self.server, self.engine = server, engine
+
+    def sql(self, text: str) -> str:
+        return self.server.sql(text, self.engine.rpartition("/")[2]).strip()
+
+    async def start(self) -> Searcher:
+        """Start another process."""
+        shop = DatabaseShop(self.engine, Terms(payment_seconds=3_600))
+        self.addCleanup(shop.pool.stop)
+        await shop.open()
+        searcher = Searcher(shop.groups["it"], DatabaseIndex(shop.pool, "it", Logger()))
+        self.addCleanup(searcher.indexer.stop)
+        return searcher
+
+    @pytest.mark.standard
+    async def test_answers_match_the_model(self) -> None:
+        await self.run_model(await self.start(), seed=3, rounds=4)
+        self.assertEqual(self.sql(TRIGRAM_INDEXES), "2")
+
+    async def test_answers_match_the_model_without_the_extension(self) -> None:
+        """The role owns the inventory's schema, but may not create an extension."""
+        await self.start()
+        self.sql(
+            "CREATE ROLE searcher LOGIN; GRANT ALL ON SCHEMA it, lb, s1, s2 TO searcher;"
+            " GRANT ALL ON ALL TABLES IN SCHEMA it, lb, s1, s2 TO searcher;"
+            " GRANT ALL ON ALL SEQUENCES IN SCHEMA it, lb, s1, s2 TO searcher"
+        )
+        self.engine = self.engine.replace("postgres@", "searcher@")
+        await self.run_model(await self.start(), seed=4, rounds=12)
+        self.assertEqual(self.sql(TRIGRAM_INDEXES), "0")
+
+    async def test_processes_take_turns(self) -> None:
+        self.shrink_limits()
+        random = Random(5)
+        searchers = [await self.start() for _ in range(3)]
+        staged = [StagedItem(f"i{n}", **model.random_fields(random)) for n in range(90)]
+        await searchers[0].import_items(staged, replace=True)
+        await gatherResults([Deferred.fromCoroutine(s.settle()) for s in searchers])
+        await self.compare(searchers[1], random)
+        lines = [line for each in searchers for line in each.log]
+        self.assertEqual(lines, ["the search index is ready"])
+
+    async def test_dropped_tables_are_rebuilt(self) -> None:
+        searcher = await self.start()
+        for table in ("search_state", "search_products"):
+            await searcher.settle()
+            self.sql(f"DROP TABLE it.{table}")
+            await searcher.settle()
+            self.assertEqual(await searcher.ids(text="item"), ["A", "B", "C"])

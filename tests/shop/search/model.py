@@ -1,0 +1,174 @@
+"""A brute-force model of search, and random catalogues and searches to compare it on."""
+
+from __future__ import annotations
+
+from collections import Counter
+from random import Random
+from typing import Any
+
+from cartnet.shop.search.text import fold, name_key, option_key
+
+Item = dict[str, Any]
+
+WORDS = [
+    *("Café", "cafe", "Gartenstuhl", "Stuhl", "Straße", "STRASSE", "椅子", "木製椅子"),
+    *("50%", "a_b", "axb", '12"', "O'Neil", "AND", "NEAR(a", "x*", "-b", "c:\\d", "^"),
+    *("9", "10", "0000", "000", "title", "{tokens}:", "🙂", "Ⅻ", "abcab"),
+]
+SEARCHES = [
+    *WORDS,
+    *("stuhl", "strasse", "椅", "%", "_", '"', "'", "\\", "*", "a", "ca", "OR", "NOT"),
+    *("sku-1", "SKU-12", "SKU-3", "garden", "xl", "bcabc", "late", "nothing", "\u00ad"),
+]
+CATEGORIES = [
+    *("", "Garden", "Garden > Chairs", "Garden > Chairs > 50%", "Garden > Tools"),
+    *("Garden 2", "Gardens", "garden", "G_rden", "家具 > 椅子"),
+]
+GROUPS = ["", "", "", "Shirt", "shirt", "Stuhl 9", "Stuhl 10", "SKU-3"]
+OPTIONS = ["", "S", "M", "XL", "500 g", "1 kg", "Blue, S"]
+
+
+def random_fields(random: Random) -> Item:
+    """Return a value for every field of an item that a search depends on."""
+    early, late = (" ".join(random.choices(WORDS, k=2)) for _ in range(2))
+    return {
+        "name": " ".join(random.choices(WORDS, k=random.randint(1, 2))),
+        "price": random.choice([0, 5, 5, 70, 900, 10**15]),
+        "stock": random.choice([0, 0, 1, 5, 40]),
+        "description": random.choice(["", early, f"{early:<200}late {late}"]),
+        "category": random.choice(CATEGORIES),
+        "picture": random.choice(["", "", f"p{random.randrange(99)}.png"]),
+        "hidden": random.random() < 0.2,
+        "group": random.choice([*GROUPS, f"G{random.randrange(20)}"]),
+        "option": random.choice(OPTIONS),
+        "track_stock": random.random() < 0.9,
+    }
+
+
+def random_search(random: Random) -> dict[str, Any]:
+    """Return arguments for ``find_items``."""
+    choices: dict[str, tuple[float, Any]] = {
+        "text": (0.7, " ".join(random.choices(SEARCHES, k=random.choice([1, 1, 2])))),
+        "category": (0.3, random.choice(CATEGORIES)),
+        "group": (0.1, random.choice(GROUPS)),
+        "in_stock": (0.3, True),
+        "sort": (0.6, random.choice(["relevance", "name", "price", "-price"])),
+        "ungrouped": (0.2, True),
+        "all": (0.3, True),
+    }
+    args = {name: value for name, (p, value) in choices.items() if random.random() < p}
+    if args.get("all") and random.random() < 0.5:
+        args |= random.choice([{"hidden": True}, {"max_stock": 1}])
+    return args
+
+
+def _standing(item: Item) -> tuple[Any, ...]:
+    return item.get("hidden", False), not item["stock"], item["price"], item["id"]
+
+
+def _contains(item: Item, text: str, *fields: str) -> bool:
+    found = fold(" ".join(item.get(name, "")[:200] for name in fields))
+    return all(word in found for word in fold(text).split())
+
+
+def _is_in(item: Item, category: str) -> bool:
+    return f"{item.get('category')} > ".startswith(f"{category} > ")
+
+
+def _is_watched(item: Item) -> bool:
+    return not item.get("hidden") and item.get("track_stock", True)
+
+
+def _without_description(item: Item) -> Item:
+    return {name: value for name, value in item.items() if name != "description"}
+
+
+def _products(items: list[Item]) -> dict[str, list[Item]]:
+    products: dict[str, list[Item]] = {}
+    for item in items:
+        key = f"g{item['group']}" if "group" in item else f"i{item['id']}"
+        products.setdefault(key, []).append(item)
+    return products
+
+
+def find(items: list[Item], args: dict[str, Any]) -> list[Item]:
+    """Return the results of all pages of ``find_items``."""
+    text, sort = args.get("text", ""), args.get("sort", "relevance")
+    lists_variants = args.get("group") or args.get("ungrouped")
+    everything = ("name", "id", "group", "option", "category", "description")
+
+    def matches(item: Item) -> bool:
+        return (
+            _contains(item, text, *everything)
+            and (not args.get("category") or _is_in(item, args["category"]))
+            and (not args.get("group") or item.get("group") == args["group"])
+            and (not args.get("hidden") or item.get("hidden", False))
+            and ("max_stock" not in args or (_is_watched(item) and item["stock"] <= 1))
+            and not (lists_variants and args.get("in_stock") and not item["stock"])
+        )
+
+    results = []
+    shown = [item for item in items if args.get("all") or not item.get("hidden")]
+    for key, variants in _products(shown).items():
+        found = [item for item in variants if matches(item)]
+        first = min(variants, key=_standing)
+        if not found or (
+            args.get("in_stock") and not (lists_variants or first["stock"])
+        ):
+            continue
+        exact = [item for item in found if item["id"] == text]
+        in_title = any(_contains(item, text, "name", "group") for item in found)
+        rank = (not exact, not (exact or in_title)) if sort == "relevance" else ()
+        name = name_key(first.get("group") or first["name"])
+        if lists_variants:
+            found.sort(
+                key=lambda i: (option_key(i.get("option") or i["name"]), i["id"])
+            )
+        else:
+            found = [_as_product(exact[0] if exact else first, variants)]
+        results.append(
+            ((rank, first["price"] if "price" in sort else name, key), found)
+        )
+    results.sort(key=lambda result: result[0], reverse=sort == "-price")
+    return [_without_description(item) for _, found in results for item in found]
+
+
+def _as_product(item: Item, variants: list[Item]) -> Item:
+    if len(variants) == 1:
+        return item
+    by_id = sorted(variants, key=lambda each: each["id"])
+    pictures = [{"picture": each["picture"]} for each in by_id if "picture" in each]
+    return {
+        **(pictures[0] if pictures else {}),
+        **item,
+        "variants": len(variants),
+        "price_max": max(each["price"] for each in variants),
+        "group_stock": sum(each["stock"] for each in variants),
+        "variant_ids": [each["id"] for each in by_id],
+    }
+
+
+def categories(items: list[Item], *, hidden: bool) -> dict[str, tuple[int, int]]:
+    """Return each category's numbers of products and of children."""
+    shown = [item for item in items if hidden or not item.get("hidden")]
+    counts = Counter(
+        path
+        for variants in _products(shown).values()
+        for path in {*CATEGORIES, "家具"}
+        if any(_is_in(item, path) for item in variants)
+    )
+    children = Counter(path.rpartition(" > ")[0] for path in counts)
+    return {path: (count, children[path]) for path, count in counts.items()}
+
+
+def stock_summary(items: list[Item], threshold: int) -> dict[str, Any]:
+    watched = sorted(filter(_is_watched, items), key=lambda i: (i["stock"], i["id"]))
+    return {
+        "items": len(items),
+        "products": len(_products(items)),
+        "hidden": sum(item.get("hidden", False) for item in items),
+        "units": sum(item["stock"] for item in items if item.get("track_stock", True)),
+        "sold_out": sum(not item["stock"] for item in watched),
+        "low": sum(item["stock"] <= threshold for item in watched),
+        "lowest": [_without_description(item) for item in watched[:20]],
+    }

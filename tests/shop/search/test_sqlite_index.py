@@ -1,0 +1,151 @@
+"""The index in a real file: its answers, and how it survives the loss of that file."""
+
+from __future__ import annotations
+
+import sqlite3
+import threading
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+import pytest
+from twisted.internet.defer import succeed
+from twisted.internet.task import Clock
+
+from cartnet.base.errors import ApiError
+from cartnet.replication.objects.commands import InitGroup
+from cartnet.replication.storage.database import ThreadedDisk
+from cartnet.shop.search.schema import Sql
+from cartnet.shop.search.sqlite_index import SqliteIndex, index_path
+from tests.shop.memory import MemoryGroup, MemoryLog
+from tests.shop.search.harness import CLOCK, ModelCase, Searcher, until
+
+
+def new_inventory(group_id: str = "shop", **options: Any) -> MemoryLog:
+    group = MemoryGroup("it", "inventory", Clock(), 1, **options)
+    group.elect("it0")
+    group.members["it0"].propose(InitGroup(group_id))
+    return group.members["it0"]
+
+
+class SqliteIndexTests(ModelCase):
+    def setUp(self) -> None:
+        folder = Path(self.mktemp()).absolute()
+        folder.mkdir()
+        self.path = index_path(folder / "it0.db")
+        self.searcher: Searcher | None = None
+
+    async def tearDown(self) -> None:  # type: ignore[override]
+        await self.stop()
+
+    async def stop(self) -> None:
+        def is_closed() -> bool:
+            return not any(self.path.as_uri() in t.name for t in threading.enumerate())
+
+        if self.searcher is not None:
+            self.searcher.indexer.stop()
+            self.searcher = None
+        await until(lambda: succeed(is_closed()))
+
+    async def start(self, store: MemoryLog) -> Searcher:
+        await self.stop()
+        self.searcher = Searcher(store, SqliteIndex(ThreadedDisk(CLOCK), self.path))
+        return self.searcher
+
+    async def start_with_chair(self, store: MemoryLog) -> Searcher:
+        searcher = await self.start(store)
+        await searcher.put("chair", "Gartenstuhl")
+        await searcher.settle()
+        return searcher
+
+    async def assert_rebuilt(self, searcher: Searcher, reason: str) -> None:
+        await searcher.settle()
+        self.assertEqual(await searcher.ids(text="stuhl"), ["chair"])
+        self.assertRegex(
+            " ".join(searcher.log), f"rebuilding the search index: {reason}"
+        )
+
+    async def test_answers_match_the_model(self) -> None:
+        await self.run_model(await self.start(new_inventory()), seed=1, rounds=9)
+
+    @pytest.mark.full
+    async def test_answers_match_the_model_in_a_long_run(self) -> None:
+        await self.run_model(await self.start(new_inventory()), seed=2, rounds=60)
+
+    async def test_answers_in_every_older_format_version(self) -> None:
+        for version in range(1, 7):
+            store = new_inventory(f"shop{version}", version=version)
+            searcher = await self.start_with_chair(store)
+            self.assertEqual(await searcher.ids(text="stuhl"), ["chair"])
+
+    async def test_a_restart_rewrites_nothing(self) -> None:
+        store = new_inventory()
+        query = "SELECT number, id FROM search_items"
+        searcher = await self.start_with_chair(store)
+        before = await searcher.index.read(lambda sql: sql.rows(query))
+        searcher = await self.start(store)
+        await searcher.settle()
+        self.assertEqual(await searcher.index.read(lambda sql: sql.rows(query)), before)
+        self.assertEqual(searcher.log, [])
+
+    async def test_damage_at_any_place_while_stopped(self) -> None:
+        store = new_inventory()
+        await self.start_with_chair(store)
+        await self.stop()
+        image = self.path.read_bytes()
+        for start in range(0, len(image), 4096):
+            await self.stop()
+            self.path.write_bytes(
+                image[:start] + b"\xee" * 4096 + image[start + 4096 :]
+            )
+            searcher = await self.start(store)
+            await searcher.put("new", f"Stuhl {start}")
+            await searcher.settle()
+            self.assertEqual(await searcher.ids(text="stuhl"), ["chair", "new"], start)
+
+    async def test_deleted_while_running(self) -> None:
+        searcher = await self.start_with_chair(new_inventory())
+        self.path.unlink()
+        await searcher.put("table", "Table")
+        await self.assert_rebuilt(searcher, "its file was deleted")
+        self.assertTrue(self.path.exists())
+
+    async def test_damage_that_only_a_search_meets(self) -> None:
+        searcher = await self.start_with_chair(new_inventory())
+
+        def damage(sql: Sql) -> None:
+            sql.rows("DROP TABLE search_sums")
+            sql.rows("DROP TABLE search_texts")
+
+        await searcher.index.write(damage)
+        with pytest.raises(ApiError, match="being built"):
+            await searcher.ids(text="stuhl")
+        await self.assert_rebuilt(searcher, "no such table")
+
+    async def test_a_file_of_another_program_or_release(self) -> None:
+        store = new_inventory()
+        with closing(sqlite3.connect(self.path)) as connection:
+            connection.execute("CREATE TABLE other (a)")
+        searcher = await self.start_with_chair(store)
+        await self.assert_rebuilt(searcher, "no such table")
+
+        await searcher.index.write(
+            lambda sql: sql.rows("""UPDATE search_state SET state = '{"layout":0}'""")
+        )
+        await self.assert_rebuilt(searcher, "it was written by another release")
+
+    async def test_another_shops_index(self) -> None:
+        other = await self.start(new_inventory("other"))
+        await other.put("stool", "Stuhl")
+        await other.settle()
+        searcher = await self.start_with_chair(new_inventory())
+        await self.assert_rebuilt(searcher, "it belongs to another shop")
+
+    async def test_another_history_at_the_same_revision(self) -> None:
+        """A restored shop has its old id, and may reach the index's revision again."""
+        lost = await self.start(new_inventory())
+        await lost.put("stool", "Stuhl", category="Lost")
+        await lost.settle()
+        searcher = await self.start_with_chair(new_inventory())
+        self.assertEqual(await searcher.ids(text="stuhl"), ["chair"])
+        self.assertEqual((await searcher.ask("list_categories"))["categories"], [])

@@ -1,0 +1,52 @@
+"""Folding, sort keys and category paths."""
+
+from __future__ import annotations
+
+import pytest
+
+from cartnet.shop.search import text
+
+
+@pytest.mark.parametrize(
+    ("written", "typed"),
+    [
+        ("Café", "cafe"),
+        ("Cafe\u0301", "CAFÉ"),
+        ("Straße", "strasse"),
+        ("STRAẞE", "straße"),
+        ("Smørrebrød Łódź Æble", "smorrebrod lodz aeble"),
+        ("İSTANBUL", "istanbul"),
+        ("ΟΔΟΣ", "οδός"),
+        ("O\u2019Neil\u00b4s", "o'neil`s"),
+        ("T\u2013Shirt", "t-shirt"),
+        ("Garten\u00adstuhl", "gartenstuhl"),
+        ("\uff21\uff22１２ ｶﾞ", "ab12 ガ"),
+    ],
+)
+def test_spellings_fold_alike(written: str, typed: str) -> None:
+    assert text.fold(written) == text.fold(typed)
+
+
+def test_names_sort_naturally() -> None:
+    names = ["7 up", "Äpfel", "apple", "Size 9", "size 010", "Size 10 b", "Zoo"]
+    assert sorted(reversed(names), key=text.name_key) == names
+
+
+def test_options_sort_by_amount_then_size_then_word() -> None:
+    options = ["9", "10", "500 g", "0,75 kg", "1.5kg", "XS", "s", "M", "XL", "2XL"]
+    options += ["Blue", "Blue / S", "Blue, L", "Blueberry", "Écru", "Red"]
+    assert sorted(reversed(options), key=text.option_key) == options
+    assert [text.is_size(each) for each in options] == [True] * 10 + [False] * 6
+
+
+def test_categories_sort_below_their_parents() -> None:
+    paths = ["Garden", "Garden > 9", "Garden > 10", "Garden 2", "Gardens"]
+    assert sorted(reversed(paths), key=text.category_key) == paths
+
+
+@pytest.mark.parametrize(
+    ("category", "path"),
+    [(" A  >  B > ", "A > B"), ("> A > > B", "A > B"), ("Age >3", "Age >3"), (">", "")],
+)
+def test_category_paths_have_no_empty_levels(category: str, path: str) -> None:
+    assert text.category_path(category) == path
