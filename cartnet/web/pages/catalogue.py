@@ -6,12 +6,14 @@ from collections import OrderedDict
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
+from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.api.rate_limits import FollowUpCaller
 from cartnet.shop.search.results import Product
+from cartnet.supervisor.interfaces import observe
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
@@ -128,17 +130,15 @@ class CatalogueReader:
 
         :raises ApiError: the call failed, and no recent result can stand in.
         """
-        given = {name: value for name, value in arguments.items() if value is not None}
-        return await self._read(kind, call, given, PAGE_WAIT_SECONDS_MAX)
+        return await self._read(kind, call, arguments, PAGE_WAIT_SECONDS_MAX)
 
     async def read_optional(
         self, kind: type[T], call: str, **arguments: Any
     ) -> T | None:
         """Like :meth:`read`, for a part that the page can do without."""
-        given = {name: value for name, value in arguments.items() if value is not None}
         seconds = RECENT_RESULT_WAIT_SECONDS if self.is_stale else PAGE_WAIT_SECONDS_MAX
         try:
-            return await self._read(kind, call, given, seconds)
+            return await self._read(kind, call, arguments, seconds)
         except ApiError as error:
             self.is_stale |= is_outage(error)
             return None
@@ -146,33 +146,38 @@ class CatalogueReader:
     async def _read(
         self, kind: type[T], call: str, arguments: dict[str, Any], seconds: float
     ) -> T:
-        args = msgspec.json.encode(arguments)
+        given = {name: value for name, value in arguments.items() if value is not None}
+        args = msgspec.json.encode(given)
         key = call.encode() + args
         recent = self._recent and self._recent.get(key)
+        wait = RECENT_RESULT_WAIT_SECONDS if recent else seconds
+        remaining = self._started_at + wait - self._clock.seconds()
+        # The call outlives the timeout, so that a late response serves the next page.
+        fetch = Deferred.fromCoroutine(self._fetch(call, args, key))
+        outcome = with_timeout(self._clock, remaining, observe(fetch), _timeout_error)
+        fetch.addErrback(lambda _: None)  # ``outcome`` reports the error.
         try:
-            response = await self._call(
-                call, args, RECENT_RESULT_WAIT_SECONDS if recent else seconds
-            )
+            response = await outcome
         except ApiError as error:
-            if error.code == "not_found" and self._recent:
-                self._recent.discard(key)
             if not recent or not is_outage(error):
                 raise
             self.is_stale, response = True, recent
-        else:
-            if self._recent:
-                self._recent.put(key, response)
         return msgspec.json.decode(response, type=kind)
 
-    async def _call(self, call: str, args: bytes, seconds: float) -> bytes:
+    async def _fetch(self, call: str, args: bytes, key: bytes) -> bytes:
+        """Make a call, and update its entry among the recent results."""
         request = Request(id=0, call=call, args=msgspec.Raw(args), stale=True)
         # A page counts as one call towards the rate limit on all calls.
         caller, self._caller = self._caller, FollowUpCaller(self._caller)
-        remaining = self._started_at + seconds - self._clock.seconds()
-        response = self._calls.call(request, caller)
-        return msgspec.json.encode(
-            await with_timeout(self._clock, remaining, response, _timeout_error)
-        )
+        try:
+            response = msgspec.json.encode(await self._calls.call(request, caller))
+        except ApiError as error:
+            if self._recent and error.code == "not_found":
+                self._recent.discard(key)
+            raise
+        if self._recent:
+            self._recent.put(key, response)
+        return response
 
 
 def is_outage(error: ApiError) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
@@ -26,6 +27,8 @@ CATEGORY_LINKS_MAX: Final = 12
 """
 
 CATEGORIES_PER_PAGE: Final = 120
+
+_SEPARATORS: Final = re.compile(r"[\s\x00-\x1f\x7f-\x9f]+")
 
 
 def breadcrumbs(levels: Sequence[str]) -> list[Link]:
@@ -79,8 +82,8 @@ async def category_page(visit: Visit, levels: Sequence[str]) -> Page:
 
 async def search_page(visit: Visit) -> Page:
     """Build the page of search results, which search engines should not list."""
-    words = "".join(c if c.isprintable() else " " for c in visit.query.get("q", ""))
-    text = " ".join(words.split())[:SEARCH_CHARACTERS_MAX]
+    words = _SEPARATORS.sub(" ", visit.query.get("q", ""))
+    text = words.strip()[:SEARCH_CHARACTERS_MAX]
     filters = _filters(visit.query, "relevance" if text else "name")
     found = await _find(visit, filters, text=text or None)
     links = await _category_links(visit.catalogue, (), filters)

@@ -72,6 +72,19 @@ class OutageTests(PagesTestCase):
             self.console.clock.advance(seconds)
             self.assertEqual(wire.read_response().status, status)
 
+    def test_slow_inventory(self) -> None:
+        """A response that is too late for its own page is used for the next one."""
+        self.put("old")
+        self.get("/")
+        self.put("new")
+        self.console.calls.holds = "find_items"
+        for cards in (["old"], ["new", "old"]):
+            wire = self.console.connect()
+            wire.send("GET", "/")
+            self.console.clock.advance(RECENT_RESULT_WAIT_SECONDS)
+            self.assertEqual(Document(wire.read_response().body).cards, cards)
+            self.console.calls.release()
+
     def test_item_without_search(self) -> None:
         """An item can be bought while only the search index is unavailable."""
         self.put_variant("S", "Red")
@@ -98,6 +111,31 @@ class OutageTests(PagesTestCase):
         )
         clock.advance(RECENT_RESULT_SECONDS_MAX + 1)
         self.assertIsNone(recent.get(b"c"))
+
+
+class UnknownDecimalsTests(PagesTestCase):
+    """A currency whose decimals depend on the release that created the shop."""
+
+    config = ShopConfig(currency="RWF", decimals=None)
+
+    def test_decimals_are_never_guessed(self) -> None:
+        """Pages use the inventory's decimals, and name none until they have them."""
+        self.put("lamp", price=1250)
+        self.console.calls.holds = "get_shop"
+        wire = self.console.connect()
+        wire.send("GET", "/")
+        self.console.clock.advance(PAGE_WAIT_SECONDS_MAX)
+        self.assertNotIn(
+            "data-decimals", Document(wire.read_response().body).root.attrib
+        )
+        self.console.calls.holds = None
+
+        page = self.page("/items/lamp")
+
+        decimals = self.console.api("GET", "/shop").json["decimals"]
+        self.assertEqual(page.root.get("data-decimals"), str(decimals))
+        price = {0: "RWF\xa01,250", 2: "RWF\xa012.50"}[decimals]
+        self.assertEqual(page.texts("p[@id='item-price']"), [price])
 
 
 class RateLimitTests(PagesTestCase):
