@@ -2,13 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Coroutine
 from io import BytesIO
 from random import Random
-from typing import Any
+from typing import Any, TypeVar, cast
 
 from PIL import ExifTags, Image, ImageCms
+from PIL.TiffImagePlugin import IFDRational
+from twisted.internet.defer import Deferred
+from twisted.python.failure import Failure
 
 from cartnet.shop.pictures.names import extension_of, stem_of
+
+T = TypeVar("T")
 
 RED = 255, 0, 0
 CAMERA = "Pocket Camera 3000"
@@ -38,7 +44,8 @@ def exif(orientation: int = 1) -> bytes:
     tags = Image.Exif()
     tags[ExifTags.Base.Orientation] = orientation
     tags[ExifTags.Base.Model] = CAMERA
-    tags[ExifTags.IFD.GPSInfo] = {1: "N", 2: (47.0, 22.0, 9.5), 3: "E", 4: (8.0, 32, 1)}
+    angle = IFDRational(47), IFDRational(22), IFDRational(19, 2)
+    tags.get_ifd(ExifTags.IFD.GPSInfo).update({1: "N", 2: angle, 3: "E", 4: angle})
     return tags.tobytes()
 
 
@@ -62,3 +69,13 @@ def is_red(image: Image.Image, x: float, y: float) -> bool:
     at = int(x * image.width), int(y * image.height)
     pixel: Any = image.convert("RGB").getpixel(at)
     return bool(pixel[0] > 240 and pixel[1] < 15 and pixel[2] < 15)
+
+
+def result_of(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Run a coroutine that has nothing to wait for."""
+    outcome: list[Any] = []
+    Deferred.fromCoroutine(coroutine).addBoth(outcome.append)
+    assert outcome, "the coroutine is still waiting"
+    if isinstance(outcome[0], Failure):
+        outcome[0].raiseException()
+    return cast("T", outcome[0])

@@ -1,0 +1,132 @@
+"""Pictures in real clusters: lost hosts, upgrades and backups."""
+
+from __future__ import annotations
+
+import shutil
+import zipfile
+from functools import partial
+from pathlib import Path
+
+from cartnet.shop.pictures.folder import PictureFolder
+from tests.released import LATEST, source
+from tests.shop.pictures.photos import (
+    CAMERA,
+    decode,
+    is_red,
+    name_of,
+    phone_photo,
+    small,
+)
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
+from tests.system.picture_client import download, request, upload
+
+PASSWORD = "of the operator"
+SETTINGS = f"[operator]\npassword = {PASSWORD}\n"
+THREE_HOSTS = {"lb": 3, "s1": 3, "it": 3}
+
+
+def start_host(cluster: ProcessCluster, host: int, *, console: bool = False) -> None:
+    """Run one replica of each group, with a data folder of their own."""
+    options = [f"--replica={cluster.members(group)[host]}" for group in cluster.groups]
+    common = "--data", f"host{host}", "--admin", "none"
+    cluster.start(f"host{host}", *options, *common)
+    if console:
+        cluster.start(f"console{host}", "--role", "console", *common)
+        eventually(partial(is_listening, cluster), "the console")
+
+
+def is_listening(cluster: ProcessCluster) -> bool:
+    cluster.check_running()
+    try:
+        return bool(request(cluster, "/healthz"))
+    except ConnectionError:
+        return False
+
+
+def log_in(cluster: ProcessCluster) -> RetryingClient:
+    operator = RetryingClient("operator", cluster.balancers, PASSWORD)
+    operator.log_in()
+    return operator
+
+
+def wait_for_copies(cluster: ProcessCluster, pictures: dict[str, bytes]) -> None:
+    folders = [
+        PictureFolder(cluster.folder / f"host{host}" / f"it{host}.pictures")
+        for host in range(3)
+    ]
+    eventually(
+        lambda: all(each.read(name) for each in folders for name in pictures),
+        "every host to have every picture",
+        pause=0.2,
+    )
+
+
+def test_wiped_host(tmp_path: Path) -> None:
+    """The host that took the uploads is lost, while another one has missed them."""
+    with temporary_cluster(
+        tmp_path / "shop", THREE_HOSTS, console=True, extra=SETTINGS
+    ) as cluster:
+        for host in range(3):
+            start_host(cluster, host, console=host == 0)
+        cluster.wait_until_serving()
+        for group in cluster.groups:
+            cluster.wait_until_caught_up(group)
+        cluster.kill("host2")
+        with log_in(cluster) as operator:
+            photo = upload(cluster, operator.session, phone_photo())
+            pictures = {upload(cluster, operator.session, small(0)): small(0)}
+            pictures[photo] = download(cluster, photo)
+            lost = name_of(small(1))
+            operator.call("change_item", {"item": "A", "picture": photo})
+            operator.call("change_item", {"item": "B", "picture": lost})
+        assert CAMERA.encode() not in pictures[photo]
+        assert decode(pictures[photo]).size == (3024, 4032)
+        cluster.kill("host0", "console0")
+        shutil.rmtree(cluster.folder / "host0")
+
+        start_host(cluster, 2, console=True)
+        cluster.wait_until_serving()
+
+        assert {name: download(cluster, name) for name in pictures} == pictures
+        thumbnail = decode(download(cluster, f"{photo}?width=160"))
+        assert thumbnail.size == (160, 213)
+        assert is_red(thumbnail, 0.9, 0.1)
+        backup = cluster.tool("backup", "shop.backup")
+        assert "2 uploaded pictures\n" in backup.stdout
+        assert backup.stderr.endswith(f"1 in all: {lost} (item B)\n")
+        with zipfile.ZipFile(cluster.folder / "shop.backup") as archive:
+            assert {n: archive.read(f"pictures/{n}") for n in pictures} == pictures
+        start_host(cluster, 0)
+        wait_for_copies(cluster, pictures)
+
+
+def test_rolling_upgrade(tmp_path: Path) -> None:
+    """Uploads work at every step, and the release's pictures become replicated."""
+    with temporary_cluster(
+        tmp_path / "shop", THREE_HOSTS, console=True, extra=SETTINGS
+    ) as cluster:
+        cluster.environment = {"PYTHONPATH": str(source(LATEST))}
+        for host in range(3):
+            start_host(cluster, host, console=host == 0)
+        cluster.environment = {}
+        pictures: dict[str, bytes] = {}
+        for step in range(4):
+            if step:
+                cluster.kill(f"host{step - 1}", *(["console0"] if step == 1 else []))
+                start_host(cluster, step - 1, console=step == 1)
+            cluster.wait_until_serving()
+            for group in cluster.groups:
+                cluster.wait_until_caught_up(group)
+            with log_in(cluster) as operator:
+                pictures[upload(cluster, operator.session, small(step))] = small(step)
+            assert {name: download(cluster, name) for name in pictures} == pictures
+            backup = cluster.tool(
+                "backup", "--data=host0", "--running", f"{step}.backup"
+            )
+            assert f" {step + 1} uploaded picture" in backup.stdout, backup.stderr
+
+        assert [*pictures] == [name_of(data) for data in pictures.values()]
+        wait_for_copies(cluster, pictures)
+        assert "are now replicated" in cluster.logs()
