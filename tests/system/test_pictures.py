@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shutil
+import socket
 import zipfile
 from functools import partial
 from pathlib import Path
@@ -100,6 +101,23 @@ def test_wiped_host(tmp_path: Path) -> None:
             assert {n: archive.read(f"pictures/{n}") for n in pictures} == pictures
         start_host(cluster, 0)
         wait_for_copies(cluster, pictures)
+
+
+def test_abandoned_download(tmp_path: Path) -> None:
+    """A client that leaves in the middle of a picture causes no error in the log."""
+    groups = {"lb": 1, "s1": 1, "it": 1}
+    with temporary_cluster(tmp_path / "shop", groups, console=True) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            name = upload(cluster, operator.session, phone_photo())
+        with socket.create_connection(("127.0.0.1", cluster.console_port)) as client:
+            client.sendall(f"GET /pictures/{name} HTTP/1.1\r\n".encode())
+            client.sendall(b"Host: 127.0.0.1\r\n\r\n")
+            assert client.recv(12) == b"HTTP/1.1 200"
+            whole = download(cluster, name)  # Meanwhile the first download stalls.
+
+        assert download(cluster, name) == whole
+        cluster.stop()
 
 
 def test_rolling_upgrade(tmp_path: Path) -> None:

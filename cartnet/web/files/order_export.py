@@ -142,6 +142,7 @@ class ResponseStream:
     def __init__(self, request: HttpRequest) -> None:
         self.closed = False
         self._request = request
+        self._finished = False
         self._writable: Deferred[None] | None = None
         request.notifyFinish().addBoth(self._on_finished)
         request.registerProducer(self, True)
@@ -155,12 +156,12 @@ class ResponseStream:
 
     def close(self) -> None:
         """Unregister from the request. The caller must still finish it."""
-        if not self.closed:
+        if not self._finished:
             self._request.unregisterProducer()
 
     def _on_finished(self, _: Failure | None) -> None:
-        self.closed = True
-        self.resumeProducing()
+        self._finished = True
+        self.stopProducing()
 
     def pauseProducing(self) -> None:  # noqa: N802 (Twisted's name)
         if self._writable is None and not self.closed:
@@ -172,7 +173,9 @@ class ResponseStream:
             writable.callback(None)
 
     def stopProducing(self) -> None:  # noqa: N802 (Twisted's name)
-        self._on_finished(None)
+        # On a disconnect this comes first, while the request still has its producer.
+        self.closed = True
+        self.resumeProducing()
 
 
 def _one_of(name: str, value: str, choices: tuple[str, ...]) -> str:
