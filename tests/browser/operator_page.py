@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import io
 import json
 import re
 from collections.abc import Mapping
+from typing import Any
 
+from PIL import Image
 from playwright.sync_api import Locator, Page, WebSocketRoute, expect
 
 from tests.browser.browsers import Browsers, ShopHelper
@@ -117,9 +120,33 @@ def open_item(page: Page, item: str) -> None:
     expect(page.get_by_role("form", name="Product")).to_be_visible()
 
 
+def stored(shop: ShopHelper, item: str) -> dict[str, Any]:
+    """Return an item as the shop has stored it, even if it is hidden."""
+    return shop.operator.call("get_item", {"item": item, "all": True})
+
+
+def png(colour: str) -> bytes:
+    """Return a small picture of one colour."""
+    file = io.BytesIO()
+    Image.new("RGB", (60, 40), colour).save(file, "PNG")
+    return file.getvalue()
+
+
+def choose_files(page: Page, files: Mapping[str, bytes]) -> None:
+    """Select files, given by name, in the page's file input."""
+    page.locator("#view input[type=file]").first.set_input_files(
+        [
+            {"name": name, "mimeType": "application/octet-stream", "buffer": content}
+            for name, content in files.items()
+        ]
+    )
+
+
 def save_item(page: Page) -> None:
     """Save the product form, and wait for the confirmation."""
-    page.get_by_role("button", name="Save", exact=True).click()
+    save = page.get_by_role("button", name="Save", exact=True)
+    save.click()
+    expect(save).not_to_have_attribute("aria-busy", "true")
     expect(page.get_by_text("Saved.", exact=True).first).to_be_visible()
 
 

@@ -2,24 +2,27 @@
 
 from __future__ import annotations
 
-import base64
 import csv
 import re
 
 import pytest
-from playwright.sync_api import Page, Route, expect
+from playwright.sync_api import Route, expect
 
 from tests.browser.browsers import Browsers, ShopHelper, violations
 from tests.browser.operator_page import (
+    choose_files,
     dialog,
     expect_leader,
     open_item,
     open_page,
+    png,
     row,
     run_command,
     save_item,
     stock_input,
+    stored,
 )
+from tests.browser.test_operator_accessibility import check_accessibility
 
 SHOPIFY = """\
 Handle,Title,Body (HTML),Vendor,Type,Option1 Name,Option1 Value,Variant SKU,\
@@ -30,19 +33,6 @@ bowl,Enamel bowl,,Us,Kitchen,Title,Default Title,BOWL,7,17.25
 """
 """A Shopify export with a placeholder for the first price and one missing stock."""
 
-PHOTO = """() => {
-    const canvas = document.createElement("canvas");
-    canvas.width = canvas.height = 2000;
-    canvas.getContext("2d").fillRect(0, 0, 1000, 2000);
-    return canvas.toDataURL("image/jpeg").split(",")[1];
-}"""
-
-
-def choose_file(page: Page, name: str, content: bytes) -> None:
-    """Select a file in the page's file input."""
-    file = {"name": name, "mimeType": "application/octet-stream", "buffer": content}
-    page.locator("#view input[type=file]").first.set_input_files(file)
-
 
 @pytest.mark.engines("replicas", "postgresql")
 def test_add_edit_and_remove_a_product(browsers: Browsers, shop: ShopHelper) -> None:
@@ -50,25 +40,25 @@ def test_add_edit_and_remove_a_product(browsers: Browsers, shop: ShopHelper) -> 
     name = "<img src=x onerror=alert(1)><b>Teapot</b>"
     page = open_page(browsers, shop, "items")
     other, shopper = open_page(browsers, shop, "items"), browsers.page()
-    shopper.goto("/")
     item = shop.unique_name("TEAPOT")
     page.get_by_role("link", name="Add product").click()
     add = page.get_by_role("button", name="Add product")
     add.click()
     expect(page.get_by_label("Name", exact=True)).to_be_focused()
-    expect(page.locator("#view")).to_contain_text("Enter 1 to 100 characters.")
+    expect(page.locator("#view")).to_contain_text("Enter 1 to 255 characters.")
     page.get_by_label("Name", exact=True).fill("Teapot, glazed")
     expect(page.get_by_label("SKU")).to_have_value("teapot-glazed")
     page.get_by_label("SKU").fill(item)
-    page.get_by_label("Price").fill("12,5")
+    page.get_by_label("Price", exact=True).fill("12,5")
     page.get_by_label("In stock").fill("40")
     page.get_by_label("In stock").press("Enter")
     expect(page.get_by_role("heading", level=1)).to_have_text("Teapot, glazed")
     expect(row(other, item)).to_contain_text("12.50")
-    expect(shopper.locator("#view")).to_contain_text("Teapot, glazed")
+    shopper.goto("/")
+    expect(shopper.get_by_role("main")).to_contain_text("Teapot, glazed")
 
     page.get_by_label("Name", exact=True).fill(name)
-    page.get_by_label("Price").fill("9.99")
+    page.get_by_label("Price", exact=True).fill("9.99")
     save_item(page)
     expect(row(other, item)).to_contain_text(name)
     expect(row(other, item)).to_contain_text("9.99")
@@ -125,7 +115,7 @@ def test_concurrent_changes_are_kept(browsers: Browsers, shop: ShopHelper) -> No
     item = shop.put_item(shop.unique_name("CUP"), "Cup", stock=30)
     page = open_page(browsers, shop, "items")
     open_item(page, item)
-    page.get_by_label("Price").fill("7.77")
+    page.get_by_label("Price", exact=True).fill("7.77")
     error = {"code": "bad_request", "message": "there is no call", "details": {}}
     page.route(
         f"**/inventory/{item}",
@@ -147,10 +137,10 @@ def test_concurrent_changes_are_kept(browsers: Browsers, shop: ShopHelper) -> No
     expect(upgraded).to_be_hidden()
     assert (shop.stock(item), shop.price(item)) == (23, 777)
 
-    name.fill("ก" * 101)
+    name.fill("ก" * 256)
     page.get_by_role("button", name="Save", exact=True).click()
-    expect(page.locator("#view")).to_contain_text("Enter 1 to 100 characters.")
-    name.fill("ก" * 100)
+    expect(page.locator("#view")).to_contain_text("Enter 1 to 255 characters.")
+    name.fill("ก" * 255)
     stock = page.get_by_label("In stock", exact=True)
     stock.fill("500")
     shop.put_item(item, "Somebody else's cup", stock=11)
@@ -162,35 +152,131 @@ def test_concurrent_changes_are_kept(browsers: Browsers, shop: ShopHelper) -> No
     expect(page.get_by_text("This product has been removed")).to_be_visible()
     expect(stock).to_have_value("500")
     stock.press("Enter")
-    expect(page.get_by_role("heading", level=1)).to_have_text("ก" * 100)
+    expect(page.get_by_role("heading", level=1)).to_have_text("ก" * 255)
     assert shop.stock(item) == 500
 
 
-def test_variants_photo_and_visibility(browsers: Browsers, shop: ShopHelper) -> None:
-    """Variants share a page and a resized photo, and a hidden variant is not sold."""
+def test_variants_and_visibility(browsers: Browsers, shop: ShopHelper) -> None:
+    """Variants share a page and a photo, and a hidden variant is not sold."""
     item = shop.put_item(shop.unique_name("SHIRT"), "Linen shirt")
     page = open_page(browsers, shop, f"items/{item}")
-    choose_file(page, "photo.jpg", base64.b64decode(page.evaluate(PHOTO)))
-    expect(page.get_by_role("button", name="Choose another")).to_be_visible()
+    choose_files(page, {"photo.png": png("red")})
+    expect(page.get_by_alt_text("Image 1 of 1")).to_be_visible()
     save_item(page)
     page.get_by_role("link", name="Add variant").click()
-    page.get_by_label("Variant", exact=True).fill("M")
-    page.get_by_label(f"Existing variant: Linen shirt ({item})").fill("S")
+    page.get_by_label("Value", exact=True).fill("M")
+    page.get_by_label("Existing variant").fill("S")
     page.get_by_role("button", name="Add product").click()
     expect(page.get_by_role("heading", level=1)).to_have_text("Linen shirt, M")
+    variants = page.get_by_role("region", name="Variants").get_by_role("listitem")
+    expect(variants).to_have_count(2)
     shopper = browsers.page()
     shopper.goto(f"/items/{item}")
     expect(shopper.get_by_role("heading", level=1)).to_have_text("Linen shirt")
     for size in "SM":
         expect(shopper.get_by_text(size, exact=True).first).to_be_visible()
-    photo_loaded = "[...document.images].some((image) => image.naturalWidth === 1600)"
-    shopper.wait_for_function(photo_loaded)
+    shopper.wait_for_function("[...document.images].some((each) => each.naturalWidth)")
+    small, medium = stored(shop, item), stored(shop, f"{item.lower()}-m")
+    assert small["picture"] == medium["picture"]
+    # Unnamed options and single pictures need nothing that older replicas lack.
+    assert not {"options", "pictures"} & {*small, *medium}
 
     page.get_by_label("For sale").uncheck()
     save_item(page)
-    items = shop.operator.call("get_inventory")["items"]
-    sizes = [each["option"] for each in items if each.get("group") == "Linen shirt"]
-    assert sizes == ["S"]
+    items = shop.operator.call("find_items", {"group": "Linen shirt"})["items"]
+    assert [each["option"] for each in items] == ["S"]
+
+
+def test_named_options(browsers: Browsers, shop: ShopHelper) -> None:
+    """Options are named once, and each further variant only needs their values."""
+    item = shop.put_item(shop.unique_name("coat"), "Coat")
+    page = open_page(browsers, shop, f"add-item?like={item}")
+    page.get_by_role("button", name="Add option").click()
+    first, second = (page.get_by_role("group", name=f"Option {n}") for n in (1, 2))
+    name = second.get_by_label("Option", exact=True)
+    expect(name).to_be_focused()
+    for group, texts in ((first, ("Size", "M", "S")), (second, ("size", "Red", "Tan"))):
+        for field, text in zip(group.locator("input").all(), texts, strict=True):
+            field.fill(text)
+    add = page.get_by_role("button", name="Add product")
+    add.click()
+    expect(name).to_be_focused()
+    expect(name).to_have_accessible_description("Each option needs a different name.")
+    check_accessibility(page)
+    name.fill("Colour")
+    add.click()
+    expect(page.get_by_role("heading", level=1)).to_have_text("Coat, M / Red")
+    assert stored(shop, item)["options"] == {"Size": "S", "Colour": "Tan"}
+
+    page.get_by_role("link", name="Add variant").click()
+    expect(first.get_by_label("Value")).to_be_focused()
+    expect(name).to_have_value("Colour")
+    page.keyboard.type("L")
+    second.get_by_label("Value").fill("Red")
+    add.click()
+    expect(page.get_by_role("heading", level=1)).to_have_text("Coat, L / Red")
+    large = f"{item}-m-red-l-red"
+    assert [*stored(shop, large)["options"].items()] == [
+        ("Size", "L"),
+        ("Colour", "Red"),
+    ]
+    page.get_by_role("button", name="Remove option 2").click()
+    first.get_by_label("Option", exact=True).fill("")
+    save_item(page)
+    assert (stored(shop, large)["option"], stored(shop, large).get("options")) == (
+        "L",
+        None,
+    )
+
+
+@pytest.mark.standard
+def test_sale_price_untracked_stock_and_category(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """The largest prices are saved to the cent, and a taken SKU is not overwritten."""
+    shop.put_item("yacht", "Toy yacht", category="Toys > Boats")
+    page = open_page(browsers, shop, "add-item")
+    expect(page.locator("#item-category-options option")).to_have_count(2)
+    page.get_by_label("Name", exact=True).fill("Yacht")
+    sku = page.get_by_label("SKU")
+    expect(sku).to_have_value("yacht-2")
+    page.get_by_label("Price", exact=True).fill("9,999,999,999,999.99")
+    page.get_by_label("Track stock").uncheck()
+    expect(page.get_by_label("In stock")).to_be_hidden()
+    page.get_by_label("Category", exact=True).fill("Boats >Sailing  >  Large")
+    former = page.get_by_label("Compare-at price")
+    for text, error in (("10000000000000.01", "at most"), ("5", "more than the price")):
+        former.fill(text)
+        former.press("Enter")
+        expect(former).to_have_accessible_description(re.compile(error))
+    former.fill("10000000000000")
+    sku.fill("yacht")
+    sku.press("Enter")
+    expect(page.get_by_text("the SKU yacht already exists")).to_be_visible()
+    sku.fill("big")
+    sku.press("Enter")
+    expect(page.get_by_role("heading", level=1)).to_have_text("Yacht")
+    expect(page.get_by_label("Price", exact=True)).to_have_value("9999999999999.99")
+    expected = {
+        "price": 10**15 - 1,
+        "compare_at_price": 10**15,
+        "track_stock": False,
+        "category": "Boats > Sailing > Large",
+    }
+    assert expected.items() <= stored(shop, "big").items()
+    page.get_by_role("link", name="Products").last.click()
+    expect(row(page, "big").get_by_text("Not tracked")).to_be_visible()
+    expect(stock_input(page, "big")).to_be_hidden()
+
+    open_item(page, "big")
+    page.get_by_label("Track stock").check()
+    expect(page.get_by_label("In stock")).to_have_value("0")
+    page.get_by_label("In stock").fill("2")
+    former.fill("")
+    save_item(page)
+    saved = stored(shop, "big")
+    assert saved["stock"] == 2
+    assert not {"compare_at_price", "track_stock"} & {*saved}
 
 
 @pytest.mark.standard
@@ -200,11 +286,11 @@ def test_import_export_and_reset(browsers: Browsers, shop: ShopHelper) -> None:
     A file with errors cannot be imported, and a reset needs a typed confirmation.
     """
     page = open_page(browsers, shop, "items")
-    choose_file(page, "export.csv", SHOPIFY.format(price="cheap").encode())
+    choose_files(page, {"export.csv": SHOPIFY.format(price="cheap").encode()})
     expect(page.get_by_role("alert").last).to_contain_text("Row 2, Variant Price")
     expect(page.get_by_role("button", name=re.compile("^Import"))).to_have_count(0)
     assert violations(page) == []
-    choose_file(page, "export.csv", SHOPIFY.format(price="89.00").encode())
+    choose_files(page, {"export.csv": SHOPIFY.format(price="89.00").encode()})
     expect(page.get_by_text("The sample products A, B and C will be")).to_be_visible()
     page.get_by_label("Stock for new products").fill("3")
     page.get_by_label("Stock for new products").press("Tab")
@@ -217,7 +303,7 @@ def test_import_export_and_reset(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.get_by_text("3 products", exact=True)).to_be_visible()
 
     with page.expect_download() as download:
-        page.get_by_role("button", name="Export").click()
+        page.get_by_role("link", name="Export").click()
     with download.value.path().open(encoding="utf-8-sig", newline="") as file:
         rows = {each["id"]: each for each in csv.DictReader(file)}
     stocks = {item: each["stock"] for item, each in rows.items()}
@@ -248,7 +334,7 @@ def test_repeated_import(browsers: Browsers, shop: ShopHelper) -> None:
     lines = [f"{title},Option2 Value,Image Src", f"{rows[0]},Blue,{picture}"]
     sheet = "\n".join([*lines, f"{rows[2]},,"]).encode()
     page = open_page(browsers, shop, "import")
-    choose_file(page, "export.csv", sheet)
+    choose_files(page, {"export.csv": sheet})
     expect(page.get_by_text("Pictures will be loaded from")).to_contain_text(
         "cdn.old.example"
     )
@@ -257,7 +343,7 @@ def test_repeated_import(browsers: Browsers, shop: ShopHelper) -> None:
     shop.operator.call("update_inventory", {"item": "BOWL", "quantity_change": -2})
 
     page = open_page(browsers, shop, "import")
-    choose_file(page, "export.csv", sheet)
+    choose_files(page, {"export.csv": sheet})
     table = page.get_by_role("table", name="Products in the file")
     expect(table).to_contain_text("5 → 7")
     page.get_by_text("Column mapping").click()

@@ -6,6 +6,7 @@ import { Chart } from "./chart.js";
 import { History, RETENTION_SECONDS } from "./history.js";
 import { HISTORY_SECONDS } from "./model.js";
 import { formatMilliseconds, formatRate } from "./numbers.js";
+import { StockHistory } from "./stock_history.js";
 
 const RANGES = [60, 300, HISTORY_SECONDS, 6 * 3600, 86400, RETENTION_SECONDS];
 const LINES_MAX = 6;
@@ -20,10 +21,12 @@ export class Charts {
   #seconds = RANGES[0];
   #drawnAt = 0;
 
-  constructor(model, socket) {
+  constructor(model, socket, account) {
+    this.maySeeProducts = account.hasPermission("catalogue");
     this.history = new History(socket, () => this.draw(true));
     this.note = h("p", { class: "muted small" });
     this.model = model;
+    this.stock = new StockHistory(model);
     this.stockSelect = h("select", {
       class: "select small-select",
       "aria-label": "Stock of",
@@ -69,7 +72,7 @@ export class Charts {
         axis: formatShort,
         tools: this.stockSelect,
         points: (key) =>
-          this.history.prependTo(model.stockPoints(key), ({ stock }) =>
+          this.history.prependTo(this.stock.points(key), ({ stock }) =>
             Object.hasOwn(stock, key) ? stock[key] : null,
           ),
         series: () => this.#stock(),
@@ -120,7 +123,12 @@ export class Charts {
 
   /** Draw immediately when the view is opened. */
   opened() {
+    if (this.maySeeProducts) this.stock.start();
     this.draw(true);
+  }
+
+  stop() {
+    this.stock.stop();
   }
 
   #operations() {
@@ -143,23 +151,27 @@ export class Charts {
       .map(({ name }, slot) => ({ key: `${sample} ${name}`, label: name, slot }));
   }
 
+  /** Return the items with the least stock. Other staff see only those in the recorded history. */
+  #lowestItems() {
+    if (this.maySeeProducts) return this.stock.lowest;
+    return Object.entries(this.history.latestStock)
+      .filter(([id]) => id !== "")
+      .sort(([, a], [, b]) => a - b)
+      .map(([id]) => ({ id, name: id }));
+  }
+
   #stock() {
     const selected = this.stockSelect.value;
     if (selected === "all") return [{ key: "", label: "all products", slot: 0 }];
-    const { items } = this.model;
-    if (selected.startsWith("item ")) {
-      const id = selected.slice("item ".length);
-      return [{ key: id, label: items.get(id)?.name ?? id, slot: 0 }];
-    }
-    return [...items.values()]
-      .sort((a, b) => a.stock - b.stock || a.id.localeCompare(b.id))
+    return this.#lowestItems()
+      .filter(({ id }) => selected === "lowest" || selected === `item ${id}`)
       .slice(0, LINES_MAX)
       .sort((a, b) => a.id.localeCompare(b.id))
       .map(({ id, name }, slot) => ({ key: id, label: name, slot }));
   }
 
   #updateItemOptions() {
-    const items = [...this.model.items.values()];
+    const items = this.#lowestItems().toSorted((a, b) => a.name.localeCompare(b.name));
     const signature = items.map(({ id, name }) => `${id} ${name}`).join("\n");
     if (this.stockSelect.dataset.signature === signature) return;
     this.stockSelect.dataset.signature = signature;

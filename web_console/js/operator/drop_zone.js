@@ -5,14 +5,16 @@ import { h } from "../lib/dom.js";
 /**
  * @param accept the file types that the file picker offers
  * @param label the label of the button that opens the file picker
- * @param onFile called with each file
+ * @param multiple whether the file picker lets the user choose several files
+ * @param onFiles called with an array of the chosen files
  */
 export class DropZone {
-  constructor({ accept, label, onFile, children = [], ...properties }) {
-    this.onFile = onFile;
+  constructor({ accept, label, multiple = false, onFiles, children = [], ...properties }) {
+    this.onFiles = onFiles;
     this.input = h("input", {
       type: "file",
       accept,
+      multiple,
       class: "visually-hidden",
       tabindex: "-1",
       "aria-hidden": "true",
@@ -64,6 +66,6 @@ export class DropZone {
   };
 
   #acceptFiles(files) {
-    if (files.length) this.onFile(files[0]);
+    if (files.length) this.onFiles([...files]);
   }
 }

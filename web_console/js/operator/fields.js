@@ -13,7 +13,7 @@ import { formatInteger, formatMoney } from "../lib/format.js";
 import { parseAmount, parseInteger, parsePercent } from "../lib/input.js";
 import { TextField } from "./form_dialog.js";
 
-const AMOUNT_MAX = 90_000_000;
+export const AMOUNT_MAX = 10 ** 15;
 
 /** A field for a number, with its unit inside the input's border. */
 export class NumberField extends TextField {

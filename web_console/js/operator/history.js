@@ -17,6 +17,11 @@ export class History {
     this.changed = changed;
   }
 
+  /** The stock in the newest sample, by item id. The id "" stands for the total. */
+  get latestStock() {
+    return this.#samples.at(-1)?.stock ?? {};
+  }
+
   /** Load the last `seconds` of history. The same range is reloaded at most once a minute. */
   async load(seconds) {
     if (seconds === this.#seconds && performance.now() < this.#due) return;

@@ -4,11 +4,13 @@ import { announce } from "../lib/announce.js";
 import { ApiError } from "../lib/api.js";
 import { h, setChildren, setText } from "../lib/dom.js";
 import { formatInteger, plural } from "../lib/format.js";
+import { toast } from "../lib/toast.js";
 import { DropZone } from "./drop_zone.js";
 import { errorNotice } from "./error_notice.js";
 import { icon } from "./icons.js";
 import { IdempotencyKeys } from "./idempotency.js";
 import { FILE_TYPES, importFile, takePendingFile } from "./import_file.js";
+import { ImportProgress } from "./import_progress.js";
 import {
   columnMapping,
   errorList,
@@ -18,7 +20,11 @@ import {
   skippedList,
 } from "./import_report.js";
 import { ItemField } from "./item_fields.js";
+import { formatBytes } from "./numbers.js";
 import { capitalise } from "./quorum.js";
+
+const PROGRESS_DELAY_MS = 700;
+const LARGE_IMPORT = 10_000; // The number of items from which search takes a while to catch up.
 
 /** The import view. */
 export class ImportPage {
@@ -27,24 +33,27 @@ export class ImportPage {
   #options = {};
   #stockInput = null; // The field for the stock of new items, or null if it is not shown.
   #previewId = 0;
+  #previewRequest = new AbortController();
+  #isImporting = false;
   #idempotency = new IdempotencyKeys();
 
-  constructor(model) {
-    this.model = model;
+  constructor() {
     this.backLink = h("a", { class: "back-link", href: "#items" }, icon("back"), "Products");
     this.fileInfo = h("div", {});
     this.zone = new DropZone({
       accept: FILE_TYPES,
       label: "Choose a file",
-      onFile: (file) => this.#setFile(file),
+      onFiles: ([file]) => this.#setFile(file),
       children: [this.fileInfo],
     });
     this.problem = h("div", { role: "alert" });
+    this.progress = new ImportProgress();
     this.report = h("div", { class: "stack" });
     this.element = h(
       "div",
       { class: "stack import" },
       this.zone.element,
+      this.progress.element,
       this.problem,
       this.report,
     );
@@ -55,6 +64,11 @@ export class ImportPage {
 
   get unsaved() {
     return this.#file !== null;
+  }
+
+  /** The text and button label of the toast for leaving this view, if they are not the usual. */
+  get leaveNotice() {
+    return this.#isImporting ? ["The import continues.", "Show progress"] : null;
   }
 
   opened() {
@@ -68,7 +82,7 @@ export class ImportPage {
   }
 
   #describeFile(report = null) {
-    const { name } = this.#file ?? {};
+    const { name, size } = this.#file ?? {};
     this.zone.element.classList.toggle("slim", Boolean(name));
     setText(this.zone.button, name ? "Choose another file" : "Choose a file");
     setChildren(
@@ -83,7 +97,7 @@ export class ImportPage {
                 ? [report.source && `from ${report.source}`, report.format, report.encoding]
                     .filter(Boolean)
                     .join(" · ")
-                : "Reading file …",
+                : formatBytes(size),
             ),
           ]
         : [
@@ -100,6 +114,7 @@ export class ImportPage {
   }
 
   #setFile(file) {
+    if (this.#isImporting) return;
     this.#file = file;
     this.#options = {};
     this.zone.element.hidden = false;
@@ -114,10 +129,17 @@ export class ImportPage {
     if (!this.#options.columns) delete this.#options.columns;
     this.#previewId += 1;
     const previewId = this.#previewId;
+    this.#previewRequest.abort();
+    this.#previewRequest = new AbortController();
+    const { signal } = this.#previewRequest;
+    this.progress.start("This is a preview. Nothing is changed yet.", PROGRESS_DELAY_MS);
     this.report.setAttribute("aria-busy", "true");
     this.problem.replaceChildren();
     try {
-      const report = await importFile(this.#file, this.#options);
+      const report = await importFile(this.#file, this.#options, {
+        signal,
+        onProgress: this.progress.update,
+      });
       if (previewId !== this.#previewId) return;
       this.#describeFile(report);
       this.#show(report);
@@ -126,7 +148,7 @@ export class ImportPage {
       if (previewId !== this.#previewId) return;
       setChildren(
         this.problem,
-        errorNotice(error),
+        errorNotice(error, { read: true }),
         error.isTransient &&
           h(
             "button",
@@ -139,7 +161,10 @@ export class ImportPage {
           ),
       );
     } finally {
-      if (previewId === this.#previewId) this.report.removeAttribute("aria-busy");
+      if (previewId === this.#previewId) {
+        this.report.removeAttribute("aria-busy");
+        this.progress.stop();
+      }
     }
   }
 
@@ -195,7 +220,7 @@ export class ImportPage {
         h(
           "div",
           {},
-          itemsTable(report, this.model.items),
+          itemsTable(report),
           columnMapping(report, this.#options, preview),
           skippedList(report),
         ),
@@ -250,23 +275,42 @@ export class ImportPage {
   }
 
   async #import() {
-    if (this.importButton.ariaBusy === "true") return;
+    if (this.#isImporting) return;
     if (this.#stockInput?.read() === null) {
       this.#stockInput.input.focus();
       return;
     }
-    this.importButton.ariaBusy = "true";
+    this.#previewRequest.abort();
+    this.#previewId += Number(this.report.ariaBusy === "true"); // Disregard an unfinished preview.
     this.problem.replaceChildren();
+    this.#setImporting(true);
     try {
       const { key } = this.#idempotency.keyFor([this.#previewId, this.#options]);
-      this.#showResult(await importFile(this.#file, this.#options, key));
+      const onProgress = this.progress.update;
+      const report = await importFile(this.#file, this.#options, { key, onProgress });
+      this.#setImporting(false);
+      this.#showResult(report);
     } catch (error) {
+      this.#setImporting(false);
       if (!(error instanceof ApiError)) throw error;
       this.#idempotency.recordFailure(error);
       setChildren(this.problem, errorNotice(error));
+      this.importButton.focus({ preventScroll: true });
       this.problem.scrollIntoView({ block: "center" });
-    } finally {
-      this.importButton.ariaBusy = "false";
+    }
+  }
+
+  /** Show only the progress while the import runs, because its options can no longer change. */
+  #setImporting(isImporting) {
+    this.#isImporting = isImporting;
+    this.report.ariaBusy = null;
+    this.report.hidden = isImporting;
+    this.zone.button.hidden = isImporting;
+    if (isImporting) {
+      this.progress.start("Your shop stays open. All products change at once, at the end.");
+      this.progress.element.focus();
+    } else {
+      this.progress.stop();
     }
   }
 
@@ -288,6 +332,12 @@ export class ImportPage {
         icon("check"),
         h("h2", {}, `${plural(added + changed, "product")} imported.`),
         h("p", {}, parts.filter(Boolean).join(", ")),
+        added + changed + removed >= LARGE_IMPORT &&
+          h(
+            "p",
+            { class: "muted" },
+            "Lists and search may take a few minutes to show every change.",
+          ),
         h(
           "div",
           { class: "row" },
@@ -301,6 +351,7 @@ export class ImportPage {
         ),
       ),
     );
-    viewLink.focus();
+    if (this.element.isConnected) viewLink.focus();
+    else toast(`${plural(added + changed, "product")} imported.`);
   }
 }

@@ -20,15 +20,18 @@ export function takePendingFile() {
 }
 
 /**
- * Upload a file. With an idempotency `key` it is imported; without one, only previewed.
+ * Upload a file, and resolve to the import's report. With an idempotency `key` the file is
+ * imported; without one, only previewed. `signal` and `onProgress` are as for `upload`.
  * @throws ApiError
  */
-export function importFile(file, options, key) {
+export async function importFile(file, options, { key, signal, onProgress }) {
   const query = new URLSearchParams({
     name: file.name,
     ...options,
+    progress: true,
     ...(key === undefined && { check: true }),
   });
   // Drop the file's MIME type, because browsers report many different ones for spreadsheets.
-  return upload(`/catalogue?${query}`, new Blob([file]), { key });
+  const body = new Blob([file]);
+  return (await upload(`/catalogue?${query}`, body, { key, signal, onProgress })).report;
 }

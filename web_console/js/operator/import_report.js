@@ -10,18 +10,24 @@ const FIELDS = {
   id: "SKU",
   name: "Name",
   price: "Price",
+  compare_at_price: "Compare-at price",
   stock: "Stock",
+  track_stock: "Track stock",
   description: "Description",
   category: "Category",
   picture: "Image",
+  more_pictures: "More images",
   group: "Variant group",
   option: "Size or colour",
+  options: "Named options",
   tax: "Tax",
   tax_class: "Tax class",
   weight_grams: "Weight in grams",
   requires_shipping: "Needs shipping",
   hidden: "Hidden",
 };
+
+const UNTRACKED_STOCK = 1_000_000_000;
 
 const CHANGES = { added: ["New", "accent"], changed: ["Changed", "warn"] };
 
@@ -132,8 +138,8 @@ export function importNotices({ notices }, preview) {
     });
 }
 
-/** Create the preview table of the first items. `existing` maps ids to the shop's current items. */
-export function itemsTable({ items, added, changed }, existing) {
+/** Create the preview table of the first items. */
+export function itemsTable({ items, added, changed }) {
   if (!items.length) return null;
   const more = added + changed - items.length;
   return h(
@@ -156,7 +162,7 @@ export function itemsTable({ items, added, changed }, existing) {
       h(
         "tbody",
         {},
-        items.map(({ id, name, price, stock, change, hidden }) => {
+        items.map(({ id, name, price, stock, stock_before: stockBefore, change, hidden }) => {
           const [label, tone] = CHANGES[change];
           return h(
             "tr",
@@ -168,7 +174,7 @@ export function itemsTable({ items, added, changed }, existing) {
               h("div", { class: "item-id mono" }, id),
             ),
             h("td", { class: "num" }, formatMoney(parseAmount(price, decimals))),
-            h("td", { class: "num" }, stockChange(existing.get(id)?.stock, stock)),
+            h("td", { class: "num" }, stockChange(stockBefore, stock)),
             h(
               "td",
               {},
@@ -184,12 +190,10 @@ export function itemsTable({ items, added, changed }, existing) {
 }
 
 function stockChange(before, now) {
-  return before === undefined || before === now
-    ? formatInteger(now)
-    : [
-        h("span", { class: "muted" }, `${formatInteger(before)} → `),
-        h("strong", {}, formatInteger(now)),
-      ];
+  const format = (stock) => (stock === UNTRACKED_STOCK ? "Not tracked" : formatInteger(stock));
+  return before === undefined
+    ? format(now)
+    : [h("span", { class: "muted" }, `${format(before)} → `), h("strong", {}, format(now))];
 }
 
 /** Create the checkbox that keeps the current stock, if the file would overwrite it. */

@@ -1,17 +1,18 @@
 // The fields of the product form, and their validation.
 
-import { h, setText } from "../lib/dom.js";
+import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { decimals, formatAmount, formatInteger, formatMoney } from "../lib/format.js";
 import { parseAmount, parseInteger, parseRate } from "../lib/input.js";
-import { SelectField } from "./fields.js";
+import { AMOUNT_MAX, SelectField } from "./fields.js";
 import { CheckboxField } from "./form_dialog.js";
 import { capitalise } from "./quorum.js";
 import { USUAL_TAX_CLASSES } from "./settings_tax.js";
 
-const PRICE_MAX = 90_000_000;
 const STOCK_MAX = 1_000_000_000;
 const WEIGHT_GRAMS_MAX = 100_000_000;
 const ID_MAX = 64;
+const NAME_MAX = 255;
+const CATEGORY_MAX = 255;
 const TEXT_MAX = 100;
 const DESCRIPTION_MAX = 5_000;
 
@@ -23,7 +24,13 @@ const PARSERS = {
   id: (text) =>
     text !== "" && isValidText(text, ID_MAX) ? [text] : [null, `1 to ${ID_MAX} characters`],
   name: (text) =>
-    text !== "" && isValidText(text, TEXT_MAX) ? [text] : [null, `1 to ${TEXT_MAX} characters`],
+    text !== "" && isValidText(text, NAME_MAX) ? [text] : [null, `1 to ${NAME_MAX} characters`],
+  group: (text) => PARSERS.label(text),
+  category: (text) => {
+    const levels = text.split(/\s+>\s*|\s*>\s+/).filter(Boolean);
+    const path = levels.join(" > ");
+    return isValidText(path, CATEGORY_MAX) ? [path] : [null, `at most ${CATEGORY_MAX} characters`];
+  },
   label: (text) =>
     isValidText(text, TEXT_MAX) ? [text] : [null, `at most ${TEXT_MAX} characters`],
   description: (text) =>
@@ -32,10 +39,11 @@ const PARSERS = {
       : [null, `at most ${DESCRIPTION_MAX} characters`],
   price: (text) => {
     const amount = parseAmount(text, decimals);
-    return amount !== null && amount <= PRICE_MAX
+    return amount !== null && amount <= AMOUNT_MAX
       ? [amount]
-      : [null, `an amount such as ${formatAmount(1250)}, at most ${formatMoney(PRICE_MAX)}`];
+      : [null, `an amount such as ${formatAmount(1250)}, at most ${formatMoney(AMOUNT_MAX)}`];
   },
+  compare_at_price: (text) => (text ? PARSERS.price(text) : [0]),
   stock: (text) => {
     const stock = parseInteger(text);
     return stock !== null && stock <= STOCK_MAX
@@ -59,11 +67,18 @@ function isValidText(text, maxLength) {
 }
 
 /** The keyboard for each field that holds a number. */
-const INPUT_MODES = { price: "decimal", stock: "numeric", tax: "decimal", weight_grams: "numeric" };
+const INPUT_MODES = {
+  price: "decimal",
+  compare_at_price: "decimal",
+  stock: "numeric",
+  tax: "decimal",
+  weight_grams: "numeric",
+};
 
 /** Formatters for the fields whose values are not shown as plain strings. */
 const FORMATTERS = {
   price: formatAmount,
+  compare_at_price: (amount) => (amount ? formatAmount(amount) : ""),
   weight_grams: (grams) => (grams ? String(grams) : ""),
   tax: (rate) => (rate > 0 && rate < 1 ? `${rate} %` : rate),
 };
@@ -101,19 +116,28 @@ export class ItemField {
     });
     this.hint = h("p", { class: "hint", id: `${id}-hint` }, hint);
     this.error = h("p", { class: "field-error", id: `${id}-error` });
+    this.suggestions = options && h("datalist", { id: `${id}-options` });
+    if (options) this.suggest(options);
     this.element = h(
       "div",
       { class: "field" },
       h("label", { for: id }, label),
       this.input,
-      options &&
-        h(
-          "datalist",
-          { id: `${id}-options` },
-          options.map((value) => h("option", { value })),
-        ),
+      this.suggestions,
       this.hint,
       this.error,
+    );
+  }
+
+  get text() {
+    return this.input.value.trim();
+  }
+
+  /** Replace the suggested values. */
+  suggest(values) {
+    setChildren(
+      this.suggestions,
+      [...values].map((value) => h("option", { value })),
     );
   }
 
@@ -127,13 +151,16 @@ export class ItemField {
 
   /** Return the parsed value. If it is invalid, show the error and return null. */
   read() {
-    const text = this.input.value.trim();
+    const { text } = this;
     const [value, expected] = PARSERS[this.check](text);
     const error = value === null ? `Enter ${expected}.` : text ? null : this.missing;
-    setText(this.error, error ?? "");
-    if (error) this.input.setAttribute("aria-invalid", "true");
-    else this.input.removeAttribute("aria-invalid");
+    this.showError(error);
     return error ? null : value;
+  }
+
+  showError(text) {
+    setText(this.error, text ?? "");
+    setAttribute(this.input, "aria-invalid", Boolean(text) && "true");
   }
 }
 

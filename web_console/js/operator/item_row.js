@@ -7,14 +7,13 @@ import { formatInteger, formatMoney } from "../lib/format.js";
 import { normaliseText, parseInteger } from "../lib/input.js";
 import { toast } from "../lib/toast.js";
 import { icon } from "./icons.js";
-import { pictureUrl } from "./item_api.js";
-import { itemUrl } from "./item_groups.js";
+import { isTracked, itemUrl, pictureUrl } from "./item_api.js";
 import { capitalise } from "./quorum.js";
 
 let dismissUndo = () => {}; // Dismisses the undo toast. Only the last change can be undone.
 
 /** Return whether an item's stock has reached the shop's `low_stock` setting. */
-export function isLowOnStock({ stock }, shop) {
+function isLowOnStock({ stock }, shop) {
   return stock <= (shop.info?.low_stock ?? 0);
 }
 
@@ -30,13 +29,11 @@ export class GroupRow {
     );
   }
 
-  update({ group, variants }) {
-    setText(this.name, group);
-    setText(
-      this.count,
-      `${variants.length} ` +
-        `variants, ${formatInteger(variants.reduce((sum, { stock }) => sum + stock, 0))} in stock`,
-    );
+  update({ members }) {
+    const units = members.filter(isTracked).reduce((sum, { stock }) => sum + stock, 0);
+    const stock = members.some(isTracked) ? `, ${formatInteger(units)} in stock` : "";
+    setText(this.name, members[0].group);
+    setText(this.count, `${members.length} variants${stock}`);
   }
 }
 
@@ -66,6 +63,8 @@ export class ItemRow {
     this.hidden = h("span", { class: "badge" }, "Hidden");
     this.category = h("span", { class: "wrap-anywhere", dir: "auto" });
     this.price = h("span", {});
+    this.formerPrice = h("s", { class: "muted small", title: "Compare-at price" });
+    this.untracked = h("span", { class: "muted small" }, "Not tracked");
     this.stock = h("input", {
       class: "input num",
       inputmode: "numeric",
@@ -104,8 +103,8 @@ export class ItemRow {
         ),
       ),
       cell("category", this.category),
-      cell("price num", this.price),
-      cell("stock num", this.stock),
+      cell("price num", this.formerPrice, this.price),
+      cell("stock num", this.stock, this.untracked),
     );
   }
 
@@ -114,12 +113,18 @@ export class ItemRow {
     this.item = item;
     setText(this.name, item.name);
     this.hidden.hidden = !item.hidden;
-    this.element.classList.toggle("in-group", Boolean(item.group));
+    this.element.classList.toggle("in-group", Boolean(item.isUnderHeading));
     setText(this.category, item.category ?? "");
     setText(this.price, formatMoney(item.price));
+    setText(
+      this.formerPrice,
+      item.compare_at_price > item.price ? formatMoney(item.compare_at_price) : "",
+    );
+    this.stock.hidden = !isTracked(item);
+    this.untracked.hidden = isTracked(item);
     if (this.#stockAtEdit === null) this.#showStock();
     if (before.stock !== item.stock) this.#flash();
-    const source = item.picture ? pictureUrl(item.picture) : null;
+    const source = item.picture ? pictureUrl(item.picture, 160) : null;
     if (source !== this.image.getAttribute("src")) {
       setAttribute(this.image, "src", source);
       this.image.hidden = source === null;
@@ -130,7 +135,8 @@ export class ItemRow {
   #showStock() {
     const { stock } = this.item;
     this.#stockAtEdit = null;
-    this.stock.value = stock;
+    // Assigning the same value again would clear the user's selection.
+    if (this.stock.value !== String(stock)) this.stock.value = stock;
     this.stock.dataset.level =
       stock === 0 ? "out" : isLowOnStock(this.item, this.shop) ? "low" : "";
     this.stock.removeAttribute("aria-invalid");
@@ -210,9 +216,9 @@ export class ItemRow {
     this.element.setAttribute("aria-busy", String(pending));
   }
 
-  /** Whether the row has a pending change or an error, and must therefore stay visible. */
-  get hasMessage() {
-    return this.#pending || !this.note.hidden;
+  /** Whether the row has the focus, a pending change or an error, and must stay visible. */
+  get isInUse() {
+    return this.#pending || !this.note.hidden || this.element.contains(document.activeElement);
   }
 
   #showError(text, action = null) {

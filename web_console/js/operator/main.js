@@ -17,6 +17,7 @@ import { loginView, logOut, noAccessView } from "./login.js";
 import { Model, usesPostgres } from "./model.js";
 import { Navigation } from "./navigation.js";
 import { PackingSlips } from "./packing_slips.js";
+import { SAMPLE_IDS } from "./samples.js";
 import { SetupChecklist } from "./setup.js";
 import { Shop } from "./shop.js";
 import { Views } from "./views.js";
@@ -145,7 +146,7 @@ class OperatorPage {
   }
 
   /**
-   * Watch the inventory, and also the cluster if the user has permission. Returns the stop
+   * Watch the inventory's status, and also the cluster if the user has permission. Returns the stop
    * functions.
    */
   #startWatches(account) {
@@ -154,11 +155,8 @@ class OperatorPage {
     const all = account.hasPermission("catalogue") ? { all: true } : {};
     const stops = [
       socket.watch(
-        "watch_inventory",
-        () => {
-          const { revision } = model.inventory;
-          return revision === null ? all : { ...all, from_revision: revision };
-        },
+        "watch_items",
+        () => ({ ids: SAMPLE_IDS, ...all }),
         (event) => model.applyInventory(event),
         undefined,
         { ignoreState: true },

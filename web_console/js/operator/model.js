@@ -1,4 +1,7 @@
-// The page's data: the items, the latest cluster report, the timeline and 15 minutes of metrics.
+// The page's data: the inventory's status, the latest cluster report, the timeline and 15 minutes
+// of metrics.
+
+import { isSample } from "./samples.js";
 
 export const HISTORY_SECONDS = 15 * 60;
 const TIMELINE_MAX = 2000;
@@ -11,7 +14,7 @@ export function usesPostgres({ groups }) {
 }
 
 /** A time series, oldest point first, that covers the last `HISTORY_SECONDS`. */
-class TimeSeries {
+export class TimeSeries {
   points = [];
 
   /** Append a point. It replaces the previous point if both fall in the same second. */
@@ -32,11 +35,10 @@ class TimeSeries {
 export class Model {
   report = null;
   timeline = [];
-  items = new Map();
+  sampleItems = new Map();
   inventory = { revision: null, stale: false, received: false, currentAt: null };
   #stockAt = 0;
   samples = new Map();
-  stock = new Map();
   reportAt = 0;
   reportCount = 0;
   #replaceTimeline = false;
@@ -75,14 +77,16 @@ export class Model {
     for (const replica of report.replicas) {
       this.#recordSample(`lag ${replica.name}`, at, replica.lag);
     }
-    if (!this.stock.size) this.#recordStock();
     this.#schedule();
   }
 
+  /** Apply an event of the watch on the sample items, which also reports the inventory's status. */
   applyInventory(event) {
-    if (event.full) this.items.clear();
-    for (const id of event.removed ?? []) this.items.delete(id);
-    for (const item of event.items) this.items.set(item.id, item);
+    for (const id of event.removed ?? []) this.sampleItems.delete(id);
+    for (const item of event.items) {
+      if (isSample(item)) this.sampleItems.set(item.id, item);
+      else this.sampleItems.delete(item.id);
+    }
     const stale = Boolean(event.stale);
     this.inventory = {
       revision: event.revision,
@@ -91,7 +95,6 @@ export class Model {
       currentAt: stale ? this.inventory.currentAt : new Date(),
     };
     if (!stale) this.#stockAt = performance.now();
-    this.#recordStock();
     this.#schedule();
   }
 
@@ -100,9 +103,14 @@ export class Model {
     return this.samples.get(name)?.points ?? [];
   }
 
-  /** Return the stock history of an item, or of all items together if `item` is "". */
-  stockPoints(item) {
-    return this.stock.get(item)?.points ?? [];
+  /** Return whether a shop with this stock summary has no products of its own yet. */
+  hasOnlySamples(summary) {
+    return this.inventory.received && summary.items === this.sampleItems.size;
+  }
+
+  /** The server's current Unix time, or null before the first report. */
+  get serverTime() {
+    return this.report && this.report.at + (performance.now() - this.reportAt) / 1000;
   }
 
   group(name) {
@@ -149,27 +157,6 @@ export class Model {
     const entriesById = new Map(this.timeline.map((entry) => [entry.id, entry]));
     for (const entry of entries) entriesById.set(entry.id, entry);
     this.timeline = [...entriesById.values()].slice(-TIMELINE_MAX);
-  }
-
-  /** Record the current stock. Points use the server's clock, so this needs a report first. */
-  #recordStock() {
-    if (!this.report || !this.inventory.received) return;
-    const at = this.report.at + (performance.now() - this.reportAt) / 1000;
-    let total = 0;
-    for (const { id, stock } of this.items.values()) {
-      total += stock;
-      this.#recordItemStock(id, at, stock);
-    }
-    for (const id of this.stock.keys()) {
-      if (id !== "" && !this.items.has(id)) this.#recordItemStock(id, at, null);
-    }
-    this.#recordItemStock("", at, total);
-  }
-
-  #recordItemStock(id, at, stock) {
-    if (!this.stock.has(id)) this.stock.set(id, new TimeSeries());
-    const series = this.stock.get(id);
-    if (series.points.at(-1)?.value !== stock) series.put(at, stock);
   }
 
   #schedule() {

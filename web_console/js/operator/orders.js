@@ -175,7 +175,7 @@ export class Orders {
     this.slips.show([]);
   }
 
-  /** Reload soon after the stock has changed, because that may mean a new order. */
+  /** Reload soon after the inventory has changed, because that may mean a new order. */
   draw() {
     const { revision } = this.model.inventory;
     if (revision === this.#revision) return;

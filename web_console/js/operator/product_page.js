@@ -9,20 +9,40 @@ import { errorNotice } from "./error_notice.js";
 import { fieldRow } from "./fields.js";
 import { icon } from "./icons.js";
 import { IdempotencyKeys } from "./idempotency.js";
-import { changeItem, getItem, putItem, removeItem } from "./item_api.js";
+import {
+  changeItem,
+  getItem,
+  getItems,
+  isTracked,
+  itemUrl,
+  listCategories,
+  putItem,
+  removeItem,
+} from "./item_api.js";
 import { ItemField, ItemSwitch, readAll, TaxClassField } from "./item_fields.js";
-import { itemUrl, newItemId, variantsOf } from "./item_groups.js";
-import { PictureField } from "./picture_field.js";
+import { LiveItems } from "./live_items.js";
+import { idFromName, unusedId } from "./new_item_id.js";
+import { optionsOf, optionText } from "./options_field.js";
+import { PicturesField, picturesOf } from "./pictures_field.js";
 import { VariantsCard } from "./variants_card.js";
 
+const SKU_CHECK_DELAY_MS = 300;
+
 /** The values of an item's absent fields, where they are not the empty string. */
-const DEFAULTS = { hidden: false, requires_shipping: true, weight_grams: 0 };
+const DEFAULTS = {
+  compare_at_price: 0,
+  hidden: false,
+  requires_shipping: true,
+  track_stock: true,
+  weight_grams: 0,
+};
 
 /** The view with the product form. */
 export class ProductPage {
   title = "Product";
   #item = null;
-  #wasListed = false; // Whether the item has appeared in the live inventory.
+  #wasListed = false; // Whether the watch has reported the item.
+  #skuTimer = 0;
   #revision = 0; // The inventory revision that includes our last save.
   #busy = false;
 
@@ -30,9 +50,8 @@ export class ProductPage {
    * @param id the id of the item to edit, or null to add one
    * @param variantOf the id of an existing item, if the new item is a variant of it
    */
-  constructor(model, { id = null, variantOf = null, shop, retitle }) {
+  constructor(socket, { id = null, variantOf = null, shop, retitle }) {
     Object.assign(this, {
-      model,
       id,
       variantOf,
       shop,
@@ -41,6 +60,7 @@ export class ProductPage {
     });
     if (id === null) this.title = variantOf === null ? "Add product" : "Add variant";
     this.backLink = h("a", { class: "back-link", href: "#items" }, icon("back"), "Products");
+    this.live = new LiveItems(socket, () => this.draw());
     this.#makeFields();
     this.problem = h("div", { role: "alert" });
     this.save = h(
@@ -79,12 +99,15 @@ export class ProductPage {
     );
     this.actions = h("div", { class: "row-s", hidden: true }, id !== null && this.#headerActions());
     this.loading = h("p", { class: "muted", role: "status" }, "Loading product …");
-    this.element = h("div", { class: "stack" }, this.loading, this.form);
+    this.removedNotice = h(
+      "p",
+      { class: "notice warn", role: "status", hidden: true },
+      "This product has been removed. Saving will add it again.",
+    );
+    this.element = h("div", { class: "stack" }, this.loading, this.removedNotice, this.form);
   }
 
   #makeFields() {
-    const { items } = this.model;
-    const categories = new Set([...items.values()].map(({ category }) => category).filter(Boolean));
     const text = (name, label, options) => new ItemField(name, label, options);
     this.sku =
       this.id === null
@@ -94,17 +117,23 @@ export class ProductPage {
             maxlength: 64,
           })
         : null;
-    this.name = text("name", "Name", { maxlength: 200 });
+    this.name = text("name", "Name");
     this.price = text("price", "Price");
+    this.compareAtPrice = text("compare_at_price", "Compare-at price", {
+      hint: "For a sale: the higher price to show struck through.",
+    });
+    this.tracked = new ItemSwitch("track_stock", "Track stock", {
+      hint: "Turn this off for goods that never run out.",
+    });
+    this.tracked.input.addEventListener("change", () => this.draw());
     this.stock = text("stock", "In stock");
     this.description = text("description", "Description", {
       lines: 5,
       hint: "Shown on the product page.",
     });
     this.category = text("category", "Category", {
-      check: "label",
-      options: [...categories].sort(),
-      hint: "Customers can browse by category.",
+      options: [],
+      hint: "Garden > Chairs is a subcategory of Garden.",
     });
     this.taxClass = new TaxClassField(this.shop);
     this.tax = text("tax", "Tax rate (%)", { hint: "Leave empty to use the rate of the class." });
@@ -118,24 +147,25 @@ export class ProductPage {
     this.weight = text("weight_grams", "Weight (grams)", {
       hint: "Counts towards the weight limits of shipping methods.",
     });
-    this.picture = new PictureField();
-    this.variants = new VariantsCard(this.model, this.id, this.variantOf);
-    this.#listFields();
+    this.pictures = new PicturesField();
+    this.variants = new VariantsCard(this.id, this.variantOf);
     if (!this.sku) return;
     // Suggest the name and the SKU from other fields until the user edits them.
-    const suggest = () => this.#suggest();
-    for (const { input } of [this.name, ...this.variants.fields])
-      input.addEventListener("input", suggest);
+    for (const { element } of [this.name, ...this.variants.fields])
+      element.addEventListener("input", () => this.#suggest());
   }
 
-  #listFields() {
-    this.fields = [
+  /** The fields that apply to the product. */
+  get fields() {
+    return [
       this.name,
       this.price,
-      this.stock,
+      this.compareAtPrice,
+      this.tracked,
+      this.tracked.read() && this.stock,
       this.sku,
       this.description,
-      this.picture,
+      this.pictures,
       ...this.variants.fields,
       this.category,
       this.visibility,
@@ -159,7 +189,8 @@ export class ProductPage {
     const basics = card(
       "Details",
       this.name.element,
-      h("div", { class: "two-fields" }, this.price.element, this.stock.element),
+      h("div", { class: "two-fields" }, this.price.element, this.compareAtPrice.element),
+      h("div", { class: "two-fields" }, this.tracked.element, this.stock.element),
       this.sku?.element,
       this.description.element,
     );
@@ -188,7 +219,7 @@ export class ProductPage {
       h(
         "div",
         {},
-        card("Image", h("h2", { class: "card-title" }, "Image"), this.picture.element),
+        card("Images", h("h2", { class: "card-title" }, "Images"), this.pictures.element),
         card("Visibility and category", this.visibility.element, this.category.element),
       ),
     );
@@ -224,14 +255,24 @@ export class ProductPage {
   }
 
   opened() {
-    document.addEventListener("paste", this.picture.zone.onPaste);
+    document.addEventListener("paste", this.pictures.zone.onPaste);
+    if (this.id !== null) this.live.watch([this.id]);
+    this.#suggestCategories();
     if (this.#item) return;
     if (this.id === null && this.variantOf === null) this.#show({ price: null, stock: 1 });
     else this.#load();
   }
 
   stop() {
-    document.removeEventListener("paste", this.picture.zone.onPaste);
+    document.removeEventListener("paste", this.pictures.zone.onPaste);
+    clearTimeout(this.#skuTimer);
+    this.live.stop();
+    this.variants.stop();
+  }
+
+  async #suggestCategories() {
+    const categories = await listCategories().catch(() => []);
+    this.category.suggest(categories.map(({ path }) => path));
   }
 
   async #load() {
@@ -248,12 +289,13 @@ export class ProductPage {
     }
   }
 
-  /** Prefill the form from an existing variant, so that only the option is left to enter. */
+  /** Prefill the form from an existing variant, so that only the options are left to enter. */
   #prefillVariant(original) {
-    const { id: _, name, option, group = name, stock, ...shared } = original;
+    const { id: _, name, group = name, ...shared } = original;
+    const optionNames = original.options ? Object.keys(original.options) : [""];
+    const options = Object.fromEntries(optionNames.map((optionName) => [optionName, ""]));
     this.variants.begin(original);
-    this.#listFields();
-    this.#show({ ...shared, name: group, group, stock: 0 });
+    this.#show({ ...shared, name: group, group, options, stock: 0 });
     this.#suggest();
   }
 
@@ -268,7 +310,7 @@ export class ProductPage {
       this.title = item.name;
       this.retitle();
     } else {
-      (this.variantOf === null ? this.name : this.variants.option).input.focus();
+      (this.variantOf === null ? this.name : this.variants.options).input.focus();
     }
   }
 
@@ -276,50 +318,94 @@ export class ProductPage {
   draw() {
     if (!this.#item) return;
     if (this.id !== null) this.#syncWithInventory();
+    this.stock.element.hidden = !this.tracked.read();
     this.taxClass.showValue(this.#item.tax_class); // The shop's classes may have changed.
-    this.variants.draw();
+    if (this.element.isConnected) this.variants.draw(this.#item);
   }
 
   #fillFields() {
-    for (const field of this.fields) field.showValue(this.#item[field.name]);
+    const values = formValues(this.#item);
+    for (const field of [...this.fields, this.stock]) field.showValue(values[field.name]);
   }
 
   #syncWithInventory() {
-    const { items, inventory } = this.model;
-    if (inventory.revision < this.#revision) return; // The watch has not reported our save yet.
-    const live = items.get(this.id);
-    this.#wasListed ||= live !== undefined;
-    this.removed = this.#wasListed && live === undefined;
+    const live = this.live.get(this.id);
+    if (live === undefined || this.live.revision < this.#revision) return; // Wait for the watch.
+    this.#wasListed ||= live !== null;
+    this.removed = this.#wasListed && live === null;
     if (live) this.#item = { ...live, description: this.#item.description };
     setText(
       this.stock.hint,
-      this.removed
-        ? "This product has been removed. Saving will add it again."
-        : this.stock.touched
-          ? `Current stock: ${formatInteger(this.#item.stock)}.`
-          : "Updates with each sale until you edit it.",
+      this.stock.touched
+        ? `Current stock: ${formatInteger(formValues(this.#item).stock)}.`
+        : "Updates with each sale until you edit it.",
     );
+    this.removedNotice.hidden = !this.removed;
     this.shopLink.hidden = this.removed || Boolean(this.#item.hidden);
     this.#fillFields();
   }
 
   #suggest() {
-    const { option } = this.variants;
-    const name = this.variants.variantName(this.name.input.value.trim());
-    if (this.variantOf !== null && !this.name.touched) this.name.input.value = name;
-    if (!this.sku.touched) {
-      const from = this.variantOf === null ? name : `${this.variantOf} ${option.input.value}`;
-      this.sku.input.value = newItemId(from, this.model.items);
-    }
+    if (this.variantOf !== null && !this.name.touched)
+      this.name.input.value = this.variants.variantName();
+    if (this.sku.touched) return;
+    this.sku.input.value = this.#skuStem();
+    clearTimeout(this.#skuTimer);
+    this.#skuTimer = setTimeout(() => this.#makeSkuUnique(), SKU_CHECK_DELAY_MS);
+  }
+
+  #skuStem() {
+    if (this.variantOf === null) return idFromName(this.name.text);
+    return idFromName(`${this.variantOf} ${optionText(this.variants.options.pairs)}`);
+  }
+
+  /** Add a number to the suggested SKU if another product has it. */
+  async #makeSkuUnique() {
+    clearTimeout(this.#skuTimer);
+    this.#skuTimer = 0;
+    const stem = this.#skuStem();
+    if (!stem) return;
+    const id = await unusedId(stem).catch(() => stem);
+    if (!this.sku.touched && stem === this.#skuStem()) this.sku.input.value = id;
+  }
+
+  /** Return the form's values. If one is invalid, show why and return null. */
+  #read() {
+    const values = readAll(this.fields);
+    if (!values) return null;
+    const { compare_at_price: formerPrice, price } = values;
+    if (!this.compareAtPrice.touched || formerPrice === 0 || formerPrice > price) return values;
+    this.compareAtPrice.showError("Enter more than the price, or leave this empty.");
+    this.compareAtPrice.input.focus();
+    return null;
+  }
+
+  /** Return the API's arguments that give `item` the values of `fields`. */
+  #toArguments(fields, values, item) {
+    const parts = fields.map(
+      (field) =>
+        field.toArguments?.(values[field.name], item) ?? { [field.name]: values[field.name] },
+    );
+    return Object.assign({}, ...parts);
+  }
+
+  /** Return the arguments that create the item, without the fields that have their default. */
+  #toNewItem(values) {
+    const given = Object.entries(this.#toArguments(this.fields, values, {})).filter(
+      ([name, value]) => name !== "id" && value !== emptyValue(name),
+    );
+    return { stock: 0, ...Object.fromEntries(given) };
   }
 
   async #submit() {
-    const values = readAll(this.fields);
-    if (!values || this.#busy) return;
+    if (this.#busy) return;
     this.#busy = true;
     this.save.setAttribute("aria-busy", "true");
     this.problem.replaceChildren();
     try {
+      if (this.#skuTimer) await this.#makeSkuUnique();
+      const values = this.#read();
+      if (!values) return;
       if (this.id === null) await this.#add(values);
       else await this.#change(values);
     } catch (error) {
@@ -332,16 +418,17 @@ export class ProductPage {
     }
   }
 
-  async #add({ id, "original-option": _, ...values }) {
-    const { key, isRetry } = this.idempotency.keyFor({ id, ...values });
-    if (!isRetry && this.model.items.has(id)) {
+  async #add(values) {
+    const { id } = values;
+    const { key, isRetry } = this.idempotency.keyFor(values);
+    if (!isRetry && (await getItems([id])).has(id)) {
       throw new ApiError(
         "conflict",
         `A product with the SKU ${id} already exists. Choose another SKU`,
       );
     }
     await this.variants.saveOriginal();
-    await putItem(id, withoutEmpty(values), key);
+    await putItem(id, this.#toNewItem(values), key);
     this.#markSaved();
     toast(`“${values.name}” was added.`, [
       "Add another",
@@ -356,43 +443,44 @@ export class ProductPage {
   async #change(values) {
     let response = null;
     if (this.removed) {
-      response = await putItem(this.id, withoutEmpty(values), this.idempotency.keyFor(values).key);
+      const { key } = this.idempotency.keyFor(values);
+      response = await putItem(this.id, this.#toNewItem(values), key);
     } else {
-      const changes = Object.fromEntries(
-        this.fields
-          .filter(
-            ({ name, touched }) =>
-              touched && values[name] !== (this.#item[name] ?? emptyValue(name)),
-          )
-          .map(({ name }) => [name, values[name]]),
+      const current = formValues(this.#item);
+      const changed = this.fields.filter(
+        ({ name, touched }) =>
+          touched &&
+          JSON.stringify(values[name]) !== JSON.stringify(current[name] ?? emptyValue(name)),
       );
+      const changes = this.#toArguments(changed, values, this.#item);
       if (Object.keys(changes).length) {
         response = await changeItem(this.id, changes, this.idempotency.keyFor(changes).key);
       }
     }
     this.#revision = response?.revision ?? 0;
-    this.#item = { ...this.#item, ...values };
+    const saved = response?.items.find(({ id }) => id === this.id) ?? this.#item;
+    this.#item = { ...saved, description: values.description };
     this.#markSaved();
     this.title = values.name;
     this.retitle();
     this.draw();
+    this.variants.refresh();
     toast("Saved.");
   }
 
   #markSaved() {
-    for (const field of this.fields) field.touched = false;
+    for (const field of [...this.fields, this.stock]) field.touched = false;
     this.idempotency = new IdempotencyKeys();
   }
 
   async #remove() {
-    const otherVariantCount = variantsOf(this.model.items, this.#item).length - 1;
     const confirmed = await confirmDialog({
       title: `Remove ${this.id}?`,
       text: h(
         "p",
         { class: "muted wrap-anywhere" },
         `${this.#item.name} will be removed from the ` +
-          `shop${otherVariantCount > 0 ? ", but its other variants will stay" : ""}. Customers ` +
+          `shop${this.variants.count > 1 ? ", but its other variants will stay" : ""}. Customers ` +
           "who have it in their cart must remove it before they can check out. Past orders are " +
           "not affected.",
       ),
@@ -413,11 +501,10 @@ export class ProductPage {
   }
 }
 
-/** Return a new item's values without the fields that have their default. */
-function withoutEmpty(values) {
-  return Object.fromEntries(
-    Object.entries(values).filter(([name, value]) => value !== emptyValue(name)),
-  );
+/** Return the values of the form's fields for an item. */
+function formValues(item) {
+  const stock = isTracked(item) ? item.stock : 0;
+  return { ...item, stock, options: optionsOf(item), pictures: picturesOf(item) };
 }
 
 function emptyValue(name) {

@@ -1,169 +1,171 @@
-// The Products view: a live, searchable list of items whose stock can be edited in place.
+// The Products view: a live, searchable list of items, one page at a time, whose stock can be
+// edited in place.
 
-import { ApiError, api, newIdempotencyKey } from "../lib/api.js";
+import { ApiError, api, BASE, newIdempotencyKey } from "../lib/api.js";
 import { confirmDialog } from "../lib/dialog.js";
-import { h, KeyedList, setChildren, setText } from "../lib/dom.js";
+import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { formatInteger, formatMoney, plural } from "../lib/format.js";
-import { searchPredicate } from "../lib/input.js";
 import { toast } from "../lib/toast.js";
-import { downloadFile } from "./download.js";
 import { DropZone } from "./drop_zone.js";
 import { errorNotice } from "./error_notice.js";
 import { icon } from "./icons.js";
 import { FILE_TYPES, openImport } from "./import_file.js";
-import { sortItems } from "./item_groups.js";
-import { GroupRow, ItemRow, isLowOnStock } from "./item_row.js";
+import { findItems, getStockSummary, listCategories, PAGE_SIZE } from "./item_api.js";
 import { usesPostgres } from "./model.js";
-import { searchField } from "./sections.js";
+import { Poller } from "./poller.js";
+import { ProductFilters } from "./product_filters.js";
+import { ProductTable } from "./product_table.js";
 
-const PAGE_SIZE = 100;
-
-/** The list's filters, each as `[label, predicate(item, shop)]`. */
-const FILTERS = {
-  all: ["All", () => true],
-  low: ["Low stock", (item, shop) => isLowOnStock(item, shop) && !item.hidden],
-  hidden: ["Hidden", ({ hidden }) => hidden],
-};
-
-/** Return whether an item is one of the samples that every new shop starts with. */
-export function isSample({ id, name }) {
-  return ["A", "B", "C"].includes(id) && name === `Item ${id}`;
-}
-
-/** Return whether the shop has no items of its own yet. */
-export function hasOnlySamples(items) {
-  return [...items.values()].every(isSample);
-}
-
-/** The Products view. */
+/**
+ * The Products view. It repeats its query to learn which items are on the page, and its table
+ * watches those items for changes.
+ */
 export class Products {
   title = "Products";
-  #limit = PAGE_SIZE;
-  #inventory = null;
-  #filter = "all";
+  #cursors = []; // The `after` argument of each page from the second to the current one.
+  #next = null;
+  #summary = null;
 
   constructor(model, socket, shop) {
-    Object.assign(this, { model, socket, shop });
-    shop.subscribe(() => this.#drawItems());
+    Object.assign(this, { model, shop });
     this.actions = [
       h("a", { class: "button primary", href: "#add-item" }, "Add product"),
       h("a", { class: "button", href: "#import" }, "Import"),
-      h(
-        "button",
-        { type: "button", class: "button", onclick: (event) => this.#export(event.currentTarget) },
-        "Export",
-      ),
+      h("a", { class: "button", href: `${BASE}/catalogue.csv`, download: true }, "Export"),
     ];
     this.notice = h("div", { class: "notice warn", role: "status", hidden: true });
     this.problem = h("div", { role: "alert" });
-    this.chips = h(
-      "div",
-      { class: "chips", role: "group", "aria-label": "Filter products" },
-      Object.entries(FILTERS).map(([name, [label]]) =>
-        h(
-          "button",
-          {
-            type: "button",
-            class: "chip",
-            "data-show": name,
-            "aria-pressed": String(name === this.#filter),
-            onclick: () => this.#setFilter(name),
-          },
-          label,
-        ),
-      ),
-    );
-    this.search = searchField("Name, SKU or category", () => this.#drawItems());
-    this.count = h("p", { class: "muted small", role: "status" });
-    this.#makeTable();
+    this.loadProblem = h("div", { role: "alert" });
     this.welcome = importInvitation();
+    this.filters = new ProductFilters(shop, () => this.#showPage([]));
+    this.emptyMessage = h("p", {}, "Loading products …");
+    this.emptyState = h("div", { class: "empty" }, this.emptyMessage);
+    this.table = new ProductTable(socket, shop, (isEmpty) => {
+      this.table.element.hidden = isEmpty;
+      this.emptyState.hidden = !isEmpty;
+    });
+    this.table.element.hidden = true;
+    this.poller = new Poller(
+      () => this.#load(),
+      (result) => this.#show(result),
+      (error) => this.#showLoadProblem(error),
+    );
     this.element = h(
       "div",
       { class: "stack" },
       this.notice,
       this.problem,
+      this.loadProblem,
       this.welcome,
-      h(
-        "div",
-        { class: "card list" },
-        h("div", { class: "list-tools" }, this.chips, this.search),
-        this.table,
-        this.emptyState,
-      ),
-      h(
-        "div",
-        { class: "row between" },
-        this.count,
-        this.more,
-        h(
-          "button",
-          {
-            type: "button",
-            class: "link-button small",
-            onclick: () => this.#reset(),
-          },
-          "Reset to sample products …",
-        ),
-      ),
+      h("div", { class: "card list" }, this.filters.element, this.table.element, this.emptyState),
+      this.#footer(),
     );
   }
 
-  #makeTable() {
-    const body = h("tbody", { role: "rowgroup" });
-    this.table = h(
-      "table",
-      { class: "table items", role: "table", "aria-label": "Products" },
-      h(
-        "thead",
-        { role: "rowgroup" },
-        h(
-          "tr",
-          { role: "row" },
-          ["Product", "Category", "Price", "In stock"].map((label, index) =>
-            h("th", { scope: "col", role: "columnheader", class: index > 1 ? "num" : null }, label),
-          ),
-        ),
-      ),
-      body,
-    );
-    const restock = async (id, delta, key) => {
-      const { items } = await this.socket.call(
-        "update_inventory",
-        { item: id, quantity_change: delta },
-        { key },
-      );
-      return items.find((item) => item.id === id);
+  #footer() {
+    const pageButton = (label, getCursors) => {
+      const onclick = async () => {
+        if (button.ariaDisabled === "true" || this.table.element.ariaBusy === "true") return;
+        await this.#showPage(getCursors());
+        scrollTo(0, 0);
+        this.table.element.focus({ preventScroll: true });
+      };
+      const button = h("button", { type: "button", class: "button", onclick }, label);
+      return button;
     };
-    this.rows = new KeyedList(
-      body,
-      (row) => (row.variants ? `group ${row.group}` : `item ${row.id}`),
-      (row) => (row.variants ? new GroupRow() : new ItemRow(row, restock, this.shop)),
+    this.previous = pageButton("Previous", () => this.#cursors.slice(0, -1));
+    this.next = pageButton("Next", () => [...this.#cursors, this.#next]);
+    this.pager = h(
+      "nav",
+      { class: "row-s", "aria-label": "Pages", hidden: true },
+      this.previous,
+      this.next,
     );
-    this.more = h("button", {
-      type: "button",
-      class: "button",
-      onclick: () => {
-        this.#limit += PAGE_SIZE;
-        this.#drawItems();
-      },
-    });
-    this.emptyState = h("div", { class: "empty" });
+    this.count = h("p", { class: "muted small", role: "status" });
+    return h(
+      "div",
+      { class: "row between" },
+      this.count,
+      this.pager,
+      h(
+        "button",
+        { type: "button", class: "link-button small", onclick: () => this.#reset() },
+        "Reset to sample products …",
+      ),
+    );
   }
 
-  /** Apply the filter of a URL such as `#items?show=low`. */
+  /** Load the list. A URL such as `#items?show=low` or `#items?find=mug` starts a new query. */
   opened(query) {
-    if (Object.hasOwn(FILTERS, query.get("show"))) this.#setFilter(query.get("show"));
+    this.filters.setFilter(query.get("show"));
+    if (query.has("find")) this.filters.search.value = query.get("find");
+    this.#summary = null;
+    this.#showPage(query.size > 0 ? [] : this.#cursors);
   }
 
-  /** Redraw only if the inventory has changed. Cluster reports call this four times a second. */
+  stop() {
+    this.filters.stop();
+    this.poller.stop();
+    this.table.stop();
+  }
+
   draw() {
     const { inventory, report } = this.model;
     const group = report?.groups.find(({ kind }) => kind === "inventory");
-    const stale = Boolean(report && (inventory.stale || (group && !group.leader)));
-    if (inventory === this.#inventory && stale !== this.notice.hidden) return;
-    this.#inventory = inventory;
-    this.#drawStale(stale);
-    this.#drawItems();
+    this.#drawStale(Boolean(report && (inventory.stale || (group && !group.leader))));
+    if (this.#summary) this.welcome.hidden = !this.model.hasOnlySamples(this.#summary);
+  }
+
+  #showPage(cursors) {
+    this.#cursors = cursors;
+    this.table.element.ariaBusy = "true";
+    return this.poller.start();
+  }
+
+  async #load() {
+    await this.shop.ready; // The settings say what counts as low stock.
+    const [page, summary] = await Promise.all([
+      findItems({ ...this.filters.query, after: this.#cursors.at(-1) }),
+      getStockSummary(),
+    ]);
+    const categories = summary.items === this.#summary?.items ? null : await listCategories();
+    return { page, summary, categories };
+  }
+
+  #show({ page, summary, categories }) {
+    if (page.items.length === 0 && !page.next && this.#cursors.length > 0) {
+      this.#showPage(this.#cursors.slice(0, -1)); // The last page has become empty.
+      return;
+    }
+    this.#next = page.next;
+    this.#summary = summary;
+    this.loadProblem.replaceChildren();
+    if (categories) this.filters.showCategories(categories);
+    setText(this.emptyMessage, this.filters.emptyMessage);
+    this.table.show(page.items);
+    this.table.element.ariaBusy = null;
+    this.pager.hidden = !page.next && this.#cursors.length === 0;
+    setAttribute(this.previous, "aria-disabled", this.#cursors.length === 0 && "true");
+    setAttribute(this.next, "aria-disabled", !page.next && "true");
+    setText(this.count, this.#describe(page, summary));
+    this.draw();
+  }
+
+  /** Describe the page, for example as "3 products of 120" or "51–100 of 4,200 products". */
+  #describe({ items, total, total_capped: isCapped }, summary) {
+    const { isNarrowed } = this.filters;
+    const count = isCapped && !isNarrowed ? summary.items : total;
+    const matches = `${isCapped && isNarrowed ? "more than " : ""}${plural(count, "product")}`;
+    if (this.pager.hidden)
+      return isNarrowed ? `${matches} of ${formatInteger(summary.items)}` : matches;
+    const skipped = this.#cursors.length * PAGE_SIZE;
+    return `${formatInteger(skipped + 1)}–${formatInteger(skipped + items.length)} of ${matches}`;
+  }
+
+  #showLoadProblem(error) {
+    // Keep an existing notice, so that screen readers do not repeat it at every attempt.
+    if (this.loadProblem.firstChild || !this.notice.hidden) return;
+    setChildren(this.loadProblem, errorNotice(error, { read: true }));
   }
 
   #drawStale(stale) {
@@ -184,67 +186,6 @@ export class Products {
     }
   }
 
-  #setFilter(filter) {
-    this.#filter = filter;
-    for (const chip of this.chips.children) {
-      chip.setAttribute("aria-pressed", String(chip.dataset.show === filter));
-    }
-    this.#drawItems();
-  }
-
-  #drawItems() {
-    const { items, inventory } = this.model;
-    const text = this.search.value.trim();
-    const matchesSearch = searchPredicate(text);
-    const [, matchesFilter] = FILTERS[this.#filter];
-    const matching = sortItems(
-      [...items.values()].filter((item) => matchesFilter(item, this.shop) && matchesSearch(item)),
-    );
-    const shown = matching.slice(0, this.#limit);
-    // Keep rows that have a pending change or an error message, even if they no longer match.
-    const shownIds = new Set(shown.map(({ id }) => id));
-    for (const { item, hasMessage } of this.rows.rows.values()) {
-      if (hasMessage && !shownIds.has(item.id) && items.has(item.id))
-        shown.push(items.get(item.id));
-    }
-    this.rows.show(withGroupHeadings(shown));
-    const all = text || this.#filter !== "all" ? ` of ${formatInteger(items.size)}` : "";
-    setText(this.count, inventory.received ? `${plural(matching.length, "product")}${all}` : "");
-    this.more.hidden = matching.length <= this.#limit;
-    setText(this.more, `Show ${Math.min(PAGE_SIZE, matching.length - this.#limit)} more`);
-    this.welcome.hidden = !inventory.received || !hasOnlySamples(items);
-    this.#drawEmptyState(shown.length === 0, text);
-  }
-
-  #drawEmptyState(isEmpty, text) {
-    this.table.hidden = isEmpty;
-    this.emptyState.hidden = !isEmpty;
-    const message = !this.model.inventory.received
-      ? "Loading products …"
-      : text
-        ? "No products match your search."
-        : this.#filter === "low"
-          ? "No products are low on stock."
-          : this.#filter === "hidden"
-            ? "No products are hidden."
-            : "No products yet.";
-    if (isEmpty && this.emptyState.textContent !== message)
-      setChildren(this.emptyState, h("p", {}, message));
-  }
-
-  async #export(button) {
-    this.problem.replaceChildren();
-    button.setAttribute("aria-busy", "true");
-    try {
-      toast(`${await downloadFile("/catalogue.csv")} downloaded.`);
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      setChildren(this.problem, errorNotice(error));
-    } finally {
-      button.removeAttribute("aria-busy");
-    }
-  }
-
   async #reset() {
     const confirmed = await confirmDialog({
       title: "Reset the inventory?",
@@ -261,6 +202,7 @@ export class Products {
     try {
       await api("POST", "/inventory/reset", { key: newIdempotencyKey() });
       toast("Inventory reset.");
+      this.#showPage([]);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       setChildren(this.problem, errorNotice(error));
@@ -268,30 +210,12 @@ export class Products {
   }
 }
 
-/** Insert a heading row before each group that has more than one item in the list. */
-function withGroupHeadings(items) {
-  const groups = Map.groupBy(
-    items.filter(({ group }) => group),
-    ({ group }) => group,
-  );
-  const rows = [];
-  let previousGroup = null;
-  for (const item of items) {
-    const variants = groups.get(item.group);
-    if (item.group && item.group !== previousGroup && variants.length > 1)
-      rows.push({ group: item.group, variants });
-    previousGroup = item.group;
-    rows.push(item);
-  }
-  return rows;
-}
-
 /** Create the invitation to import products, for a shop that has none of its own yet. */
 function importInvitation() {
   const zone = new DropZone({
     accept: FILE_TYPES,
     label: "Choose a file",
-    onFile: openImport,
+    onFiles: ([file]) => openImport(file),
     children: [
       icon("up"),
       h("h2", {}, "Import your products"),

@@ -6,7 +6,7 @@ import { h, setChildren } from "../lib/dom.js";
 import { plural } from "../lib/format.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { icon } from "./icons.js";
-import { hasOnlySamples, isSample } from "./products.js";
+import { getStockSummary } from "./item_api.js";
 
 /** The steps on the Settings page, by section, each as `[title, explanation, isDone(settings)]`. */
 const SETTINGS_STEPS = {
@@ -58,7 +58,10 @@ owner = you@example`;
 export class SetupChecklist {
   #settings = null;
   #hasMail = false;
+  #summary = null;
+  #summaryFor = null; // The inventory event that the summary was last requested for.
   #isDismissed = readStored("setup.hidden", false);
+  #isComplete = false;
   #shownSignature = "";
 
   constructor(model, shop) {
@@ -85,11 +88,26 @@ export class SetupChecklist {
     }
   }
 
+  /** Count the products again after each inventory event, for as long as the guide is in view. */
+  async #loadSummary() {
+    const { inventory } = this.model;
+    if (inventory === this.#summaryFor || inventory.stale || !this.element.checkVisibility())
+      return;
+    this.#summaryFor = inventory;
+    try {
+      this.#summary = await getStockSummary();
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error; // The next event tries again.
+    }
+    this.#draw();
+  }
+
   #draw() {
-    const { items, inventory } = this.model;
-    if (this.#isDismissed || this.#settings === null || !inventory.received) return;
+    if (this.#isDismissed || this.#isComplete || !this.model.inventory.received) return;
+    this.#loadSummary();
+    if (this.#settings === null || this.#summary === null) return;
     const links = [
-      productsStep(items),
+      productsStep(this.model, this.#summary),
       ...Object.entries(SETTINGS_STEPS).map(
         ([section, [title, explanation, isDone]]) =>
           !isDone(this.#settings) && [`#settings?show=${section}`, title, explanation],
@@ -100,7 +118,8 @@ export class SetupChecklist {
     this.#shownSignature = signature;
     const steps = links.map(([href, ...texts]) => h("a", { href }, label(...texts), icon("arrow")));
     if (!this.#hasMail) steps.push(mailStep());
-    setChildren(this.element, steps.length > 0 && this.#card(steps));
+    this.#isComplete = steps.length === 0;
+    setChildren(this.element, !this.#isComplete && this.#card(steps));
   }
 
   #card(steps) {
@@ -139,10 +158,10 @@ export class SetupChecklist {
 }
 
 /** Return the step for products as `[href, title, explanation]`, or null if it is done. */
-function productsStep(items) {
-  if (hasOnlySamples(items))
+function productsStep(model, summary) {
+  if (model.hasOnlySamples(summary))
     return ["#import", "Import your products", "They replace the samples."];
-  const onSale = [...items.values()].filter((item) => isSample(item) && !item.hidden);
+  const onSale = [...model.sampleItems.values()].filter(({ hidden }) => !hidden);
   if (onSale.length === 0) return null;
   const names = onSale.map(({ name }) => name).join(", ");
   return ["#items", "Remove the sample products", `Customers can still buy ${names}.`];

@@ -1,155 +1,169 @@
 // The card for a product's variants, such as sizes or colours.
 
-import { h, setChildren } from "../lib/dom.js";
-import { formatInteger, formatMoney } from "../lib/format.js";
+import { h, KeyedList, setAttribute, setText } from "../lib/dom.js";
+import { formatInteger, formatMoney, plural } from "../lib/format.js";
 import { IdempotencyKeys } from "./idempotency.js";
-import { changeItem } from "./item_api.js";
+import { changeItem, findItems, isTracked, itemUrl } from "./item_api.js";
 import { ItemField } from "./item_fields.js";
-import { itemUrl, variantsOf } from "./item_groups.js";
+import { OptionsField, optionArguments, optionText } from "./options_field.js";
+import { Poller } from "./poller.js";
 
-/** The variants card of the product page. It adds the `option` and `group` fields to the form. */
+const SUGGESTION_DELAY_MS = 300;
+
+/** The variants card of the product page. It adds the `options` and `group` fields to the form. */
 export class VariantsCard {
-  #shownSignature = "";
+  /** The number of variants of the product, as far as it is known. */
+  count = 0;
+  #listedGroup = "";
+  #original = null;
+  #idempotency = new IdempotencyKeys();
+  #suggestionTimer = 0;
 
   /** @param variantOf the id of an existing item, if the new item is a variant of it */
-  constructor(model, id, variantOf) {
-    Object.assign(this, {
-      model,
-      id,
-      variantOf,
-      original: null,
-      idempotency: new IdempotencyKeys(),
-    });
-    const groups = new Set([...model.items.values()].map(({ group }) => group).filter(Boolean));
-    this.option = new ItemField("option", "Variant", {
-      check: "label",
-      placeholder: "M, or blue",
-      missing: variantOf && "Enter this variant's size, colour or other option.",
-    });
+  constructor(id, variantOf) {
+    Object.assign(this, { id, variantOf });
+    this.options = new OptionsField();
     this.group = new ItemField("group", "Product title", {
-      check: "label",
-      options: [...groups].sort(),
+      options: [],
       missing: variantOf && "Enter a title for the product page.",
       hint:
         "All variants share this title and one page in the shop. Leave it empty to sell " +
         "this variant separately.",
     });
-    this.fields = [this.option, this.group];
-    this.originalField = h("div", { hidden: true });
-    this.variantList = h("div", {});
-    this.more = h("p", {});
+    this.group.input.addEventListener("input", () => {
+      clearTimeout(this.#suggestionTimer);
+      this.#suggestionTimer = setTimeout(() => this.#suggestGroups(), SUGGESTION_DELAY_MS);
+    });
+    this.fields = [this.options, this.group];
+    this.list = h("ul", { class: "size-list", hidden: true });
+    this.rows = new KeyedList(
+      this.list,
+      (item) => item.id,
+      (item) => new VariantRow(item.id !== id),
+    );
+    this.more = h("a", { hidden: true });
+    this.poller = new Poller(
+      () => findItems({ group: this.#listedGroup }),
+      (page) => this.#showVariants(page),
+    );
     this.variantFields = h(
       "div",
       { class: "stack", hidden: true },
-      this.option.element,
-      this.originalField,
+      this.options.element,
       this.group.element,
     );
     this.element = h(
       "section",
       { class: "card card-pad stack", "aria-label": "Variants" },
       h("h2", { class: "card-title" }, "Variants"),
-      this.variantList,
+      this.list,
+      this.more,
       this.variantFields,
-      this.more,
+      variantOf === null && h("p", {}, addVariantPrompt(id)),
     );
-    setChildren(
-      this.more,
-      id === null
-        ? variantOf === null &&
-            h(
-              "span",
-              { class: "muted small" },
-              "Does this product come in several sizes or colours? Save the first one, then add " +
-                "variants on its page.",
-            )
-        : h(
-            "a",
-            { class: "button", href: `#add-item?${new URLSearchParams({ like: id })}` },
-            "Add variant",
-          ),
-    );
-    this.more.hidden = variantOf !== null;
   }
 
-  /**
-   * Set up the card for a new variant of `original`. If the original has no option yet, ask for
-   * one.
-   */
+  /** Set up the card for a new variant of `original`. */
   begin(original) {
-    this.original = original;
+    this.#original = original;
     this.variantFields.hidden = false;
-    if (original.option) return;
-    this.originalOption = new ItemField(
-      "original-option",
-      `Existing variant: ${original.name} (${original.id})`,
-      {
-        check: "label",
-        placeholder: "S, or red",
-        missing: "Enter the existing variant's size, colour or other option.",
-      },
-    );
-    this.fields.push(this.originalOption);
-    this.originalField.hidden = false;
-    setChildren(this.originalField, this.originalOption.element);
+    this.options.requireFor(original);
   }
 
   /**
    * Return a variant's full name for orders and packing slips, where the group is not shown
    * separately.
    */
-  variantName(name) {
-    if (this.variantOf === null) return name;
-    return [this.group.input.value.trim(), this.option.input.value.trim()]
-      .filter(Boolean)
-      .join(", ");
+  variantName() {
+    return [this.group.text, optionText(this.options.pairs)].filter(Boolean).join(", ");
   }
 
   /** Put the original item into the same group as its new variant. */
   async saveOriginal() {
-    if (!this.original || (this.original.group && this.original.option)) return;
-    const group = this.group.read();
-    const option = this.original.option ?? this.originalOption.read();
-    const changes = { group, option };
-    if (!this.original.option) changes.name = `${this.original.name}, ${option}`;
+    const original = this.#original;
+    if (!original || (original.group && original.option)) return;
+    const changes = { group: this.group.text };
+    if (!original.option) {
+      const pairs = this.options.originalPairs;
+      const name = `${original.name}, ${optionText(pairs)}`;
+      Object.assign(changes, { name }, optionArguments(pairs, original));
+    }
     try {
-      await changeItem(this.original.id, changes, this.idempotency.keyFor(changes).key);
-      Object.assign(this.original, changes);
+      await changeItem(original.id, changes, this.#idempotency.keyFor(changes).key);
     } catch (error) {
-      this.idempotency.recordFailure(error);
+      this.#idempotency.recordFailure(error);
       throw error;
     }
   }
 
-  draw() {
-    const current = this.original ?? this.model.items.get(this.id);
-    const items = current?.group ? variantsOf(this.model.items, current) : [];
+  /** List the variants of the product that `item` belongs to, and keep the list up to date. */
+  draw(item) {
+    const { group = "", option } = this.#original ?? item;
     if (this.id !== null)
-      this.variantFields.hidden = !current?.group && !this.fields.some(({ touched }) => touched);
-    const signature = JSON.stringify(items);
-    if (signature === this.#shownSignature) return;
-    this.#shownSignature = signature;
-    setChildren(
-      this.variantList,
-      items.length > 0 &&
-        h(
-          "ul",
-          { class: "size-list" },
-          items.map((item) =>
-            h(
-              "li",
-              {},
-              item.id === this.id
-                ? h("strong", {}, item.option ?? item.name)
-                : h("a", { href: itemUrl(item.id) }, item.option ?? item.name),
-              h(
-                "span",
-                { class: "muted" },
-                `${formatMoney(item.price)} · ${formatInteger(item.stock)} in stock`,
-              ),
-            ),
-          ),
-        ),
-    );
+      this.variantFields.hidden = !group && !option && !this.fields.some(({ touched }) => touched);
+    if (group === this.#listedGroup) return;
+    this.#listedGroup = group;
+    this.refresh();
   }
+
+  refresh() {
+    if (this.#listedGroup) {
+      this.poller.start();
+    } else {
+      this.poller.stop();
+      this.#showVariants({ items: [], total: 0 });
+    }
+  }
+
+  stop() {
+    this.#listedGroup = "";
+    this.poller.stop();
+    clearTimeout(this.#suggestionTimer);
+  }
+
+  #showVariants({ items, total }) {
+    this.count = total;
+    this.rows.show(items);
+    this.list.hidden = items.length === 0;
+    this.more.hidden = total <= items.length;
+    this.more.href = `#items?${new URLSearchParams({ find: this.#listedGroup })}`;
+    setText(this.more, `Show all ${plural(total, "variant")}`);
+  }
+
+  /** Suggest the titles of other products that match what has been typed. */
+  async #suggestGroups() {
+    const { text } = this.group;
+    if (!text) return;
+    const { items } = await findItems({ text, limit: 20 }).catch(() => ({ items: [] }));
+    this.group.suggest(new Set(items.map(({ group }) => group).filter(Boolean)));
+  }
+}
+
+class VariantRow {
+  constructor(isLink) {
+    this.isLink = isLink;
+    this.label = h(isLink ? "a" : "strong", { dir: "auto" });
+    this.facts = h("span", { class: "muted" });
+    this.element = h("li", {}, this.label, this.facts);
+  }
+
+  update(item) {
+    setText(this.label, item.option ?? item.name);
+    setAttribute(this.label, "href", this.isLink && itemUrl(item.id));
+    const stock = isTracked(item) ? `${formatInteger(item.stock)} in stock` : "stock not tracked";
+    setText(this.facts, `${formatMoney(item.price)} · ${stock}`);
+  }
+}
+
+function addVariantPrompt(id) {
+  if (id !== null) {
+    const href = `#add-item?${new URLSearchParams({ like: id })}`;
+    return h("a", { class: "button", href }, "Add variant");
+  }
+  return h(
+    "span",
+    { class: "muted small" },
+    "Does this product come in several sizes or colours? Save the first one, then add variants " +
+      "on its page.",
+  );
 }

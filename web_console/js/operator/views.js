@@ -23,8 +23,8 @@ import { Timeline } from "./timeline.js";
  * The views of the operator's page.
  *
  * A view has `title`, `element` and `draw()`. It may also have `opened(query)`, `stop()`,
- * `unsaved`, and the header elements `backLink`, `badges` and `actions`. Top-level views live as
- * long as the page, so typed text survives an expired session.
+ * `unsaved`, `leaveNotice`, and the header elements `backLink`, `badges` and `actions`. Top-level
+ * views live as long as the page, so typed text survives an expired session.
  */
 export class Views {
   #unsaved = new Map();
@@ -44,7 +44,7 @@ export class Views {
       programs: new ApiTokens(shop),
       overview: new Overview(model, menu),
       replicas: new Replicas(model, menu),
-      charts: new Charts(model, page.socket),
+      charts: new Charts(model, page.socket, account),
       timeline: new Timeline(model, page.socket),
     };
     this.account = account;
@@ -55,8 +55,8 @@ export class Views {
 
   /** Whether the current view or an earlier one has unsaved changes. */
   get unsaved() {
-    const views = [this.current, ...Object.values(this.topLevel)];
-    return this.#unsaved.size > 0 || views.some((view) => view?.unsaved);
+    const views = [this.current, ...Object.values(this.topLevel), ...this.#unsaved.values()];
+    return views.some((view) => view?.unsaved);
   }
 
   /** Switch to the view for a route, and return `{ view, isSubpage }`. */
@@ -82,8 +82,12 @@ export class Views {
     if (!view?.unsaved) return;
     if (key !== null) this.#unsaved.set(key, view);
     if (warn) {
-      toast(`“${view.title}” has unsaved changes.`, [
+      const [text, label] = view.leaveNotice ?? [
+        `“${view.title}” has unsaved changes.`,
         "Continue editing",
+      ];
+      toast(text, [
+        label,
         () => {
           location.hash = address;
         },
@@ -103,10 +107,10 @@ export class Views {
           backUrl: this.topLevel.orders.url,
           retitle: onTitle,
         }),
-      items: () => new ProductPage(model, { id, shop, retitle: onTitle }),
+      items: () => new ProductPage(socket, { id, shop, retitle: onTitle }),
       "add-item": () =>
-        new ProductPage(model, { variantOf: query.get("like"), shop, retitle: onTitle }),
-      import: () => new ImportPage(model),
+        new ProductPage(socket, { variantOf: query.get("like"), shop, retitle: onTitle }),
+      import: () => new ImportPage(),
       people: () => new CustomerDetail(id, { shop, account: this.account }),
       replicas: () => new ReplicaDetail(model, socket, id),
     }[name]();
