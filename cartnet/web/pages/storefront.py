@@ -129,7 +129,8 @@ class Storefront:
             urls.base_url(request, config),
             knows_decimals=bool(shop.version) or config.decimals is not None,
         )
-        status, headers = 200, {}
+        status = 200
+        headers: dict[str, str] = {}
         try:
             if not visit.knows_decimals:
                 currency = await visit.catalogue.read(_ShopCurrency, "get_shop")

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from functools import partial
-from typing import TYPE_CHECKING, Any, NamedTuple
+from functools import lru_cache, partial
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import jinja2
+import msgspec
 
 from cartnet.base.limits import STOCK_MAX
+from cartnet.shop.settings.model import Settings
+from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.placeholders import placeholder
 from cartnet.web.pages.prices import format_money
 from cartnet.web.pages.static_files import STATIC
@@ -17,8 +20,12 @@ from cartnet.web.pages.urls import is_uploaded, item_url, picture_url
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from cartnet.shop.settings.model import Settings
     from cartnet.web.pages.static_files import StaticFiles
+
+CARDS_CACHED_MAX: Final = 1_024
+"""The most rendered product cards that a web server keeps. Cards are most of the work of
+rendering a list.
+"""
 
 
 class Link(NamedTuple):
@@ -79,9 +86,23 @@ class Templates:
         }
         environment.tests["uploaded"] = is_uploaded
         self._environment: jinja2.Environment = environment
+        self._card = lru_cache(CARDS_CACHED_MAX)(self._render_card)
 
     def render(self, page: Page, shop: Settings, **values: Any) -> bytes:
+        def card(item: DisplayItem, lazy: bool) -> str:
+            encoded = msgspec.json.encode(item)
+            return self._card(encoded, shop.currency, shop.decimals, lazy)
+
         template = self._environment.get_template(page.template)
-        money = partial(format_money, shop)
-        text = template.render(page.values, page=page, shop=shop, money=money, **values)
-        return text.encode()
+        values |= {"card": card, "money": partial(format_money, shop)}
+        return template.render(page.values, page=page, shop=shop, **values).encode()
+
+    def _render_card(
+        self, item: bytes, currency: str | None, decimals: int, lazy: bool
+    ) -> str:
+        components: Any = self._environment.get_template("components.html").module
+        money = partial(format_money, Settings(currency=currency, decimals=decimals))
+        markup: str = components.card(
+            msgspec.json.decode(item, type=DisplayItem), money, lazy
+        )
+        return markup

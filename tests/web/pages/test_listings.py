@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from cartnet.web.pages.listings import CATEGORY_LINKS_MAX, PRODUCTS_PER_PAGE
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import ORIGIN, PICTURES, PagesTestCase
@@ -135,6 +137,15 @@ class ListingTests(PagesTestCase):
         self.assertEqual(len(self.page("/").texts(CHIPS)), CATEGORY_LINKS_MAX + 2)
         last = self.page("/categories/c499")
         self.assertEqual(last.texts(f"{CHIPS}[@aria-current]"), ["c499"])
+
+    def test_cards_follow_the_currency(self) -> None:
+        """A card that was shown before changes with the shop's currency."""
+        self.put("a")
+        self.get("/")
+        settings = self.console.settings
+        settings.current = replace(settings.current, currency="KWD", decimals=3)
+
+        self.assertEqual(self.page("/").texts("li/p"), ["KWD\xa01.250"])
 
     def test_revalidation(self) -> None:
         """A page gets 304 until something on it changes."""
