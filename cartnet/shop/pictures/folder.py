@@ -111,8 +111,9 @@ class PictureFolder:
         self, name: str, transfer: str, offset: int, data: bytes, last: bool
     ) -> None:
         """Write part of a picture. The last chunk stores it durably, if intact."""
-        make_folder(self.path)
-        make_folder(self._incoming)
+        if offset == 0:
+            make_folder(self.path)
+            make_folder(self._incoming)
         part = self._incoming / transfer
         try:
             with open(os.open(part, os.O_RDWR | os.O_CREAT, 0o600), "r+b") as file:

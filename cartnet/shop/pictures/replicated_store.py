@@ -16,6 +16,7 @@ from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import IterativeSemaphore
 from cartnet.replication.raft.quorum import majority
 from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX, Chunk, Digests, Names
 from cartnet.shop.pictures.names import is_intact
@@ -50,6 +51,8 @@ class ReplicatedStore:
         self._client = client
         self._membership = membership
         self._environment = environment
+        # Few chunks are in flight, so other requests never queue behind many.
+        self._one_upload = IterativeSemaphore(1)
 
     @property
     def members(self) -> Sequence[str]:
@@ -70,11 +73,12 @@ class ReplicatedStore:
         """Return once a majority has synced the picture. Other transfers continue."""
         voters = self._voters
         needed = majority(len(voters))
-        stored, errors = await _ask(
-            voters,
-            lambda member: self._write_to(member, name, data),
-            lambda results: len(results) >= needed,
-        )
+        async with self._one_upload:
+            stored, errors = await _ask(
+                voters,
+                lambda member: self._write_to(member, name, data),
+                lambda results: len(results) >= needed,
+            )
         if len(stored) >= needed:
             return
         if any(isinstance(error, StoreNotUpgraded) for error in errors):
