@@ -11,7 +11,7 @@ import re
 from itertools import count
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-from psycopg import Error, errors
+from psycopg import OperationalError, errors
 
 from cartnet.base.errors import ApiError
 from cartnet.postgres.connection import DatabaseLost, Unprepared
@@ -137,11 +137,10 @@ class DatabaseIndex:
             return await self._pool.run(run, writes=begin == BEGIN_WRITE)
         except _DAMAGE as error:
             raise IndexDamaged(str(error).partition("\n")[0]) from None
-        except (DatabaseLost, errors.LockNotAvailable):
-            pass
-        except Error as error:
-            self._logger.warn("database error in the search index: {why}", why=error)
-        raise ApiError("unavailable", "the search index cannot be reached: try again")
+        except (DatabaseLost, OperationalError):
+            raise ApiError(
+                "unavailable", "the search index cannot be reached: try again"
+            ) from None
 
 
 def _drop(sql: Sql) -> None:

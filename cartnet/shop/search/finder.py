@@ -21,7 +21,7 @@ from cartnet.shop.search.schema import (
     Text,
 )
 from cartnet.shop.search.text import CATEGORY_SEPARATOR, category_path, search_words
-from cartnet.shop.search.updates import group_key
+from cartnet.shop.search.updates import group_key, list_number
 
 if TYPE_CHECKING:
     from cartnet.shop.search.calls import FindItemsArgs
@@ -130,7 +130,8 @@ class _Finder:
     # --- Conditions ------------------------------------------------------------------
 
     def _product_filter(self) -> str:
-        args, conditions = self._args, ["TRUE"]
+        args = self._args
+        conditions = [f"p.list = {0 if args.group else list_number(self._category)}"]
         if not args.all:
             conditions.append(f"p.{VISIBLE}")
         if args.in_stock and not self._lists_variants:
@@ -194,22 +195,23 @@ class _Finder:
 
     def _count(self) -> int:
         """Count the results up to the limit, and keep the products if that is all."""
-        limit = f"LIMIT {RESULTS_COUNTED_MAX + 1}"
-        condition = self._product_filter()
-        if self._args.group or not (self._has_item_filter or self._lists_variants):
-            tables = "search_products p CROSS JOIN search_items i"
-        else:
-            tables, join = self._candidates("words")
+        is_listed = f"{self._product_filter()} AND p.number = i.product"
+        tables, join = self._candidates("words")
+        if self._args.group:
+            tables, join = "search_products p CROSS JOIN search_items i", is_listed
+        elif self._args.in_stock and not self._lists_variants:
             tables += " CROSS JOIN search_products p"
-            condition += f" AND {join}"
-        items = self._items(f"{condition} AND p.number = i.product", tables=tables)
+            join += f" AND {is_listed}"
+        items = self._items(join, tables=tables)
         if self._lists_variants:
-            query = f"SELECT i.product AS number {items} {limit}"
+            query = f"SELECT i.product AS number {items}"
         elif self._has_item_filter:
-            query = f"SELECT DISTINCT i.product AS number {items} {limit}"
+            query = f"SELECT DISTINCT i.product AS number {items}"
         else:
-            query = f"SELECT p.number FROM search_products p WHERE {condition} {limit}"
-        numbers = self._numbers(query)
+            query = (
+                f"SELECT number FROM search_products p WHERE {self._product_filter()}"
+            )
+        numbers = self._numbers(f"{query} LIMIT {RESULTS_COUNTED_MAX + 1}")
         if len(numbers) <= RESULTS_COUNTED_MAX:
             self._matches = numbers
         return len(numbers)

@@ -49,6 +49,9 @@ INDEX_PAGE_ITEMS_MAX: Final = 500
 INDEX_CHANGES_MAX: Final = 4_000
 """The most changed items that the search index takes at once. More start a pass."""
 
+_BUSY_PAUSE_SECONDS: Final = 0.25
+_REST_SECONDS_MAX: Final = 0.05
+
 T = TypeVar("T")
 
 
@@ -191,7 +194,7 @@ class Indexer:
             self._is_due = True
         else:
             # However many searches wait, following changes takes half the time at most.
-            rest = min(self._clock.seconds() - started_at, INDEX_WAIT_SECONDS_MAX / 10)
+            rest = min(self._clock.seconds() - started_at, _REST_SECONDS_MAX)
             if state.pass_after is None:
                 self._failures = 0
             else:
@@ -206,7 +209,7 @@ class Indexer:
     def _on_failure(self, error: Exception) -> float:
         """Handle a failed step, and return the number of seconds to pause."""
         if isinstance(error, ApiError):  # The catalogue or the index is busy or away.
-            return INDEX_WAIT_SECONDS_MAX / 5 if self._waiters else INDEX_DELAY_SECONDS
+            return _BUSY_PAUSE_SECONDS
         self._failures += 1
         if isinstance(error, IndexDamaged):
             self._damage = error
@@ -221,6 +224,8 @@ class Indexer:
             self._logger.warn("rebuilding the search index: {why}", why=self._damage)
             self._state = None
             await self._index.discard()
+            if self._is_stopped:
+                raise CancelledError
             self._damage = None
         if self._state is None:
             self._needs_pass = await self._index.open()
@@ -269,7 +274,10 @@ def _write_step(before: State, step: _Step, sql: Sql) -> State:
     state, items = replace(step.state), dict(step.changed)
     if before.origin not in ("", state.origin):
         raise IndexDamaged("it belongs to another shop")
-    if read_state(sql) != before:
+    if (current := read_state(sql)) != before:
+        # Another process has taken this step. Leave a whole pass to that process.
+        if current.pass_after is None and current.revision >= state.revision:
+            return current
         raise ApiError("unavailable", "another process is updating the search index")
     if state.pass_after is not None:
         rows = sql.rows(

@@ -24,10 +24,11 @@ TABLES: Final = {
     ),
     # Texts have their own table, because many queries read many item rows.
     "search_texts": "number {key}, title {text}, words {text}",
-    # The standing, price and item are those of the variant that stands for the product.
+    # A product has a row in the list of everything, which is list 0, and in the list of
+    # each category above it. Its standing, price and item are those of one variant.
     "search_products": (
-        "number {key}, product_key {text}, name_key {text}, standing {integer},"
-        " price {integer}, item {text}"
+        "list {integer}, number {integer}, product_key {text}, name_key {text},"
+        " standing {integer}, price {integer}, item {text}, PRIMARY KEY (list, number)"
     ),
     # Sums over a product's variants, so that no request reads all of a large group.
     "search_sums": (
@@ -64,9 +65,9 @@ INDEXES: Final = (
     f"INDEX search_by_hash ON search_items (id_hash, id) WHERE {VISIBLE}",
     f"INDEX search_by_stock ON search_items (stock, id) WHERE {STOCK_MATTERS}",
     f"INDEX search_hidden ON search_items (number) WHERE {HIDDEN}",
-    "UNIQUE INDEX search_by_key ON search_products (product_key)",
-    "INDEX search_by_name ON search_products (name_key, product_key, standing)",
-    "INDEX search_by_price ON search_products (price, product_key, standing)",
+    "UNIQUE INDEX search_by_key ON search_products (product_key) WHERE list = 0",
+    "INDEX search_by_name ON search_products (list, name_key, product_key, standing)",
+    "INDEX search_by_price ON search_products (list, price, product_key, standing)",
     "INDEX search_by_path ON search_categories (sort_key, path)",
     "INDEX search_by_parent ON search_categories (parent, sort_key, path)",
 )

@@ -11,7 +11,6 @@ import re
 from contextlib import suppress
 from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
-from zlib import crc32
 
 import msgspec
 from twisted.internet.defer import CancelledError, DeferredList
@@ -19,6 +18,7 @@ from twisted.internet.defer import CancelledError, DeferredList
 from cartnet.base.errors import ApiError
 from cartnet.shop.search.schema import INDEXES, TABLES, IndexDamaged
 from cartnet.shop.search.text import path_and_ancestors
+from cartnet.shop.search.updates import list_number
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -49,6 +49,15 @@ _CREATE: Final = (
     *(f"CREATE {index}" for index in INDEXES),
     "CREATE VIRTUAL TABLE search_tokens USING fts5"
     "(tokens, content='', columnsize=0, detail=none, tokenize=ascii)",
+    # Fixed statistics tell the planner that a list is long, so that it looks products
+    # up instead of scanning for them. ANALYZE creates their table, then loads them.
+    "ANALYZE sqlite_master",
+    "INSERT INTO sqlite_stat1 VALUES"
+    " ('search_products', 'search_products', '1000000 1000000 1'),"
+    " ('search_products', 'search_by_key', '1000000 1'),"
+    " ('search_products', 'search_by_name', '1000000 1000000 1 1 1'),"
+    " ('search_products', 'search_by_price', '1000000 1000000 10 1 1')",
+    "ANALYZE sqlite_master",
 )
 
 _LIST: Final = re.compile(r"\bIN (:\w+)")
@@ -233,4 +242,4 @@ _cached_runs: Final = lru_cache(20_000)(_make_runs)
 
 
 def _category_token(path: str) -> str:
-    return f"category{crc32(path.encode())}"
+    return f"category{list_number(path)}"

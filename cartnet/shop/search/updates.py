@@ -26,6 +26,9 @@ if TYPE_CHECKING:
 SEARCHED_DESCRIPTION_CHARACTERS_MAX: Final = 200
 """The length of the beginning of an item's description that a search covers."""
 
+_Sums = dict[tuple[int, int, str], tuple[int, int]]
+"""The number of items and their stock, by product, standing and category."""
+
 
 class _Entry(NamedTuple):
     """Everything that the index stores about an item."""
@@ -58,6 +61,14 @@ class _Change(NamedTuple):
 def id_hash(item: str) -> int:
     """Return the 32-bit hash that assigns an item to a part of the sitemap."""
     return crc32(item.encode())
+
+
+def list_number(path: str) -> int:
+    """Return the number of a category's list of products, or 0 for an empty path.
+
+    Two categories may share a list, so queries also test each item's own category.
+    """
+    return crc32(path.encode())
 
 
 def group_key(group: str) -> str:
@@ -100,11 +111,10 @@ def update(
     changes = _compare(sql, items, descriptions)
     if not changes:
         return
-    keys = {entry.product_key for each in changes for entry in each[2:] if entry}
     known = sql.rows(
         "SELECT product_key, number, name_key FROM search_products"
-        " WHERE product_key IN :keys",
-        keys=sorted(keys),
+        " WHERE list = 0 AND product_key IN :keys",
+        keys=_product_keys(changes),
     )
     products = {key: number for key, number, _ in known}
     names = {key: name for key, _, name in known}
@@ -123,9 +133,18 @@ def update(
         _count(state, new, 1)
     sql.write("UPDATE search_items SET stock = ? WHERE number = ?", restocked)
     _replace_items(sql, state, moved, products)
-    keys = {entry.product_key for each in moved for entry in each[2:] if entry}
-    _replace_products(sql, [(products[key], key, names[key]) for key in sorted(keys)])
-    _update_sums(sql, state, changes, products)
+    before, after = _update_sums(sql, changes, products)
+    if moved:
+        state.products += len({key[0] for key in after})
+        state.products -= len({key[0] for key in before})
+        replaced = {products[key]: (key, names[key]) for key in _product_keys(moved)}
+        _replace_products(sql, replaced, before, after)
+        _update_categories(sql, before, after)
+
+
+def _product_keys(changes: Iterable[_Change]) -> list[str]:
+    entries = (entry for each in changes for entry in (each.old, each.new))
+    return sorted({entry.product_key for entry in entries if entry})
 
 
 def _compare(
@@ -135,7 +154,8 @@ def _compare(
         "SELECT i.id, i.number, i.standing, i.price, i.stock, i.tracked, i.pictured,"
         " i.category, i.option_key, p.product_key, t.title, t.words"
         " FROM search_items i CROSS JOIN search_products p CROSS JOIN search_texts t"
-        " WHERE i.id IN :ids AND p.number = i.product AND t.number = i.number",
+        " WHERE i.id IN :ids AND p.list = 0 AND p.number = i.product"
+        " AND t.number = i.number",
         ids=list(items),
     )
     stored = {row[0]: (row[1], _Entry(*row[2:])) for row in rows}
@@ -191,23 +211,37 @@ def _replace_items(
     sql.index_texts(old_texts, new_texts)
 
 
-def _replace_products(sql: Sql, products: list[tuple[int, str, str]]) -> None:
-    """Choose the variant that stands for each product. One without any is deleted."""
+def _replace_products(
+    sql: Sql, products: Mapping[int, tuple[str, str]], before: _Sums, after: _Sums
+) -> None:
+    """Choose the variant that stands for each product, and put it in its lists.
+
+    :param products: The key and the name's sort key of each product, by number.
+    """
+
+    def rows(sums: _Sums) -> list[tuple[int, int]]:
+        return sorted(
+            {
+                (list_number(path), product)
+                for product, _, category in sums
+                if product in products
+                for path in ("", *path_and_ancestors(category))
+            }
+        )
+
+    sql.write("DELETE FROM search_products WHERE list = ? AND number = ?", rows(before))
     sql.write(
-        "DELETE FROM search_products WHERE number = ?", [row[:1] for row in products]
-    )
-    sql.write(
-        "INSERT INTO search_products"
-        " SELECT product, CAST(? AS TEXT), CAST(? AS TEXT), standing, price, id"
+        "INSERT INTO search_products SELECT CAST(? AS BIGINT), product,"
+        " CAST(? AS TEXT), CAST(? AS TEXT), standing, price, id"
         " FROM search_items WHERE product = ? ORDER BY standing, price, id LIMIT 1",
-        [(key, name, number) for number, key, name in products],
+        [(number, *products[product], product) for number, product in rows(after)],
     )
 
 
 def _update_sums(
-    sql: Sql, state: State, changes: Iterable[_Change], products: Mapping[str, int]
-) -> None:
-    """Update the sums over each product's variants, and the categories' counts."""
+    sql: Sql, changes: Iterable[_Change], products: Mapping[str, int]
+) -> tuple[_Sums, _Sums]:
+    """Update the sums over each product's variants; return the old and the new."""
     rows = sql.rows(
         "SELECT product, standing, category, items, stock FROM search_sums"
         " WHERE product IN :products",
@@ -232,17 +266,10 @@ def _update_sums(
         " DO UPDATE SET items = excluded.items, stock = excluded.stock",
         [(*key, *values) for key, values in after.items() if before.get(key) != values],
     )
-    if before.keys() != after.keys():
-        state.products += len({key[0] for key in after})
-        state.products -= len({key[0] for key in before})
-        _update_categories(sql, before, after)
+    return before, after
 
 
-def _update_categories(
-    sql: Sql,
-    before: Iterable[tuple[int, int, str]],
-    after: Iterable[tuple[int, int, str]],
-) -> None:
+def _update_categories(sql: Sql, before: _Sums, after: _Sums) -> None:
     products: Counter[str] = Counter()
     visible: Counter[str] = Counter()
     for sums, sign in ((before, -1), (after, 1)):

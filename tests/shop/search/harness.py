@@ -118,7 +118,7 @@ class ModelCase(TestCase):
         self.patch(listings, "IDS_PER_PAGE_MAX", 4)
 
     async def run_model(self, searcher: Searcher, seed: int, rounds: int) -> None:
-        """Change the catalogue in every way, and compare the answers after each round."""
+        """Change the catalogue in every way, and compare after each round."""
         self.shrink_limits()
         random = Random(seed)
         for number in range(rounds):

@@ -1,4 +1,4 @@
-"""A brute-force model of search, and random catalogues and searches to compare it on."""
+"""A brute-force model of search, with random items and searches."""
 
 from __future__ import annotations
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from twisted.internet.defer import succeed
+from twisted.internet.defer import Deferred, succeed
 from twisted.internet.task import Clock
 
 from cartnet.base.errors import ApiError
@@ -109,6 +109,25 @@ class SqliteIndexTests(ModelCase):
         await searcher.put("table", "Table")
         await self.assert_rebuilt(searcher, "its file was deleted")
         self.assertTrue(self.path.exists())
+
+    async def test_stopping_during_a_rebuild_leaves_nothing_open(self) -> None:
+        searcher = await self.start_with_chair(new_inventory())
+        self.path.unlink()
+        await searcher.put("table", "Table")
+        discard = searcher.index.discard
+        discarded: Deferred[None] = Deferred()
+
+        async def discard_slowly() -> None:
+            await discard()
+            CLOCK.callLater(0, discarded.callback, None)
+            # Like the closing of a file, this ends normally even if it is cancelled.
+            await Deferred(lambda cancelled: cancelled.callback(None))
+
+        self.patch(searcher.index, "discard", discard_slowly)
+        searcher.indexer.on_applied()
+        await discarded
+        await self.stop()
+        self.assertFalse(self.path.exists())
 
     async def test_damage_that_only_a_search_meets(self) -> None:
         searcher = await self.start_with_chair(new_inventory())

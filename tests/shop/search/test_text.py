@@ -20,7 +20,7 @@ from cartnet.shop.search import text
         ("O\u2019Neil\u00b4s", "o'neil`s"),
         ("T\u2013Shirt", "t-shirt"),
         ("Garten\u00adstuhl", "gartenstuhl"),
-        ("\uff21\uff22１２ ｶﾞ", "ab12 ガ"),
+        ("\uff21\uff22\uff11\uff12 ｶﾞ", "ab12 ガ"),
     ],
 )
 def test_spellings_fold_alike(written: str, typed: str) -> None:
@@ -29,19 +29,19 @@ def test_spellings_fold_alike(written: str, typed: str) -> None:
 
 def test_names_sort_naturally() -> None:
     names = ["7 up", "Äpfel", "apple", "Size 9", "size 010", "Size 10 b", "Zoo"]
-    assert sorted(reversed(names), key=text.name_key) == names
+    assert sorted(set(names), key=text.name_key) == names
 
 
 def test_options_sort_by_amount_then_size_then_word() -> None:
     options = ["9", "10", "500 g", "0,75 kg", "1.5kg", "XS", "s", "M", "XL", "2XL"]
     options += ["Blue", "Blue / S", "Blue, L", "Blueberry", "Écru", "Red"]
-    assert sorted(reversed(options), key=text.option_key) == options
+    assert sorted(set(options), key=text.option_key) == options
     assert [text.is_size(each) for each in options] == [True] * 10 + [False] * 6
 
 
 def test_categories_sort_below_their_parents() -> None:
     paths = ["Garden", "Garden > 9", "Garden > 10", "Garden 2", "Gardens"]
-    assert sorted(reversed(paths), key=text.category_key) == paths
+    assert sorted(set(paths), key=text.category_key) == paths
 
 
 @pytest.mark.parametrize(
