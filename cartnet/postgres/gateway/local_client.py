@@ -11,6 +11,7 @@ from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import RETRY_SECONDS_MAX
+from cartnet.base.timeouts import pause
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.replication.rpc.requests import NO_ARGUMENTS, Request
 
@@ -111,8 +112,15 @@ class LocalClient:
     async def call_any_member(
         self, call: str, args: Arguments, *, deadline: float
     ) -> msgspec.Raw:
-        """Run a call in this process, which stands for all members of the group."""
-        return await self.call(call, args, resend=True)
+        """Run a read in this process, and retry it while it is ``unavailable``."""
+        while True:
+            try:
+                return await self.call(call, args, resend=True)
+            except ApiError as error:
+                seconds_left = deadline - self._clock.seconds()
+                if error.code != "unavailable" or seconds_left < RETRY_SECONDS_MAX:
+                    raise
+            await pause(self._clock, RETRY_SECONDS_MAX)
 
     async def call_members(
         self, call: str, *, timeout: float
