@@ -122,6 +122,17 @@ class RetryingClient:
             self._line = self._connect(balancer, self._timeout)
         return self._line.call(call, args, **fields)
 
+    def item(self, item: str) -> dict[str, Any]:
+        """Read an item, from any release and from a catalogue of any size."""
+        try:
+            items = self.call("get_inventory")["items"]
+        except ErrorResponse as error:
+            if error.code != "too_large":
+                raise
+            items = self.call("get_items", {"ids": [item]})["items"]
+        found: dict[str, Any] = next(each for each in items if each["id"] == item)
+        return found
+
     def orders(self) -> list[dict[str, Any]]:
         """Fetch all pages of the user's orders."""
         orders: list[dict[str, Any]] = []

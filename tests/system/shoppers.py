@@ -198,11 +198,10 @@ class ShopperGroup:
         self.close()
         ordered = sum(shopper.verify() for shopper in self.shoppers)
         with self.operator() as operator:
-            items = operator.call("get_inventory")["items"]
-        stock = {item["id"]: item["stock"] for item in items}
+            stock = operator.item(self.ITEM)["stock"]
         assert ordered > 0
         supplied = self.STOCK + self.restocked()
-        assert stock[self.ITEM] + ordered == supplied, (stock, ordered, supplied)
+        assert stock + ordered == supplied, (stock, ordered, supplied)
 
     def restocked(self) -> int:
         """Return the net number of units added to the item's stock since the start."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import secrets
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -47,14 +48,18 @@ class StormTests(SynchronousTestCase):
         """No order is charged twice, and no payment goes unnoticed (P2 to P5)."""
         self._run_storm(SECONDS_OF_EACH, each=False, cards=True)
 
+    def test_large_catalogue(self) -> None:
+        """Imports count whole, and both checks pass on a large catalogue."""
+        self._run_storm(3 * SECONDS, each=False, items=5_000)
+
     def test_help(self) -> None:
         """The help text describes every option and gives its default."""
         options = parser().format_help().split("options:")[1]
         for option in ("seconds", "shoppers", "shards", "seed", "each", "namespaces"):
             self.assertRegex(options, rf"--{option}\b[^\[]* \w+ [^\[]*\[default: ")
 
-    def _run_storm(self, seconds: float, *, each: bool, cards: bool = False) -> None:
-        options = Options(seconds, seed=1, shoppers=4, each=each, shards=1, cards=cards)
+    def _run_storm(self, seconds: float, **more: Any) -> None:
+        options = Options(seconds, seed=1, shoppers=4, shards=1, **more)
         lines, findings = run_storm(Path(self.mktemp()), options)
         broken = findings.broken
         if findings.machine is not None and not findings.machine.was_fast_enough:

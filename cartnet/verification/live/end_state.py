@@ -12,6 +12,7 @@ import msgspec
 from cartnet.replication.storage.digest import abbreviate
 from cartnet.verification.live.findings import describe_order
 from cartnet.verification.workload import models
+from cartnet.verification.workload.item_reads import ItemRead, item_read
 from cartnet.verification.workload.linearizable import TimedStep
 from cartnet.verification.workload.orders import check_total, immutable_fields
 
@@ -215,28 +216,30 @@ def check_feeds(observations: Observations) -> None:
     """Check that reads and subscriptions show the same items at each inventory revision
     (invariant F3).
     """
-    tables: dict[int, tuple[Any, object]] = {}
+    seen: dict[int, list[tuple[ItemRead, object]]] = {}
 
-    def compare(revision: int, table: Any, source: object) -> None:
-        known = tables.setdefault(revision, (table, source))
-        if known[1] is not source:
-            feed = isinstance(source, str) or isinstance(known[1], str)
+    def compare(read: ItemRead | None, source: object) -> None:
+        if read is None or not read.is_exact:
+            return
+        earlier = seen.setdefault(read.revision, [])
+        for known, origin in earlier:
+            feed = isinstance(source, str) or isinstance(origin, str)
             observations.findings.require(
                 f"{'F3' if feed else 'S5'} each revision has the same items everywhere",
-                known[0] == table,
+                read.agrees_with(known),
                 source,
-                f" shows {table} at revision {revision}, but ",
-                known[1],
-                f" {known[0]}",
+                f" shows {read.table} at revision {read.revision}, but ",
+                origin,
+                f" {known.table}",
             )
+        if all(known.ids not in (None, read.ids) for known, _ in earlier):
+            earlier.append((read, source))
 
     for each in _reads(observations):
-        items = each.response["items"]
-        table = {item["id"]: (item["price"], item["stock"]) for item in items}
-        compare(each.response["revision"], table, each)
+        compare(item_read(each), each)
     for watcher in observations.watchers:
-        for revision, states in watcher.states:
-            compare(revision, states, watcher.name)
+        for state in watcher.states:
+            compare(state, watcher.name)
 
 
 def check_revisions(observations: Observations) -> None:
@@ -266,9 +269,4 @@ def check_revisions(observations: Observations) -> None:
 
 def _reads(observations: Observations) -> list[Operation]:
     """Return the operations whose response has the inventory's items and revision."""
-    parts = {"revision", "items"}
-    return [
-        e
-        for e in observations.operations
-        if e.outcome == "ok" and parts <= {*e.response}
-    ]
+    return [each for each in observations.operations if item_read(each) is not None]

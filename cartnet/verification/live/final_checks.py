@@ -48,6 +48,7 @@ class FinalPhase:
         self._clock = clock
         self._observations = observations
         self._since = 0.0
+        self._is_small = True
 
     async def settle(self) -> None:
         """Wait for each liveness condition in turn, and record how long it took."""
@@ -197,19 +198,21 @@ class FinalPhase:
                 await self._within(self._seconds_left, read_cart)
 
     async def _read_stock(self) -> None:
-        operator = self._workload.operator
-        read = operator.call("", "get_inventory", anonymous=True, keep_retrying=True)
+        read = self._workload.operator.read_items(keep_retrying=True)
         operation = await self._within(self._seconds_left, read)
         if operation is not None and operation.outcome == "ok":
             self._observations.stock = {
                 each["id"]: each["stock"] for each in operation.response["items"]
             }
+            self._is_small = operation.call == "get_inventory"
+            if not self._is_small:
+                self._workload.watch_items()
 
     def _lagging_watcher(self) -> str | None:
         if self._observations.stock is None:
             return None  # The final stock is unknown, so there is nothing to compare.
-        for watcher in self._observations.watchers:
-            table = watcher.states[-1][1] if watcher.states else {}
+        for watcher in self._workload.live_watchers(is_small=self._is_small):
+            table = watcher.states[-1].table if watcher.states else {}
             shown = {item: stock for item, (_, stock) in table.items()}
             if shown != self._observations.stock:
                 shown_text, actual_text = (

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from cartnet.verification.live.options import LiveOptions
     from cartnet.verification.workload.history import Operation, OperationHistory
     from cartnet.verification.workload.scope import Scope
-    from cartnet.verification.workload.watcher import InventoryWatcher
+    from cartnet.verification.workload.watcher import Watcher
 
 
 @dataclass
@@ -69,7 +69,7 @@ class Observations:
     started: str = ""
     began: float = 0.0
     stopped: float = 0.0
-    watchers: list[InventoryWatcher] = field(default_factory=list)
+    watchers: list[Watcher] = field(default_factory=list)
     leader_periods: list[LeaderPeriod] = field(default_factory=list)
     leaders: dict[tuple[str, int], set[str]] = field(default_factory=dict)
     heartbeats: int = 0

@@ -101,7 +101,10 @@ class Outages:
 
 def _needed_groups(operation: Operation, shard: str | None) -> frozenset[str]:
     groups = set()
-    if operation.call in ("get_inventory", "checkout") or operation.user == "operator":
+    if (
+        operation.call in ("get_inventory", "get_items", "checkout")
+        or operation.user == "operator"
+    ):
         groups.add("it")
     if shard is not None:
         groups.add(shard)

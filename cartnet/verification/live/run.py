@@ -188,6 +188,8 @@ class LiveRun:
                 ) from None
             if put.outcome != "ok":
                 raise CannotCheck(f"cannot create a test item: {put.error}")
+            if put.response.get("partial"):
+                self._workload.watch_items()
 
     async def _read_settings(self) -> None:
         """Give the shoppers the contact details and address that the shop requires."""

@@ -4,22 +4,23 @@ The same seed always produces the same history.
 
 Read in this order::
 
-    world.py            hosts whose environment is determined by one seed
-    process.py          a process that can be paused and killed
-    clock.py            time that jumps from one event to the next
-    network.py          links with delays, losses and cuts
-    transport.py        a TCP transport for Twisted protocols
-    endpoints.py        listening ports and connection attempts
-    disk.py             in-memory SQLite with latency and power cuts
-    release.py          loads an older release for upgrade tests
-    release_adapter.py  maps that release's names to the current ones
-    stripe.py           a Stripe account with outages and unreliable webhooks
-    cluster.py          real replicas, one per simulated host
-    options.py          the options of a run, drawn from its seed
-    faults/             fault injection
-    checks/             invariants and reference models
-    rare_paths.py       counts rare code paths by their log messages
-    run.py              one run: inject faults, heal them, check the results
+    world.py             hosts whose environment is determined by one seed
+    process.py           a process that can be paused and killed
+    clock.py             time that jumps from one event to the next
+    network.py           links with delays, losses and cuts
+    transport.py         a TCP transport for Twisted protocols
+    endpoints.py         listening ports and connection attempts
+    disk.py              in-memory SQLite with latency and power cuts
+    release.py           loads an older release for upgrade tests
+    release_adapter.py   maps that release's names to the current ones
+    stripe.py            a Stripe account with outages and unreliable webhooks
+    cluster.py           real replicas, one per simulated host
+    catalogue_limits.py  limits that make a few items a large catalogue
+    options.py           the options of a run, drawn from its seed
+    faults/              fault injection
+    checks/              invariants and reference models
+    rare_paths.py        counts rare code paths by their log messages
+    run.py               one run: inject faults, heal them, check the results
 
 The customers and the checks on their responses are in
 :mod:`cartnet.verification.workload`. The simulator passes its own

@@ -13,9 +13,11 @@ from typing import Final
 
 from cartnet.base.limits import OBJECTS_CACHED_MAX
 from cartnet.config.shop import Terms
+from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.disk import DiskSpeed
 from cartnet.verification.simulator.network import NetworkLink
 from cartnet.verification.workload.load_profile import LoadProfile
+from cartnet.verification.workload.scope import Scope
 
 OPERATOR_PASSWORD: Final = "correct horse battery staple"
 
@@ -88,6 +90,11 @@ SETTINGS_PROBABILITY: Final = 0.7
 orders and has no flash sale.
 """
 
+IMPORTS_PROBABILITY: Final = 0.8
+"""The probability that import jobs run and the catalogue becomes large, unless the
+simulation has a flash sale.
+"""
+
 LABELS: Final = {
     "lexical": "preferred_leader",
     "objects_kept": "cache_size",
@@ -126,6 +133,7 @@ class SimulationOptions:
     :ivar changes: whether members are added and removed. Ignored during an upgrade.
     :ivar sale: see :class:`LoadProfile`, also for ``roaming``, ``following``,
         ``terms`` and ``settings``.
+    :ivar catalogue: the catalogue's limits if import jobs run, or None.
     """
 
     sizes: dict[str, int]
@@ -157,6 +165,7 @@ class SimulationOptions:
     following: bool = False
     terms: Terms | None = None
     settings: bool = False
+    catalogue: CatalogueLimits | None = None
 
     @property
     def configuration(self) -> str:
@@ -181,6 +190,10 @@ class SimulationOptions:
     @property
     def load_profile(self) -> LoadProfile:
         """The load that customers put on the cluster."""
+        imports, is_upgrade = self.catalogue is not None, self.former is not None
+        # With a fifth item the operator alone can cross the limit. An older release
+        # would not, because only this release's limits can be changed.
+        has_fifth_item = imports and not is_upgrade
         return LoadProfile(
             self.users,
             self.think_seconds,
@@ -191,6 +204,9 @@ class SimulationOptions:
             following=self.following,
             terms=self.terms,
             settings=self.settings,
+            scope=Scope(items=tuple("ABCED")) if has_fifth_item else Scope(),
+            imports=imports,
+            is_upgrade=is_upgrade,
         )
 
     def link(self) -> NetworkLink:
@@ -263,7 +279,11 @@ def draw(seed: int, former: Path | None = None) -> SimulationOptions:
     terms = _terms(seed, is_sale=drawn.sale > 0)
     may_save = terms is not None and not drawn.sale
     is_saved = may_save and Random(f"{seed} settings").random() < SETTINGS_PROBABILITY
-    return replace(drawn, terms=terms, settings=is_saved)
+    random = Random(f"{seed} catalogue")
+    catalogue = None
+    if not drawn.sale and random.random() < IMPORTS_PROBABILITY:
+        catalogue = CatalogueLimits.draw(random, has_owner=is_saved)
+    return replace(drawn, terms=terms, settings=is_saved, catalogue=catalogue)
 
 
 def _terms(seed: int, *, is_sale: bool) -> Terms | None:

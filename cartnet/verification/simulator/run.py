@@ -17,7 +17,7 @@ from cartnet.replication.objects import tables
 from cartnet.replication.replica import flush_schedule
 from cartnet.replication.storage import digest
 from cartnet.shop.payments.stripe.job import STRIPE_RETRY_SECONDS_MAX
-from cartnet.verification.simulator.checks import convergence
+from cartnet.verification.simulator.checks import catalogue, convergence
 from cartnet.verification.simulator.checks.cluster_checks import ClusterChecks
 from cartnet.verification.simulator.checks.resources import find_leak
 from cartnet.verification.simulator.cluster import SimulatedCluster
@@ -117,8 +117,8 @@ class Simulation:
             self.cluster.checked_first_bytes = 0
         self.cluster.has_member_changes = options.changes and old_release is None
         # The customers' clients know the cluster's secret, so they count as processes.
-        # Settings cannot be saved while an older process is connected.
-        self.cluster.has_old_clients = not options.settings
+        # Settings and import jobs are refused while an older process is connected.
+        self.cluster.has_old_clients = not (options.settings or options.catalogue)
         world = self.cluster.world
         self._seed = seed
         self._options = options
@@ -129,7 +129,7 @@ class Simulation:
             world.hosts[name].disk.speed = options.disk
         self._apply_clock_drift()
         self.cluster.logs.trace = trace
-        self.checks = ClusterChecks(self.cluster, self.tally)
+        self.checks = ClusterChecks(self.cluster, self.tally, options.catalogue)
         profile = options.load_profile
         if options.settings:
             stripe = self.cluster.add_stripe(self.tally)
@@ -166,6 +166,8 @@ class Simulation:
         if self._options.many_digests:
             patches.addPatch(digest, "DIGEST_ENTRIES_BATCHED", 32)
             patches.addPatch(flush_schedule, "FLUSH_TURN_ENTRIES_PER_TICK", 1)
+        if self._options.catalogue is not None:
+            self._options.catalogue.add_to(patches)
         try:
             with patches, self.cluster.logs.collect_unhandled_errors():
                 self._run_phases(minutes)
@@ -279,6 +281,11 @@ class Simulation:
         self._wait_until(
             equal, CONVERGENCE_SECONDS_MAX, self.checks.unconverged, healed
         )
+        self._wait_until(
+            "L1 import jobs are merged or discarded",
+            CONVERGENCE_SECONDS_MAX,
+            partial(catalogue.unfinished_import, self.cluster),
+        )
         if self.cluster.stripe is not None:
             self._wait_until(
                 "P5 Stripe's sessions are closed and its refunds are settled",
@@ -305,6 +312,17 @@ class Simulation:
             "F2 inventory feeds deliver events",
             SILENCE_SECONDS_MAX,
             self._silent_watcher,
+        )
+        self._wait_until(
+            "F2 F3 inventory feeds show the final items",
+            SILENCE_SECONDS_MAX,
+            partial(catalogue.outdated_watcher, self.cluster, self.workload),
+        )
+        searcher = self.cluster.clients("searcher")["it"]
+        self._wait_until(
+            "L1 every search index catches up",
+            CONVERGENCE_SECONDS_MAX,
+            partial(catalogue.outdated_search, self.cluster, searcher),
         )
         self._wait_until(
             "F1 F2 the order feed is read to its end",
@@ -385,7 +403,8 @@ class Simulation:
         return None
 
     def _silent_watcher(self) -> str | None:
-        for watcher in self.workload.watchers:
+        is_small = catalogue.is_small(self.cluster)
+        for watcher in self.workload.live_watchers(is_small=is_small):
             if watcher.silent_seconds > SILENCE_SECONDS_MAX / 2:
                 return (
                     f"{watcher.name} has received nothing for "

@@ -11,14 +11,16 @@ Read in this order::
     caller.py        the base client, which retries until it knows the outcome
     device.py        a shopper's device, which runs random operations
     operator.py      the operator, who changes stock and prices
+    importer.py      staff who run import jobs, and make the catalogue large
     merchant.py      staff who handle payments, shipping and cancellations
     owner.py         the owner, who changes settings and discount codes
     choices.py       a shopper's address, code and methods, and their quote
     order_reader.py  a reader of the order feed
-    watcher.py       a subscriber to the inventory feed
+    watcher.py       subscribers to the whole inventory, and to some items
     cart_page.py     a subscriber to one cart
     prober.py        checks that every group accepts writes after healing
     workload.py      starts and stops all of these clients
+    item_reads.py    the items that a response shows
     stale_reads.py   checks on stale reads
     orders.py        checks on order totals and order lists
     linearizable.py  the linearizability checker

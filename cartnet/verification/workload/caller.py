@@ -169,6 +169,17 @@ class WorkloadClient:
                 return
         self.history.end(operation, "unknown" if may_be_done else "nothing")
 
+    async def read_items(self, **options: Any) -> Operation:
+        """Read the whole catalogue or, if it is too large, the items in scope.
+
+        :param options: passed to :meth:`call`.
+        """
+        whole = await self.call("", "get_inventory", anonymous=True, **options)
+        if _error_code(whole) != "too_large":
+            return whole
+        args = {"ids": [*self.scope.items]}
+        return await self.call("", "get_items", args, anonymous=True, **options)
+
     def send_duplicate(self, operation: Operation) -> None:
         """Send a concurrent duplicate of an operation and ignore the response."""
         operation.attempts += 1

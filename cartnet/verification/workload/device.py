@@ -197,9 +197,7 @@ class Device(WorkloadClient):
             case 15 | 16 | 17:
                 stale = self.random.random() < STALE_READ_FRACTION
                 client = self._clients["it"] if self.random.random() < 0.3 else None
-                await self.call(
-                    "", "get_inventory", anonymous=True, client=client, stale=stale
-                )
+                await self.read_items(client=client, stale=stale)
             case 18 if self.random.random() < self._login_probability:
                 await self._log_in_again()
             case 19 if self.random.random() < self._login_probability:
@@ -229,7 +227,8 @@ class Device(WorkloadClient):
             args |= await self._form.fill_in()
         if "expected_total" not in args and self.random.random() < 0.3:
             cart = await self.call(self.user, "get_cart")
-            if cart.outcome == "ok":
+            # A cart has no total if the balancer could not fetch its items.
+            if cart.outcome == "ok" and cart.response["total"] is not None:
                 total = cart.response["total"]
                 args["expected_total"] = total + self._shipping(total)
         if self._checkout_accepts_version and self.random.random() < 0.5:

@@ -29,6 +29,8 @@ class LoadProfile:
         choices at the checkout, and staff refund parts of orders. It needs ``terms``.
     :ivar visit_stripe: opens the URL of a payment page. Without it, the owner offers no
         card payments.
+    :ivar imports: whether an importer runs jobs that make the catalogue large.
+    :ivar is_upgrade: whether the shop starts on an older release.
     """
 
     users: int
@@ -43,3 +45,5 @@ class LoadProfile:
     terms: Terms | None = None
     settings: bool = False
     visit_stripe: Callable[[str], None] | None = None
+    imports: bool = False
+    is_upgrade: bool = False

@@ -2,7 +2,8 @@
 
 The sequential models here follow ``docs/protocol.md`` and share no code with the shop.
 An operation that was definitely not executed is left out. An operation with an unknown
-outcome may take effect at any time after its invocation, or never.
+outcome may take effect at any time after its invocation, or never. No workload
+sets a stock of ``STOCK_MAX``, so that value stands for stock that is not tracked.
 """
 
 from __future__ import annotations
@@ -12,6 +13,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
+from cartnet.base.limits import STOCK_MAX
+from cartnet.verification.workload.item_reads import Table, item_read
 from cartnet.verification.workload.linearizable import (
     LinearizabilitySearch,
     State,
@@ -45,17 +48,22 @@ def check(
     tally: Tally,
     extra: Iterable[TimedStep] = (),
     initial: Stock = INITIAL_STOCK,
+    small_items: int | None = None,
 ) -> None:
     """Check that the history of each cart, username and the inventory is linearizable.
 
     :param extra: inventory steps that no customer saw a response for.
     :param initial: the inventory's initial state.
+    :param small_items: the most items of a small catalogue, if the model has all items.
     :raises GuaranteeViolation: a history is not linearizable.
     """
     carts: dict[str, list[TimedStep]] = defaultdict(list)
     names: dict[str, list[TimedStep]] = defaultdict(list)
     inventory: list[TimedStep] = []
     staged = _staged_items(history)
+    replacing = {
+        each.args["batch"] for each in history.operations if each.args.get("replace")
+    }
     for operation in history.operations:
         if operation.outcome == "nothing" or operation.stale:
             continue
@@ -65,8 +73,12 @@ def check(
             continue
         if operation.user not in ("", "operator"):
             _add_steps(carts[operation.user], _cart_steps(operation))
-        if operation.call == "import_items":
-            _add_steps(inventory, _import_steps(operation, staged))
+        if operation.call in ("import_items", "commit_import"):
+            batch = operation.args["batch"]
+            steps = _import_steps(operation, staged[batch], batch in replacing)
+            _add_steps(inventory, steps)
+        elif operation.call == "get_inventory" and operation.outcome == "refused":
+            _add_steps(inventory, _too_large_steps(operation, small_items))
         else:
             _add_steps(inventory, _inventory_steps(operation))
     inventory.extend(extra)
@@ -218,10 +230,10 @@ def _inventory_steps(operation: Operation) -> Iterator[TimedStep]:
     outcome, args, call = operation.outcome, operation.args, operation.call
     if operation.is_repeat:
         if call in STOCK_WRITES and outcome == "ok":
-            yield timed(_read_inventory_step(operation.response))
-    elif call == "get_inventory":
+            yield timed(_read_inventory_step(operation))
+    elif call in ("get_inventory", "get_items"):
         if outcome == "ok":
-            yield timed(_read_inventory_step(operation.response))
+            yield timed(_read_inventory_step(operation))
     elif call == "checkout":
         if outcome == "ok":
             yield timed(sale_step(operation.response))
@@ -231,44 +243,89 @@ def _inventory_steps(operation: Operation) -> Iterator[TimedStep]:
         if outcome != "refused":
             yield timed(partial(_apply_stock_write, call, args))
             if outcome == "ok":
-                yield timed(_read_inventory_step(operation.response))
+                yield timed(_read_inventory_step(operation))
         elif operation.error is not None:
             yield timed(
                 partial(_apply_rejected_stock_write, call, args, operation.error.code)
             )
 
 
-def _staged_items(history: OperationHistory) -> Mapping[str, list[dict[str, Any]]]:
-    """Return the staged items of each catalogue import, by batch."""
-    staged: dict[str, list[dict[str, Any]]] = defaultdict(list)
+def adjusted(stock: int, change: int) -> int:
+    """Return an item's stock after a relative change."""
+    return stock if stock == STOCK_MAX else stock + change
+
+
+def changed(table: Table, change: Mapping[str, Any]) -> tuple[int, int]:
+    """Return an item's price and stock after a change of the given fields."""
+    given = {name: value for name, value in change.items() if value is not None}
+    price, stock = table.get(change["item"], (0, 0))
+    was_tracked = stock != STOCK_MAX
+    if given.get("track_stock", was_tracked):
+        stock = given.get("stock", stock if was_tracked else 0)
+    else:
+        stock = STOCK_MAX
+    return given.get("price", price), stock
+
+
+def imported(
+    table: Table, changes: Iterable[Mapping[str, Any]], *, replaces: bool = False
+) -> Table:
+    """Return the items after an import."""
+    listed = {each["item"]: changed(table, each) for each in changes}
+    return listed if replaces else table | listed
+
+
+def _to_table(stock: Any) -> Table:
+    return {item: (price, count) for item, price, count in stock}
+
+
+def _to_stock(table: Table) -> Stock:
+    return tuple((item, *table[item]) for item in sorted(table))
+
+
+def _staged_items(history: OperationHistory) -> Mapping[str, dict[str, Any]]:
+    """Return the staged change of each item, by the batch of its import."""
+    staged: dict[str, dict[str, Any]] = defaultdict(dict)
     for each in history.operations:
-        if each.call == "stage_items":
-            staged[each.args["batch"]] += each.args["items"]
+        if each.call in ("stage_items", "add_import_items"):
+            staged[each.args["batch"]] |= {e["item"]: e for e in each.args["items"]}
     return staged
 
 
 def _import_steps(
-    operation: Operation, staged: Mapping[str, list[dict[str, Any]]]
+    operation: Operation, changes: Mapping[str, Any], replaces: bool
 ) -> Iterator[TimedStep]:
     """Yield the step that applies all items of a catalogue import atomically."""
-    items = staged[operation.args["batch"]]
 
-    def step(stock: Stock) -> Stock:
-        found = {item: (price, count) for item, price, count in stock}
-        for each in items:
-            _, count = found.get(each["item"], (0, 0))
-            found[each["item"]] = each["price"], each.get("stock", count)
-        return tuple((item, *found[item]) for item in sorted(found))
+    def step(stock: State) -> Stock:
+        return _to_stock(
+            imported(_to_table(stock), changes.values(), replaces=replaces)
+        )
 
-    if not operation.is_repeat and operation.outcome != "refused":
+    if operation.is_repeat or operation.args.get("count", len(changes)) != len(changes):
+        return
+    if operation.outcome != "refused":
         yield _timed(operation, step)
+    elif operation.call == "commit_import":
+        assert operation.error is not None
+        if operation.error.details.get("state") != "cancelled":
+            # The refusal is not stored, so a delayed earlier attempt may still succeed.
+            yield TimedStep(step, operation.invoked, None, operation)
 
 
-def _read_inventory_step(response: Any) -> Step:
-    observed = tuple(
-        (each["id"], each["price"], each["stock"]) for each in response["items"]
-    )
-    return lambda stock: stock if stock == observed else None
+def _too_large_steps(operation: Operation, limit: int | None) -> Iterator[TimedStep]:
+    error = operation.error
+    if limit is not None and error is not None and error.code == "too_large":
+        yield _timed(operation, lambda stock: stock if len(stock) > limit else None)
+
+
+def _read_inventory_step(operation: Operation) -> Step:
+    read = item_read(operation)
+    assert read is not None, "the operation has succeeded"
+    if read.ids is None:
+        observed = tuple((item, *values) for item, values in read.table.items())
+        return lambda stock: stock if stock == observed else None
+    return lambda stock: stock if read.matches(_to_table(stock)) else None
 
 
 def sale_step(order: Any) -> Step:
@@ -285,7 +342,7 @@ def sale_step(order: Any) -> Step:
             found += item in ordered
             if count < quantity or paid != price:
                 return None
-            left.append((item, price, count - quantity))
+            left.append((item, price, adjusted(count, -quantity)))
         return tuple(left) if found == len(ordered) else None
 
     return step
@@ -297,7 +354,7 @@ def restock_step(lines: Iterable[tuple[str, int]]) -> Step:
 
     def step(stock: Any) -> Any:
         return tuple(
-            (item, price, count + quantities.get(item, 0))
+            (item, price, adjusted(count, quantities.get(item, 0)))
             for item, price, count in stock
         )
 
@@ -333,28 +390,25 @@ def _rejected_checkout_steps(error: Any, args: dict[str, Any]) -> Iterator[Step]
 
 
 def _apply_stock_write(call: str, args: dict[str, Any], stock: Stock) -> Stock | None:
-    items = {item: (price, count) for item, price, count in stock}
+    items = _to_table(stock)
     item = args.get("item", "")
     match call:
-        case "put_item":
-            items[item] = args["price"], args["stock"]
-        case "change_item":
-            if item not in items:
+        case "put_item" | "change_item":
+            if call == "change_item" and item not in items:
                 return None
-            price, count = items[item]
-            items[item] = args.get("price", price), args.get("stock", count)
+            items[item] = changed(items, args)
         case "update_inventory":
             if item not in items or items[item][1] + args["quantity_change"] < 0:
                 return None
             price, count = items[item]
-            items[item] = price, count + args["quantity_change"]
+            items[item] = price, adjusted(count, args["quantity_change"])
         case "remove_item":
             if item not in items:
                 return None
             del items[item]
         case "reset_inventory":
             return INITIAL_STOCK
-    return tuple((each, *items[each]) for each in sorted(items))
+    return _to_stock(items)
 
 
 def _apply_rejected_stock_write(

@@ -30,12 +30,17 @@ class InventoryOperator(WorkloadClient):
     """
 
     def __init__(
-        self, context: ClientContext, profile: LoadProfile, sale_item: str | None
+        self,
+        context: ClientContext,
+        profile: LoadProfile,
+        sale_item: str | None,
+        *,
+        name: str = NAME,
     ) -> None:
         """:param sale_item: the item in the flash sale, if there is one."""
         # Prefix the keys, because other users of the operator account share the key
         # space.
-        super().__init__(f"{context.scope.prefix}{NAME}", context)
+        super().__init__(f"{context.scope.prefix}{name}", context)
         if not context.scope.exclusive:
             self.retry_probability = (
                 1.0  # An abandoned call could not safely be retried later.
@@ -104,7 +109,7 @@ class InventoryOperator(WorkloadClient):
                 args = {"item": item, "quantity_change": 1}
                 await self.use_closed_session(NAME, "update_inventory", args, None)
             case _:
-                await self.call("", "get_inventory", anonymous=True)
+                await self.read_items()
 
     async def _log_in_again(self) -> None:
         old_session = self.session

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
+
+from cartnet.verification.workload.item_reads import item_read
 
 if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
@@ -43,17 +45,22 @@ def _version(operation: Operation) -> int:
     return found
 
 
-def _content(operation: Operation) -> list[Any]:
-    items = operation.response["items"]
-    if "revision" in operation.response:
-        return [(each["id"], each["price"], each["stock"]) for each in items]
-    return [(each["item"], each["quantity"]) for each in items]
+def _agree(stale: Operation, other: Operation) -> bool:
+    """Return whether two responses with the same version can both be right."""
+    one, two = item_read(stale), item_read(other)
+    if one is not None and two is not None:
+        return not one.is_exact or one.agrees_with(two)
+    return _cart_lines(stale) == _cart_lines(other)
+
+
+def _cart_lines(operation: Operation) -> list[tuple[str, int]]:
+    return [(each["item"], each["quantity"]) for each in operation.response["items"]]
 
 
 def _compare(
     stale: list[Operation], linearizable: list[Operation], tally: Tally
 ) -> None:
-    known = {_version(each): _content(each) for each in linearizable}
+    known = {_version(each): each for each in linearizable}
     # For each linearizable read, the oldest version seen by it or by any later one.
     linearizable.sort(key=lambda each: each.invoked)
     called = [each.invoked for each in linearizable]
@@ -80,7 +87,7 @@ def _compare(
         )
         tally.require(
             "S5 a stale read returns a state that existed",
-            version not in known or known[version] == _content(read),
+            version not in known or _agree(read, known[version]),
             read,
             ", not ",
             known.get(version),

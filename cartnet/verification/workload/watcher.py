@@ -1,4 +1,4 @@
-"""Subscribes to the inventory feed and rebuilds the item table at each revision."""
+"""Subscribers to the catalogue, which rebuild the items at each revision."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import msgspec
 from twisted.internet.task import deferLater
 
 from cartnet.base.limits import WATCH_KEEPALIVE_SECONDS
+from cartnet.verification.workload.item_reads import ItemRead
 
 if TYPE_CHECKING:
     from random import Random
@@ -18,6 +19,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.group import GroupClient
     from cartnet.replication.client.watch import Watch
     from cartnet.verification.workload.findings import Tally
+    from cartnet.verification.workload.item_reads import Table
     from cartnet.verification.workload.scope import Scope
 
 SILENCE_SECONDS_MAX = 2 * WATCH_KEEPALIVE_SECONDS + 2
@@ -30,16 +32,12 @@ SUBSCRIPTION_SECONDS = 3.0
 :meth:`InventoryWatcher.roam`.
 """
 
-Table = dict[str, tuple[int, int]]
-"""The price and stock of each item."""
 
+class Watcher:
+    """The state that every subscriber to the catalogue keeps.
 
-class InventoryWatcher:
-    """Watches the inventory through the balancers, resuming after disconnects.
-
-    :ivar states: the revision and the items in scope after each change.
+    :ivar states: the items in scope after each change.
     :ivar events: the number of events received.
-    :ivar stopping: set this to make :meth:`roam` stay subscribed from now on.
     """
 
     def __init__(
@@ -48,12 +46,42 @@ class InventoryWatcher:
         self.name = name
         self.scope = scope
         self.events = 0
-        self.states: list[tuple[int, Table]] = []
+        self.states: list[ItemRead] = []
         self._tally = tally
         self._clock: IReactorTime = environment.clock
         self._last_event_at = 0.0
-        self._revision: int | None = None
         self._table: Table = {}
+
+    @property
+    def silent_seconds(self) -> float:
+        return self._clock.seconds() - self._last_event_at
+
+    def _decode(self, raw: msgspec.Raw) -> Any:
+        self.events += 1
+        self._last_event_at = self._clock.seconds()
+        return msgspec.json.decode(raw)
+
+    def _apply(self, event: Any) -> None:
+        for item in event["items"]:
+            if self.scope.has_item(item["id"]):
+                self._table[item["id"]] = item["price"], item["stock"]
+        for item in event["removed"]:
+            self._table.pop(item, None)
+
+
+class InventoryWatcher(Watcher):
+    """Watches the whole inventory through the balancers, resuming after disconnects.
+
+    While the catalogue is large, it gets no events and keeps subscribing again.
+
+    :ivar stopping: set this to make :meth:`roam` stay subscribed from now on.
+    """
+
+    def __init__(
+        self, name: str, environment: Environment, tally: Tally, scope: Scope
+    ) -> None:
+        super().__init__(name, environment, tally, scope)
+        self._revision: int | None = None
         self._client: GroupClient | None = None
         self._watch: Watch | None = None
         self._resume_reason: str | None = None
@@ -81,17 +109,11 @@ class InventoryWatcher:
                 self._resume_reason = "a future revision"
             self.subscribe(self._client)
 
-    @property
-    def silent_seconds(self) -> float:
-        return self._clock.seconds() - self._last_event_at
-
     def _resume_arguments(self) -> dict[str, Any]:
         return {} if self._revision is None else {"from_revision": self._revision}
 
     def _on_event(self, raw: msgspec.Raw) -> None:
-        event = msgspec.json.decode(raw)
-        self.events += 1
-        self._last_event_at = self._clock.seconds()
+        event = self._decode(raw)
         revision = event["revision"]
         changed = bool(event["items"] or event["removed"])
         before = -1 if self._revision is None else self._revision
@@ -121,11 +143,26 @@ class InventoryWatcher:
                 " after ",
                 before,
             )
-        for item in event["items"]:
-            if self.scope.has_item(item["id"]):
-                self._table[item["id"]] = item["price"], item["stock"]
-        for item in event["removed"]:
-            self._table.pop(item, None)
+        self._apply(event)
         self._revision = revision
         if changed or event["full"]:
-            self.states.append((revision, dict(self._table)))
+            self.states.append(ItemRead(revision, dict(self._table)))
+
+
+class ItemWatcher(Watcher):
+    """Watches the items in scope, which also works in a large catalogue."""
+
+    def subscribe(self, client: GroupClient) -> None:
+        args = {"ids": [*self.scope.items]}
+        client.watch("watch_items", lambda: args, self._on_event, self._on_connection)
+
+    def _on_connection(self, is_connected: bool) -> None:
+        self._table = {}  # The first event from each balancer has all values.
+
+    def _on_event(self, raw: msgspec.Raw) -> None:
+        event = self._decode(raw)
+        self._apply(event)
+        ids = frozenset(self.scope.items)
+        read = ItemRead(event["revision"], dict(self._table), ids, is_exact=False)
+        if self.states[-1:] != [read]:
+            self.states.append(read)

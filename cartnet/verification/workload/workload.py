@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Final, Protocol
 
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
@@ -10,12 +10,13 @@ from twisted.python.failure import Failure
 from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.device import Device
 from cartnet.verification.workload.history import OperationHistory
+from cartnet.verification.workload.importer import Importer
 from cartnet.verification.workload.merchant import Merchant
 from cartnet.verification.workload.operator import InventoryOperator
 from cartnet.verification.workload.order_reader import OrderFeedReader
 from cartnet.verification.workload.owner import Owner
 from cartnet.verification.workload.prober import Prober
-from cartnet.verification.workload.watcher import InventoryWatcher
+from cartnet.verification.workload.watcher import InventoryWatcher, ItemWatcher, Watcher
 
 if TYPE_CHECKING:
     from collections.abc import Coroutine, Mapping, Sequence
@@ -26,6 +27,8 @@ if TYPE_CHECKING:
     from cartnet.replication.client.group import GroupClient
     from cartnet.verification.workload.findings import Tally
     from cartnet.verification.workload.load_profile import LoadProfile
+
+ITEM_WATCHER: Final = "item-watcher"
 
 
 class HostProvider(Protocol):
@@ -47,9 +50,11 @@ class Workload:
     They are the shoppers' devices, an administrator who changes stock, inventory
     subscribers and a client that sends test writes. If the profile has ``terms``, a
     merchant and an order feed reader are added. If it has ``settings``, so is an owner.
+    With ``imports``, an importer and a subscriber to single items are added.
 
     :ivar hosts: the names of the clients' hosts.
     :ivar scope: the accounts and items that the clients may use.
+    :ivar watchers: all subscribers to the catalogue.
     :ivar busy: the number of client tasks still running.
     :ivar failures: the failures of finished client tasks.
     :ivar sale_item: the item in the flash sale, if there is one.
@@ -76,12 +81,14 @@ class Workload:
         self.operator = InventoryOperator(context, profile, self.sale_item)
         context = self._context(self._register_host("prober"))
         self.prober = Prober(f"{scope.prefix}prober", context)
-        self.watchers: list[InventoryWatcher] = []
+        self._inventory_watchers: list[InventoryWatcher] = []
         for number in range(2):
             host = self._register_host(f"watcher{number}")
-            self.watchers.append(
+            self._inventory_watchers.append(
                 InventoryWatcher(host, hosts.environment(host), tally, scope)
             )
+        self.watchers: list[Watcher] = [*self._inventory_watchers]
+        self._item_watcher: ItemWatcher | None = None
         self.merchant: Merchant | None = None
         self.order_reader: OrderFeedReader | None = None
         if profile.terms is not None:
@@ -93,6 +100,11 @@ class Workload:
         self.owner: Owner | None = None
         if profile.settings:
             self.owner = Owner(self._context(self._register_host("owner")), profile)
+        self._importer: Importer | None = None
+        if profile.imports:
+            context = self._context(self._register_host("importer"))
+            self._importer = Importer(context, profile)
+            self._register_host(ITEM_WATCHER)
         self._roaming = profile.roaming
         self._roaming_random = hosts.random("a watcher's steps")
 
@@ -131,7 +143,13 @@ class Workload:
     def _callers(
         self,
     ) -> list[Device | InventoryOperator | Merchant | OrderFeedReader | Owner]:
-        staff = (self.operator, self.merchant, self.order_reader, self.owner)
+        staff = (
+            self.operator,
+            self.merchant,
+            self.order_reader,
+            self.owner,
+            self._importer,
+        )
         return [*self.devices, *(each for each in staff if each is not None)]
 
     def _register_host(self, name: str) -> str:
@@ -139,16 +157,32 @@ class Workload:
         return name
 
     def start(self) -> None:
-        for watcher in self.watchers:
+        for watcher in self._inventory_watchers:
             watcher.subscribe(self._host_provider.clients(watcher.name)["lb"])
         if self._roaming:
-            self._spawn(self.watchers[-1].roam(self._roaming_random))
+            self._spawn(self._inventory_watchers[-1].roam(self._roaming_random))
+        if self._importer is not None:
+            self.watch_items()
         for caller in self._callers:
             self._spawn(caller.run())
 
+    def watch_items(self) -> None:
+        """Add the subscriber that can follow a large catalogue, unless it exists."""
+        if self._item_watcher is None:
+            hosts, host = self._host_provider, ITEM_WATCHER
+            environment = hosts.environment(host)
+            watcher = ItemWatcher(host, environment, self._tally, self.scope)
+            watcher.subscribe(hosts.clients(host)["lb"])
+            self._item_watcher = watcher
+            self.watchers.append(watcher)
+
+    def live_watchers(self, *, is_small: bool) -> list[Watcher]:
+        """Return the subscribers that can follow a small or a large catalogue."""
+        return [w for w in self.watchers if is_small or w is self._item_watcher]
+
     def stop(self) -> None:
         """Make every client stop after its current operation."""
-        for caller in (*self._callers, *self.watchers):
+        for caller in (*self._callers, *self._inventory_watchers):
             caller.stopping = True
 
     def probe(self, shards: Sequence[str]) -> None:

@@ -8,6 +8,7 @@ product has no switch for it. Read in this order::
     members.py      mutants of membership changes
     storage.py      mutants of syncing, checksums and recovery
     shop.py         mutants of the state machines: keys, carts, stock, usernames
+    catalogue.py    mutants of import jobs, untracked stock and the catalogue's size
     orders.py       mutants of payments, restocking and the order feed
     money.py        mutants of prices, discount codes, refunds and card payments
     service.py      mutants of handlers, coordinators, clients and feeds

@@ -10,6 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from cartnet.config.shop import Terms
+from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.disk import DiskSpeed
 from tests.simulator.mutants import scripts
 from tests.simulator.profiles import Profile, random_faults, scripted
@@ -52,6 +53,9 @@ PROFILES: dict[str, Profile] = {
     ),
     "owner": random_faults(
         seconds=8, sizes=SINGLE, terms=HOLD, users=3, stock=1_000, settings=True
+    ),
+    "importer": random_faults(
+        seconds=8, sizes=SINGLE, users=3, stock=1_000, catalogue=CatalogueLimits()
     ),
     # Random faults.
     "crashes": random_faults("crash", log_kept=5),
@@ -246,4 +250,12 @@ PLANS = {
     "M139": Plan("owner", "P3"),
     "M140": Plan("owner", "P5"),
     "M141": Plan("owner", "P4"),
+    "M150": Plan("importer", "S7"),
+    "M151": Plan("importer", "S7"),
+    "M152": Plan("importer", "F3"),
+    "M153": Plan("importer", "S7"),
+    "M154": Plan("importer", "S7"),
+    "M155": Plan("importer", "S7"),
+    "M156": Plan("importer", "F3 S5"),
+    "M157": Plan("importer", "L1"),
 }

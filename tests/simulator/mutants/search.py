@@ -10,6 +10,7 @@ from pathlib import Path
 
 from cartnet.verification.simulator.run import RunResult
 from tests.simulator.mutants import (
+    catalogue,
     consensus,
     members,
     money,
@@ -24,7 +25,17 @@ from tests.simulator.mutants.plans import PLANS, PROFILES
 
 __all__ = ["MUTANTS", "Result", "measure", "run", "search"]
 
-DEFINED_IN = (consensus, members, storage, shop, orders, money, service, upgrades)
+DEFINED_IN = (
+    consensus,
+    members,
+    storage,
+    shop,
+    catalogue,
+    orders,
+    money,
+    service,
+    upgrades,
+)
 
 
 @dataclass

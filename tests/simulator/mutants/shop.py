@@ -15,7 +15,7 @@ from cartnet.shop.accounts.results import AccountCreated, SessionClosed
 from cartnet.shop.accounts.tables import AccountRow, ShardAssignmentRow
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.tables import CartLineRow, CartRow
-from cartnet.shop.catalogue import imports
+from cartnet.shop.catalogue import imports, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout import allocation

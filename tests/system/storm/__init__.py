@@ -7,6 +7,7 @@ network namespace per replica::
     python -m tests.system.storm --seconds 600 --each --seed 7
     python -m tests.system.storm --seconds 600 --namespaces
     python -m tests.system.storm --seconds 600 --each --cards
+    python -m tests.system.storm --seconds 600 --items 10000
 
 Read in this order::
 
@@ -25,6 +26,7 @@ Read in this order::
     clients.py         clients that shop, register and restock
     returns.py         clients that cancel, pay and pack orders concurrently
     cards.py           a client that pays by card, and the faults of Stripe
+    imports.py         a client that keeps importing a large catalogue
     live_check.py      runs `cartnet check --live` during the storm
     cpu_meter.py       measures the CPU time available
     attempts.py        records every call as its client saw it

@@ -28,6 +28,7 @@ def parser() -> argparse.ArgumentParser:
         ("--seconds", float, 60, "the duration of the run"),
         ("--shoppers", int, 6, "the number of shoppers, besides the live check"),
         ("--shards", int, 2, "the number of shards, with three replicas each"),
+        ("--items", int, 0, "the number of items that import jobs keep changing"),
     ):
         found.add_argument(
             name,

@@ -142,7 +142,7 @@ class RecordingClient(RetryingClient):
                 return self._shards | {"lb"}
             case "login" if self.user != "operator":
                 return self._shards | {"lb"}
-            case "login" | "get_inventory":
+            case "login" | "get_inventory" | "get_items":
                 return frozenset({"it"})
             case "checkout":
                 return session_group | {"it"}

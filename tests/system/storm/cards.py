@@ -185,9 +185,9 @@ class CardClient(ClientThread):
         expected = STOCK - sum(units for _, units in kept), uses
 
         def counts() -> tuple[int, int]:
-            items = self._staff.call("get_inventory")["items"]
+            stock = self._staff.item(ITEM)["stock"]
             (code,) = self._staff.call("list_discounts")["discounts"]
-            return next(i["stock"] for i in items if i["id"] == ITEM), code["used"]
+            return stock, code["used"]
 
         assert uses <= CODE["uses"], uses
         # The restock of the last lapsed order may still be under way.

@@ -13,6 +13,7 @@ from tests.system.clusters import ProcessCluster
 from tests.system.customers import PASSWORD, RetryingClient
 from tests.system.shoppers import ClientThread, ShopperGroup, is_logged_out
 from tests.system.storm.attempts import AttemptLog, RecordingClient
+from tests.system.storm.imports import ImportClient
 
 RESTOCKED_MAX: Final = 20
 """The most units that the operator adds or removes in one call."""
@@ -169,11 +170,21 @@ class StormWorkload(ShopperGroup):
         manager = self.customer("operator", self._operator_password)
         self._manager = RestockClient(manager, Random(random.random()))
         self._guests = SignUpClient(self)
+        self._importers: list[ImportClient] = []
+
+    def add_importer(self, items: int) -> None:
+        """Import a catalogue now, and add a client that keeps importing it.
+
+        Its calls are not recorded, because the limits on waiting are for shoppers.
+        """
+        operator = RetryingClient("operator", [*self._names], self._operator_password)
+        self._importers.append(ImportClient(operator, items))
+        self._importers[-1].open()
 
     @property
     @override
     def clients(self) -> Sequence[ClientThread]:
-        return [self._manager, *self.shoppers, self._guests]
+        return [self._manager, *self.shoppers, self._guests, *self._importers]
 
     def summary(self) -> str:
         """Describe how much the clients have done."""
@@ -182,6 +193,7 @@ class StormWorkload(ShopperGroup):
             f" {sum(len(shopper.orders) for shopper in self.shoppers)} orders,"
             f" {len(self._guests.guests)} guests,"
             f" {sum(self._manager.progress())} changes by the operator"
+            + "".join(f", import {each.price} committed" for each in self._importers)
         )
 
     @override
@@ -207,6 +219,7 @@ class StormWorkload(ShopperGroup):
         self._manager.check()
         self._guests.verify(set(self._manager.prices))
         with self.operator() as operator:
-            items = operator.call("get_inventory")["items"]
-        prices = {item["id"]: item["price"] for item in items}
-        assert prices[OFFER] == self._manager.prices[-1], (prices, "the last offer")
+            price = operator.item(OFFER)["price"]
+        assert price == self._manager.prices[-1], (price, "the last offer")
+        for importer in self._importers:
+            importer.verify()

@@ -136,6 +136,5 @@ class WorkloadWithReturns(StormWorkload):
     def verify(self) -> None:
         super().verify()
         with self.operator() as operator:
-            items = operator.call("get_inventory")["items"]
-        stock = {item["id"]: item["stock"] for item in items}
-        self._returns.verify(stock[RETURNED])
+            stock = operator.item(RETURNED)["stock"]
+        self._returns.verify(stock)

@@ -55,6 +55,7 @@ class Options:
     :ivar shards: the number of shards. Every group has three replicas.
     :ivar namespaces: whether to use network namespaces instead of the proxy.
     :ivar cards: whether the shop saves settings and takes cards through a fake Stripe.
+    :ivar items: the number of items that import jobs keep changing.
     """
 
     seconds: float
@@ -64,6 +65,7 @@ class Options:
     shards: int
     namespaces: bool = False
     cards: bool = False
+    items: int = 0
 
     @property
     def groups(self) -> dict[str, int]:
@@ -127,6 +129,8 @@ class Storm:
             return
         began = time.monotonic()
         workload = self._make_workload()
+        if self._options.items:
+            workload.add_importer(self._options.items)
         with self._cpu_meter:
             equal_at = self._shop(workload)
             ended = time.monotonic()
@@ -135,7 +139,9 @@ class Storm:
         with checking(f"digests are equal {HEALING_SECONDS_MAX:g} s after healing"):
             seconds = cpu_clock(equal_at) - cpu_clock(healed_at)
             assert seconds <= HEALING_SECONDS_MAX, f"that took {seconds:.1f} s"
-        verdict = AvailabilityChecker(self._outages, cpu_clock)
+        verdict = AvailabilityChecker(
+            self._outages, cpu_clock, has_imports=self._options.items > 0
+        )
         with checking(AVAILABILITY):
             found = list(availability(verdict, self._record, self._outages))
             assert not found, "\n".join(["", *found])

@@ -51,13 +51,19 @@ class AvailabilityChecker:
 
     :param cpu_clock: the clock on which the deadlines for elections and calls are
         measured.
+    :param has_imports: whether import jobs keep emptying the balancers' caches.
     """
 
     def __init__(
-        self, outages: OutageLog, cpu_clock: Callable[[float], float] = float
+        self,
+        outages: OutageLog,
+        cpu_clock: Callable[[float], float] = float,
+        *,
+        has_imports: bool = False,
     ) -> None:
         self._outages = outages
         self._cpu_clock = cpu_clock
+        self._has_imports = has_imports
         self._unavailable = cache(self._merged)
 
     def violations(self, attempts: Iterable[Attempt]) -> Iterator[tuple[Attempt, str]]:
@@ -114,9 +120,12 @@ class AvailabilityChecker:
         """Return the groups that an attempt needed.
 
         These include the inventory if the call uses the catalogue and the balancer has
-        had no chance to load it since its last fault.
+        had no chance to load it since its last fault. After an import, a balancer has to
+        fetch each item again.
         """
         if attempt.call in CATALOGUE_CALLS:
+            if self._has_imports:
+                return attempt.groups | {INVENTORY}
             for window in self._outages.unavailable(INVENTORY):
                 if window.begin < attempt.ended and attempt.sent < window.end:
                     since = window.begin - COPY_SECONDS_MAX

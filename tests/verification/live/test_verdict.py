@@ -17,6 +17,7 @@ from cartnet.base.errors import ApiError
 from cartnet.verification.live import command, final_checks
 from cartnet.verification.live.evaluation import TITLES, evaluate, guarantee_of
 from cartnet.verification.live.findings import describe
+from cartnet.verification.workload.item_reads import ItemRead
 from cartnet.verification.workload.watcher import InventoryWatcher
 from tests.verification.live.runs import SCOPE, USER, A, B, ScriptedRun
 
@@ -225,7 +226,10 @@ class VerdictTests(SynchronousTestCase):
             "watcher0", environment, self.observations.findings, SCOPE
         )
         self.observations.watchers.append(watcher)
-        watcher.states = [(2, {A: (100, 50), B: (100, 50)}), (3, {A: (100, 48)})]
+        watcher.states = [
+            ItemRead(2, {A: (100, 50), B: (100, 50)}),
+            ItemRead(3, {A: (100, 48)}),
+        ]
         self.assert_violated("feeds", "watcher0 shows", "at revision 3")
 
     def test_never_served_again(self) -> None:

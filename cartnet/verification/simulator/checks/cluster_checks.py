@@ -10,6 +10,7 @@ from cartnet.verification import table_checks
 from cartnet.verification.report import CheckReport
 from cartnet.verification.shop_checks import ReplayedGroup
 from cartnet.verification.simulator.checks import (
+    catalogue,
     convergence,
     money,
     operations,
@@ -33,6 +34,7 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.raft.raft import Raft
     from cartnet.replication.replica.replica import Replica
+    from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
     from cartnet.verification.simulator.cluster import SimulatedCluster
     from cartnet.verification.simulator.disk import SimulatedFile
     from cartnet.verification.workload.findings import Tally
@@ -43,7 +45,13 @@ if TYPE_CHECKING:
 class ClusterChecks:
     """Creates the checkers for each group and connects them to a cluster."""
 
-    def __init__(self, cluster: SimulatedCluster, tally: Tally) -> None:
+    def __init__(
+        self,
+        cluster: SimulatedCluster,
+        tally: Tally,
+        limits: CatalogueLimits | None = None,
+    ) -> None:
+        self._limits = limits
         self._cluster = cluster
         self._tally = tally
         self._committed_logs = {
@@ -214,7 +222,7 @@ class ClusterChecks:
             shards' models.
         :raises GuaranteeViolation: a check failed.
         """
-        inventory = InventoryModel()
+        inventory = InventoryModel(self._limits)
         shards = {group.name: ShardModel() for group in self._cluster.topology.shards}
         group_models: dict[str, tables.GroupModel] = {
             "lb": DirectoryModel(),
@@ -227,7 +235,7 @@ class ClusterChecks:
             self._requests[name].check_rejected()
         tables.check_allocations(inventory, replayed["it"], self._tally)
         tables.check_feed_offsets(inventory, replayed["it"], self._tally)
-        self._check_reads(inventory, workload)
+        catalogue.check_reads(inventory, workload, self._tally)
         for name, model in shards.items():
             tables.check_orders(model, replayed[name], self._tally)
             tables.check_events(model, replayed[name], self._tally)
@@ -245,7 +253,12 @@ class ClusterChecks:
             workload.history, inventory, self._effect_times, self._tally
         )
         restocks = order_history.restock_steps(inventory, self._effect_times)
-        models.check(workload.history, self._tally, [*unacknowledged, *restocks])
+        models.check(
+            workload.history,
+            self._tally,
+            [*unacknowledged, *restocks],
+            small_items=None if self._limits is None else self._limits.small_items,
+        )
         if workload.order_reader is not None:
             order_history.check_feed(
                 workload.order_reader, inventory, shards, self._tally
@@ -299,36 +312,6 @@ class ClusterChecks:
                     rows,
                     " != ",
                     expected,
-                )
-
-    def _check_reads(self, model: InventoryModel, workload: Workload) -> None:
-        for watcher in workload.watchers:
-            for revision, table in watcher.states:
-                self._tally.require(
-                    "F3 the inventory feed reproduces the items at each revision",
-                    table == model.at(revision),
-                    watcher.name,
-                    " at ",
-                    revision,
-                    ": ",
-                    table,
-                    ", not ",
-                    model.at(revision),
-                )
-        for operation in workload.history.operations:
-            # The response to an import has a revision but no items.
-            if operation.outcome == "ok" and {"revision", "items"} <= {
-                *operation.response
-            }:
-                revision = operation.response["revision"]
-                items = operation.response["items"]
-                table = {each["id"]: (each["price"], each["stock"]) for each in items}
-                self._tally.require(
-                    "S5 an inventory read returns the items of its revision",
-                    table == model.at(revision),
-                    operation,
-                    ": not ",
-                    model.at(revision),
                 )
 
     def _check_allocations(self, model: ShardModel, inventory: InventoryModel) -> None:

@@ -14,13 +14,17 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.base.limits import STOCK_MAX
+from cartnet.verification.simulator.checks.import_model import ImportModel
 from cartnet.verification.simulator.checks.log_model import LogModel
 from cartnet.verification.simulator.checks.order_model import Purchase
 from cartnet.verification.workload import scope
+from cartnet.verification.workload.models import adjusted, changed, imported
 
 if TYPE_CHECKING:
-    from cartnet.verification.workload.watcher import Table
+    from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
+    from cartnet.verification.workload.item_reads import Table
 
 INITIAL_TABLE: Final = {
     item: (price, stock) for item, price, stock in scope.INITIAL_STOCK
@@ -51,7 +55,9 @@ class RestockModel(NamedTuple):
 class InventoryModel(LogModel):
     """The inventory's expected state, with its item table at every index.
 
+    :ivar limits: the catalogue's limits, or None if it never gets near them.
     :ivar table: the price and stock of each item.
+    :ivar sold_items: the items that the last entry sold.
     :ivar sold: the units of each item allocated to orders and not restocked.
     :ivar allocations: the stock allocated to each order.
     :ivar restocks: the restocks, by order and refund. The refund is None for the
@@ -69,8 +75,11 @@ class InventoryModel(LogModel):
     :ivar keys: the call for which each of the operator's idempotency keys was used.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, limits: CatalogueLimits | None = None) -> None:
         super().__init__()
+        self.limits = limits
+        self.imports = ImportModel(0 if limits is None else limits.idle_seconds)
+        self.sold_items: list[str] = []
         self.table: Table = {}
         self.sold: dict[str, int] = defaultdict(int)
         self.allocations: dict[OrderKey, Purchase] = {}
@@ -99,9 +108,17 @@ class InventoryModel(LogModel):
     def at(self, revision: int) -> Table:
         return self._tables[bisect_right(self._indexes, revision) - 1]
 
+    def since(self, revision: int) -> list[Table]:
+        """Return the items at a revision, and after each later change."""
+        return self._tables[bisect_right(self._indexes, revision) - 1 :]
+
+    def is_small(self, table: Table) -> bool:
+        return self.limits is None or len(table) <= self.limits.small_items
+
     def apply(self, index: int, payload: bytes) -> None:
         command = self.read(payload)
         kind, self.sale = command.pop("do"), None
+        self.sold_items, self.imports.event = [], None
         if kind == "found":
             if not self._initialised:
                 self._initialised = True
@@ -149,10 +166,19 @@ class InventoryModel(LogModel):
             case "stage_items" | "import_items":
                 if self._may_change(command["session"]):
                     self._import(kind, command)
+            case (
+                "begin_import" | "add_import_items" | "commit_import" | "cancel_import"
+            ):
+                if self._may_change(command["session"]):
+                    self.table = self.imports.apply(
+                        kind, command, self.table, self.time
+                    )
+            case "continue_import":
+                self.imports.step(self.outcome.cursor, self.time)
             case "set_stock":
-                self._change(kind, command)
+                self.table = self._changed(index, kind, command)
             case _:
-                self._change_once(kind, command)
+                self._change_once(index, kind, command)
 
     def _change_terms(self, kind: str, command: dict[str, Any]) -> None:
         if command["key"] in self.keys:
@@ -184,18 +210,25 @@ class InventoryModel(LogModel):
         """Stage part of a catalogue import, or apply the import once all parts are
         staged.
         """
-        if command["key"] is not None:
-            self.keys[command["key"]] = kind
         parts = self._staged[command["batch"]]
         if kind == "stage_items":
             parts[command["part"]] = command["items"]
         elif [*sorted(parts)] == [*range(command["parts"])]:
-            table = dict(self.table)
-            for item in (item for part in sorted(parts) for item in parts[part]):
-                _, count = table.get(item["item"], (0, 0))
-                table[item["item"]] = item["price"], item.get("stock", count)
+            changes = [item for part in sorted(parts) for item in parts[part]]
+            table = imported(self.table, changes)
+            if not self._may_grow_to(table):
+                return
             self.table = table
             parts[-1] = []  # Prevent the batch from being imported twice.
+        if command["key"] is not None:
+            self.keys[command["key"]] = kind
+
+    def _may_grow_to(self, table: Table) -> bool:
+        """Return whether a catalogue is small, or older releases are shut out."""
+        if self.is_small(table):
+            return True
+        sql = "SELECT minimum_version FROM machine"
+        return bool(self.outcome.cursor.execute(sql).fetchone()[0] >= versions.V7)
 
     def _may_change(self, session: str | None) -> bool:
         if session is None or session in self._sessions:
@@ -207,40 +240,34 @@ class InventoryModel(LogModel):
             and "catalogue" in token.rights
         )
 
-    def _change_once(self, kind: str, command: dict[str, Any]) -> None:
+    def _change_once(self, index: int, kind: str, command: dict[str, Any]) -> None:
         session, key = command.pop("session"), command.pop("key")
-        if not self._may_change(session):
+        if not self._may_change(session) or key in self.keys:
             return
-        if key is not None:
-            if key in self.keys:
-                return
-            self.keys[key] = kind
-        self._change(kind, command)
+        table = self._changed(index, kind, command)
+        if self._may_grow_to(table):  # Otherwise the balancer tries the key again.
+            self.table = table
+            if key is not None:
+                self.keys[key] = kind
 
-    def _change(self, kind: str, command: dict[str, Any]) -> None:
+    def _changed(self, index: int, kind: str, command: dict[str, Any]) -> Table:
         table = dict(self.table)
         item = command.get("item", "")
         match kind:
             case "put_item":
-                table[item] = command["price"], command["stock"]
-            case "change_item" if item in table:
-                price, count = table[item]
-                given = command["price"], command["stock"]
-                table[item] = (
-                    price if given[0] is None else given[0],
-                    count if given[1] is None else given[1],
-                )
+                table[item] = changed(table, command)
+            case "change_item" | "set_stock" if item in table:
+                table[item] = changed(table, command)
             case "remove_item":
                 table.pop(item, None)
             case "change_stock" if item in table:
                 price, count = table[item]
                 if count + command["quantity_change"] >= 0:
-                    table[item] = price, count + command["quantity_change"]
-            case "set_stock" if item in table:
-                table[item] = table[item][0], command["stock"]
+                    table[item] = price, adjusted(count, command["quantity_change"])
             case "reset_inventory":
-                table = dict(INITIAL_TABLE)
-        self.table = table
+                if self.is_small(table) or self.imports.reset(index, self.time):
+                    table = dict(INITIAL_TABLE)
+        return table
 
     def _allocate(
         self,
@@ -283,7 +310,8 @@ class InventoryModel(LogModel):
             self.code_uses[order] = choice["discount_code"]
         self.allocations[order] = purchase
         for item, count, price in priced:
-            self.table[item] = price, self.table[item][1] - count
+            self.table[item] = price, adjusted(self.table[item][1], -count)
+            self.sold_items.append(item)
             self.sold[item] += count
 
     def _accept_amounts(self, lines: list[tuple[str, int, int]]) -> Purchase | None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Any, assert_never
 
+from cartnet.verification.simulator.checks import catalogue
 from cartnet.verification.simulator.checks.directory_model import DirectoryModel
 from cartnet.verification.simulator.checks.inventory_model import InventoryModel
 from cartnet.verification.simulator.checks.shard_model import ShardModel
@@ -38,6 +39,7 @@ def check_entry(model: GroupModel, cursor: Any, index: int, tally: Tally) -> Non
         case InventoryModel():
             _check_accounts(model, cursor, index, tally)
             _check_items(model, cursor, index, tally)
+            catalogue.check_entry(model, cursor, index, tally)
             _check_sale(model, index, tally)
             _check_codes(model, cursor, index, tally)
         case ShardModel():
@@ -94,20 +96,18 @@ def _check_accounts(
 def _check_items(model: InventoryModel, cursor: Any, index: int, tally: Tally) -> None:
     """Check each item's price and stock, and that all sold units are accounted for."""
     rows = cursor.execute(
-        "SELECT item, price, stock, removed, initial_stock + operator_changes - stock"
+        "SELECT item, stock, initial_stock + operator_changes - stock"
         " FROM items ORDER BY item"
     ).fetchall()
     tally.require(
         "S7 I1 stock is never negative, at every index",
-        all(stock >= 0 for _, _, stock, _, _ in rows),
+        all(stock >= 0 for _, stock, _ in rows),
         "after ",
         index,
         ": ",
         rows,
     )
-    found = {
-        item: (price, stock) for item, price, stock, removed, _ in rows if not removed
-    }
+    found = catalogue.current_items(cursor)
     tally.require(
         "S7 I1 the inventory matches the model, at every index",
         found == model.table,
@@ -118,7 +118,7 @@ def _check_items(model: InventoryModel, cursor: Any, index: int, tally: Tally) -
         " != ",
         model.table,
     )
-    removed_units = {item: count for item, _, _, _, count in rows if count}
+    removed_units = {item: count for item, _, count in rows if count}
     tally.require(
         "S7 I2 I6 initial + changes - stock = sold, at every index",
         removed_units == _sold(model),

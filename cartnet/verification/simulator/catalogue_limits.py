@@ -1,0 +1,69 @@
+"""Shrinks the catalogue's limits, so that a few items behave like a million."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+from cartnet.shop.catalogue import cache, import_jobs, imports, rules, size
+from cartnet.shop.catalogue.merger import ImportMerger
+
+if TYPE_CHECKING:
+    from random import Random
+
+    from twisted.python.monkey import MonkeyPatcher
+
+_ITEM_BYTES: Final = 200
+"""The simulated items count as 179 to 199 bytes, unless an owner adds fields to them.
+A limit of this many bytes for each item is therefore a limit on their number.
+"""
+
+
+@dataclass(frozen=True)
+class CatalogueLimits:
+    """The limits of a run in which the catalogue becomes large and imports run.
+
+    :ivar small_items: the most items of a small catalogue.
+    :ivar by_length: whether the limit on bytes enforces that, not the limit on items.
+    :ivar step_rows: the rows that one log entry merges or discards.
+    :ivar step_seconds: the shortest pause between two such entries.
+    :ivar idle_seconds: the time after which an abandoned job is cancelled.
+    :ivar cached_items: the most items of a large catalogue that a balancer caches.
+    """
+
+    small_items: int = 4
+    by_length: bool = False
+    step_rows: int = 1
+    step_seconds: float = 0.1
+    idle_seconds: int = 2
+    cached_items: int = 2
+
+    @classmethod
+    def draw(cls, random: Random, *, has_owner: bool) -> CatalogueLimits:
+        return cls(
+            small_items=random.choice((4, 5)),
+            by_length=random.random() < 0.4 and not has_owner,
+            step_rows=random.choice((1, 1, 2, 3)),
+            step_seconds=random.choice((0.0, 0.1, 0.4)),
+            idle_seconds=random.choice((1, 3)),
+            cached_items=random.choice((1, 3, 100)),
+        )
+
+    def add_to(self, patches: MonkeyPatcher) -> None:
+        """Add the patches that put these limits into the product."""
+        if self.by_length:
+            length = self.small_items * _ITEM_BYTES
+            patches.addPatch(size, "SMALL_CATALOGUE_BYTES_MAX", length)
+        else:
+            for module in (size, rules, imports, cache):
+                patches.addPatch(module, "SMALL_CATALOGUE_ITEMS_MAX", self.small_items)
+        patches.addPatch(import_jobs, "IMPORT_STEP_ROWS", self.step_rows)
+        patches.addPatch(import_jobs, "IMPORT_IDLE_SECONDS_MAX", self.idle_seconds)
+        capacity = (self.cached_items,)
+        patches.addPatch(cache.CatalogueCache.__init__, "__defaults__", capacity)
+        poll = ImportMerger._poll
+
+        async def poll_slowly(merger: ImportMerger) -> float:
+            return max(await poll(merger), self.step_seconds)
+
+        patches.addPatch(ImportMerger, "_poll", poll_slowly)

@@ -1,0 +1,176 @@
+"""Checks what readers see of the catalogue against the inventory's reference model."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import STOCK_MAX
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.catalogue import size, view
+from cartnet.verification import catalogue_checks
+from cartnet.verification.report import ReportSection
+from cartnet.verification.shop_checks import ReplayedGroup
+from cartnet.verification.workload.item_reads import item_read
+
+if TYPE_CHECKING:
+    from cartnet.replication.client.group import GroupClient
+    from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+    from cartnet.verification.simulator.cluster import SimulatedCluster
+    from cartnet.verification.workload.findings import Tally
+    from cartnet.verification.workload.item_reads import ItemRead, Table
+    from cartnet.verification.workload.workload import Workload
+
+_ITEMS_MAX: Final = 100
+"""More items than any simulation has."""
+
+
+def current_items(cursor: Any) -> Table:
+    """Return the items as the product reads them, with any merging import applied."""
+    rows = view.page(Tables(cursor), "", _ITEMS_MAX)
+    return {row.item: (row.price, row.stock) for row in rows}
+
+
+# --- After each log entry ------------------------------------------------------------
+
+
+def check_entry(model: InventoryModel, cursor: Any, index: int, tally: Tally) -> None:
+    """Check the import jobs, the catalogue's size and its revision."""
+    tables, jobs = Tables(cursor), model.imports
+    tally.require(
+        "F3 a change to the items raises the revision, at every index",
+        model.at(view.revision(tables)) == model.table,
+        "after ",
+        index,
+        ": the revision is ",
+        view.revision(tables),
+    )
+    if model.limits is None:
+        return
+    found = dict(cursor.execute("SELECT batch, state FROM import_jobs"))
+    expected = {batch: job.state for batch, job in jobs.jobs.items()}
+    tally.require(
+        "S7 import jobs match the model, at every index",
+        found.items() <= expected.items()
+        and (jobs.latest is None or jobs.latest.batch in found),
+        f"after {index}: {found} != {expected}",
+    )
+    section = ReportSection()
+    catalogue_checks.check(ReplayedGroup("it", cursor, index, True), section)
+    tally.require(
+        "S7 the catalogue's stored size is right, at every index",
+        not section.problems and size.is_small(tables) == model.is_small(model.table),
+        f"after {index}: {model.table}, ",
+        section.problems,
+    )
+    _count_rare_moments(model, index, tally)
+
+
+def _count_rare_moments(model: InventoryModel, index: int, tally: Tally) -> None:
+    before, reached = model.at(index - 1), tally.reached
+    growth = model.is_small(before) - model.is_small(model.table)
+    reached["the catalogue became large"] += growth > 0
+    reached["the catalogue became small again"] += growth < 0
+    if model.imports.event is not None:
+        reached[model.imports.event] += 1
+    if model.sold_items:
+        reached["a sale during a merge"] += model.imports.state == "merging"
+        reached["a sale of untracked stock"] += any(
+            before[item][1] == STOCK_MAX for item in model.sold_items
+        )
+
+
+# --- Responses and events ------------------------------------------------------------
+
+
+def check_reads(model: InventoryModel, workload: Workload, tally: Tally) -> None:
+    """Check the items in every response and event against their revision."""
+    for watcher in workload.watchers:
+        for read in watcher.states:
+            tally.require(
+                "F3 the inventory feed reproduces the items at each revision",
+                _is_right(model, read),
+                watcher.name,
+                ": ",
+                read,
+                ", not ",
+                model.at(read.revision),
+            )
+    for operation in workload.history.operations:
+        if (shown := item_read(operation)) is not None:
+            tally.require(
+                "S5 an inventory read returns the items of its revision",
+                _is_right(model, shown),
+                operation,
+                ": not ",
+                model.at(shown.revision),
+            )
+
+
+def _is_right(model: InventoryModel, read: ItemRead) -> bool:
+    table = model.at(read.revision)
+    if read.ids is None:
+        return read.table == table and model.is_small(table)
+    if read.is_exact:
+        return read.matches(table)
+    later = model.since(read.revision)
+    return read.table.keys() <= read.ids and all(
+        any(each.get(item) == read.table.get(item) for each in later)
+        for item in read.ids
+    )
+
+
+# --- After all faults are healed -----------------------------------------------------
+
+
+def unfinished_import(cluster: SimulatedCluster) -> str | None:
+    """Describe an import job that has not ended or has left rows behind, if any."""
+    sql = (
+        "SELECT GROUP_CONCAT(batch || ' is ' || state),"
+        " (SELECT COUNT(*) FROM import_rows)"
+        " FROM import_jobs WHERE state IN ('staging', 'merging')"
+    )
+    jobs, rows = _cursor(cluster).execute(sql).fetchone()
+    return jobs or (f"{rows} staged rows are left" if rows else None)
+
+
+def is_small(cluster: SimulatedCluster) -> bool:
+    return size.is_small(Tables(_cursor(cluster)))
+
+
+def outdated_watcher(cluster: SimulatedCluster, workload: Workload) -> str | None:
+    """Describe a subscriber that does not show the final items, if any."""
+    final = current_items(_cursor(cluster))
+    for watcher in workload.live_watchers(is_small=is_small(cluster)):
+        last = watcher.states[-1] if watcher.states else None
+        if last is None or not last.matches(final):
+            return f"{watcher.name} shows {last}, not {final}"
+    return None
+
+
+def outdated_search(cluster: SimulatedCluster, client: GroupClient) -> str | None:
+    """Describe an inventory replica whose index does not list the final items.
+
+    The filter and the order come from the index, so they show whether it is current.
+    """
+    final = current_items(_cursor(cluster))
+    expected = sorted((price, item) for item, (price, stock) in final.items() if stock)
+    args = {"in_stock": True, "sort": "price"}
+    for name in cluster.topology.inventory.names:
+        try:
+            raw = cluster.run_until_complete(
+                client.call_member(name, "find_items", args)
+            )
+        except ApiError as error:
+            return f"{name}: {error}"
+        page = msgspec.json.decode(raw)
+        found = [(each["price"], each["id"]) for each in page["items"]]
+        if found != expected or page["total"] != len(expected):
+            return f"{name} finds {page['total']} items, {found}, not {expected}"
+    return None
+
+
+def _cursor(cluster: SimulatedCluster) -> Any:
+    return cluster.plain_cursor(cluster.topology.inventory.names[0])

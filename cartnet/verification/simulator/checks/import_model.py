@@ -1,0 +1,103 @@
+"""A reference model of import jobs, in which a commit changes every item at once.
+
+It has no merge. It only takes from the product the entry at which a merge has ended,
+because until then another job is rejected.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from cartnet.verification.workload.models import imported
+
+if TYPE_CHECKING:
+    from cartnet.verification.workload.item_reads import Table
+
+
+@dataclass
+class JobModel:
+    """One import job.
+
+    :ivar changes: the staged change of each item.
+    """
+
+    batch: str
+    replaces: bool
+    active_at: int
+    state: str = "staging"
+    changes: dict[str, dict[str, Any]] = field(default_factory=dict)
+
+
+class ImportModel:
+    """The expected state of all import jobs.
+
+    :ivar latest: the job that began last.
+    :ivar event: what the last entry did to a job, for the simulator's summary.
+    """
+
+    def __init__(self, idle_seconds: int) -> None:
+        self.jobs: dict[str, JobModel] = {}
+        self.latest: JobModel | None = None
+        self.event: str | None = None
+        self._idle_seconds = idle_seconds
+
+    @property
+    def state(self) -> str | None:
+        """The state of the latest job."""
+        return None if self.latest is None else self.latest.state
+
+    def apply(
+        self, kind: str, command: dict[str, Any], table: Table, now: int
+    ) -> Table:
+        """Apply a client's command, and return the resulting items."""
+        job = self.jobs.get(command["batch"])
+        if job is None:
+            if kind == "begin_import" and self.state not in ("staging", "merging"):
+                self._begin(command["batch"], command.get("replace", False), now)
+        elif job.state != "staging":
+            pass
+        elif kind == "begin_import":
+            job.active_at = now
+        elif kind == "cancel_import":
+            job.state, self.event = "cancelled", "an import was cancelled"
+        elif kind == "add_import_items":
+            new = [each for each in command["items"] if each["item"] not in job.changes]
+            if _can_apply(new, table):
+                job.changes |= {each["item"]: each for each in new}
+                job.active_at = now
+        elif command["count"] == len(job.changes):
+            changes = [*job.changes.values()]
+            if _can_apply(changes, table):
+                job.state, self.event = "merging", "an import was committed"
+                return imported(table, changes, replaces=job.replaces)
+        return table
+
+    def step(self, cursor: Any, now: int) -> None:
+        """Apply an entry of background work."""
+        job = self.latest
+        if job is None:
+            return
+        if job.state == "staging" and now - job.active_at > self._idle_seconds:
+            job.state, self.event = "cancelled", "an abandoned import expired"
+        elif job.state == "merging":
+            sql = "SELECT merged_until IS NULL FROM catalogue"
+            job.state = "done" if cursor.execute(sql).fetchone()[0] else "merging"
+
+    def reset(self, index: int, now: int) -> bool:
+        """Start the job that resets a large catalogue. Return whether it may start."""
+        if self.state == "merging":
+            return False
+        if self.latest is not None and self.state == "staging":
+            self.latest.state = "cancelled"
+        self._begin(f"reset:{index}", True, now).state = "merging"
+        self.event = "a large catalogue was reset"
+        return True
+
+    def _begin(self, batch: str, replaces: bool, now: int) -> JobModel:
+        self.latest = self.jobs[batch] = JobModel(batch, replaces, now)
+        return self.latest
+
+
+def _can_apply(changes: list[dict[str, Any]], table: Table) -> bool:
+    return all(each["item"] in table or "price" in each for each in changes)

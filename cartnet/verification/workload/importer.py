@@ -1,0 +1,125 @@
+"""A workload client that runs import jobs, and makes the catalogue grow and shrink."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+from typing_extensions import override
+
+from cartnet.verification.workload.operator import NAME, PRICES, InventoryOperator
+
+if TYPE_CHECKING:
+    from cartnet.verification.workload.caller import ClientContext
+    from cartnet.verification.workload.history import Operation
+    from cartnet.verification.workload.load_profile import LoadProfile
+
+EXTRA_ITEMS: Final = ("0", "F", "G")
+"""The items that nobody buys. Their ids sort before and after those of the others."""
+
+UNTRACKED_PROBABILITY: Final = 0.15
+"""The probability that an imported item switches the tracking of its stock off."""
+
+
+class Importer(InventoryOperator):
+    """Commits, cancels and abandons import jobs, while the operator edits items."""
+
+    def __init__(self, context: ClientContext, profile: LoadProfile) -> None:
+        super().__init__(context, profile, None, name="importer")
+        # An older release has its own limits, so a job must first shut it out.
+        self._may_edit = not profile.is_upgrade
+
+    @override
+    async def _random_operation(self) -> None:
+        random = self.random
+        match random.randrange(10) if self._may_edit else None:
+            case 0 | 1:
+                await self.put(random.choice(EXTRA_ITEMS), self._stock)
+            case 2 | 3:
+                await self.remove(random.choice(EXTRA_ITEMS))
+            case 4:
+                item, is_tracked = (
+                    random.choice(self.scope.items),
+                    random.random() < 0.6,
+                )
+                await self._change(
+                    "change_item", {"item": item, "track_stock": is_tracked}
+                )
+            case 5 if random.random() < 0.5:
+                await self.call(NAME, "reset_inventory", key=self.new_key())
+            case _:
+                await self._run_job()
+
+    async def _run_job(self) -> None:
+        random, batch = self.random, self.new_key()
+        replaces = random.random() < 0.5
+        begun = await self._call_job("begin_import", batch, replace=replaces)
+        if begun.outcome != "ok":
+            return
+        self._may_edit = True
+        changes = [self._random_change(item) for item in self._random_items(replaces)]
+        is_staged = await self._stage(batch, changes)
+        ending = random.random()
+        if ending < 0.05:
+            return  # The shop cancels an abandoned job.
+        if not is_staged or ending < 0.2 or not await self._commit(batch, len(changes)):
+            await self._call_job("cancel_import", batch)
+
+    def _random_items(self, replaces: bool) -> list[str]:
+        """Choose a job's items. Most replacements keep what shoppers have in carts."""
+        random, extra_share = self.random, self.random.choice((0.0, 0.6))
+        own_share = 0.85 if replaces else 0.6
+        items = [item for item in self.scope.items if random.random() < own_share]
+        items += [item for item in EXTRA_ITEMS if random.random() < extra_share]
+        random.shuffle(items)
+        return items
+
+    def _random_change(self, item: str) -> dict[str, Any]:
+        random = self.random
+        change: dict[str, Any] = {"item": item}
+        if random.random() < 0.9:  # Otherwise the item must exist.
+            change |= {"name": item, "price": random.choice(PRICES)}
+        if random.random() < 0.6:
+            change["stock"] = random.randrange(self._stock)
+        if random.random() < 0.5:
+            change["track_stock"] = random.random() > 2 * UNTRACKED_PROBABILITY
+        return change
+
+    async def _stage(self, batch: str, changes: list[dict[str, Any]]) -> bool:
+        """Send the parts in any order, some twice. Return whether all arrived."""
+        parts = [*range(0, len(changes), 3)]
+        parts += [part for part in parts if self.random.random() < 0.2]
+        self.random.shuffle(parts)
+        for part in parts:
+            items = changes[part : part + 3]
+            sent = await self._call_job(
+                "add_import_items", batch, part=part, items=items
+            )
+            if sent.outcome != "ok":
+                return False
+            await self.pause(self.random.expovariate(3 / self._think_seconds))
+        return True
+
+    async def _commit(self, batch: str, count: int) -> bool:
+        if self.random.random() < 0.1:
+            miscounted = await self._call_job("commit_import", batch, count=count + 1)
+            self.tally.require(
+                "S7 an import with missing items is not committed",
+                miscounted.outcome != "ok",
+                miscounted,
+            )
+        done = await self._call_job("commit_import", batch, count=count)
+        if done.outcome != "ok":
+            return False
+        found = await self._call_job("get_import", batch)
+        self.tally.require(
+            "S1 a committed import stays committed",
+            found.outcome != "ok" or found.response["state"] in ("merging", "done"),
+            found,
+        )
+        if self.random.random() < 0.2:
+            await self.repeat_call(done)
+        return True
+
+    async def _call_job(self, call: str, batch: str, **args: object) -> Operation:
+        """Make a call without a key, because the batch id makes it safe to repeat."""
+        return await self.call(NAME, call, {"batch": batch, **args})

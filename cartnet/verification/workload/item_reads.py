@@ -1,0 +1,57 @@
+"""Interprets the responses that show items, which may be all items or only some."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+if TYPE_CHECKING:
+    from cartnet.verification.workload.history import Operation
+
+Table = dict[str, tuple[int, int]]
+"""The price and stock of each item."""
+
+
+class ItemRead(NamedTuple):
+    """The items in one response or event.
+
+    :ivar ids: the ids that it covers, whether they exist or not; None for all ids.
+    :ivar is_exact: whether the values are those of ``revision``. Otherwise they come
+        from a balancer's cache, and each may be newer.
+    """
+
+    revision: int
+    table: Table
+    ids: frozenset[str] | None = None
+    is_exact: bool = True
+
+    def covers(self, item: str) -> bool:
+        return self.ids is None or item in self.ids
+
+    def matches(self, table: Table) -> bool:
+        """Return whether this read agrees with a table of all items."""
+        return self.table == {
+            item: values for item, values in table.items() if self.covers(item)
+        }
+
+    def agrees_with(self, other: ItemRead) -> bool:
+        """Return whether two reads agree on the items that both cover."""
+        return all(
+            self.table.get(item) == other.table.get(item)
+            for item in self.table.keys() | other.table.keys()
+            if self.covers(item) and other.covers(item)
+        )
+
+
+def item_read(operation: Operation) -> ItemRead | None:
+    """Return the items that an operation's response shows, if it is of that kind."""
+    response, args = operation.response, operation.args
+    if operation.outcome != "ok" or not {"revision", "items"} <= {*response}:
+        return None
+    table = {each["id"]: (each["price"], each["stock"]) for each in response["items"]}
+    if operation.call == "get_items":
+        is_exact = operation.direct or not operation.stale
+        return ItemRead(response["revision"], table, frozenset(args["ids"]), is_exact)
+    if response.get("partial"):
+        changed = [args["item"]] if "item" in args else []
+        return ItemRead(response["revision"], table, frozenset(changed))
+    return ItemRead(response["revision"], table)
