@@ -120,8 +120,8 @@ class AvailabilityChecker:
         """Return the groups that an attempt needed.
 
         These include the inventory if the call uses the catalogue and the balancer has
-        had no chance to load it since its last fault. After an import, a balancer has to
-        fetch each item again.
+        had no chance to load it since its last fault. After an import, a balancer has
+        to fetch each item again.
         """
         if attempt.call in CATALOGUE_CALLS:
             if self._has_imports:

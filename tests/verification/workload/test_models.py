@@ -46,14 +46,15 @@ class ModelTests(SynchronousTestCase):
     def stock(self, a: int, price: int = 100) -> Any:
         items = [("A", price, a), ("B", 250, 100), ("C", 999, 100)]
         return {
+            "revision": 1,
             "items": [
                 {"id": item, "price": price, "stock": stock}
                 for item, price, stock in items
-            ]
+            ],
         }
 
     def check(self) -> None:
-        models.check(self.history, Tally())
+        models.check(self.history, Tally(), small_items=3)
 
     def assert_violation(self, pattern: str) -> None:
         with self.assertRaisesRegex(GuaranteeViolation, pattern):
@@ -141,6 +142,34 @@ class ModelTests(SynchronousTestCase):
         self.record("ada", "checkout", {"id": "1", "lines": [LINE]})
         self.record("", "get_inventory", self.stock(100))
 
+        self.assert_violation("the inventory")
+
+    def test_too_large(self) -> None:
+        """A catalogue is only ``too_large`` while it is above the limit."""
+        too_large = ApiError("too_large", "no")
+        new = {"item": "D", "price": 1, "stock": 1}
+        shown = {"id": "D", "price": 1, "stock": 1}
+        partial = {"revision": 1, "items": [shown], "partial": True}
+        self.record("operator", "put_item", partial, **new)
+        self.record("", "get_inventory", too_large)
+        self.check()
+
+        self.record("operator", "remove_item", self.stock(100), item="D")
+        self.record("", "get_inventory", too_large)
+        self.assert_violation("the inventory")
+
+    def test_import_job_is_atomic(self) -> None:
+        """A read may miss a commit whose outcome is unknown, but not half of it."""
+        changes = [{"item": "A", "stock": 5}]
+        self.record("operator", "begin_import", {}, batch="b", replace=True)
+        self.record("operator", "add_import_items", {}, batch="b", items=changes)
+        self.record("operator", "commit_import", None, batch="b", count=1)
+        self.record("", "get_inventory", self.stock(100))
+        only_a = {"revision": 1, "items": self.stock(5)["items"][:1]}
+        self.record("", "get_items", only_a, ids=["A", "B"])
+        self.check()
+
+        self.record("", "get_inventory", self.stock(5))
         self.assert_violation("the inventory")
 
     def test_wrong_price(self) -> None:
