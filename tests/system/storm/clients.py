@@ -193,7 +193,7 @@ class StormWorkload(ShopperGroup):
             f" {sum(len(shopper.orders) for shopper in self.shoppers)} orders,"
             f" {len(self._guests.guests)} guests,"
             f" {sum(self._manager.progress())} changes by the operator"
-            + "".join(f", import {each.price} committed" for each in self._importers)
+            + "".join(f", {each.commits} imports" for each in self._importers)
         )
 
     @override

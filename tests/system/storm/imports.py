@@ -18,12 +18,13 @@ PREFIX: Final = "imported-"
 class ImportClient(ClientThread):
     """Imports the same items again and again, each time at a new price.
 
-    :ivar price: the price in the last import that was committed.
+    :ivar commits: the number of imports that were committed.
     """
 
     def __init__(self, operator: RetryingClient, items: int) -> None:
         super().__init__(operator)
-        self.price = 0
+        self.commits = 0
+        self._price = 0
         self._items = items
         self._responses = 0
 
@@ -52,7 +53,7 @@ class ImportClient(ClientThread):
             ]
             self._call("add_import_items", price, part=start // PART_ITEMS, items=items)
         self._call("commit_import", price, count=self._items)
-        self.price = price
+        self.commits, self._price = self.commits + 1, price
 
     def _call(self, call: str, price: int, **args: Any) -> None:
         self.customer.call(call, {"batch": f"storm-{price}", **args})
@@ -72,4 +73,4 @@ class ImportClient(ClientThread):
                 page = operator.call("list_items", {"after": page["next"]})
                 own = [each for each in page["items"] if each["id"].startswith(PREFIX)]
                 prices += [each["price"] for each in own]
-        assert (len(prices), {*prices}) == (self._items, {self.price}), {*prices}
+        assert (len(prices), {*prices}) == (self._items, {self._price}), {*prices}
