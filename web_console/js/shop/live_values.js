@@ -53,6 +53,9 @@ function showPrice(element, variants) {
     isOnSale && [" ", h("s", { class: "was" }, hidden("Regular price "), formatMoney(regular))],
   );
   if (element.textContent === next.textContent) return;
+  const { length } = formatMoney(price);
   element.classList.toggle("on-sale", isOnSale);
+  element.classList.toggle("long", length > 12 && length <= 17);
+  element.classList.toggle("longest", length > 17);
   setChildren(element, [...next.childNodes]);
 }

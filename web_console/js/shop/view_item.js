@@ -125,6 +125,7 @@ export function itemView(shop, page) {
   // --- Options -----------------------------------------------------------------------------------
 
   async function choose(option) {
+    if (subscriptions.length === 0) return; // The next page is already loading.
     // Until the new page is here, the form would add the previous variant, so it is disabled.
     element.ariaBusy = "true";
     buying?.update();

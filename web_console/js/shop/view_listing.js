@@ -54,6 +54,7 @@ export function listingView(shop, page) {
 
   /** Show the results for the search box and the filters as they are now. */
   async function showResults(isSearch, delay) {
+    if (subscriptions.length === 0) return; // The next page is already loading.
     request += 1;
     const current = request;
     element.ariaBusy = "true";
@@ -75,12 +76,10 @@ export function listingView(shop, page) {
   function resultsUrl(isSearch) {
     const q = $("#search").value.trim();
     const sort = $("select[name=sort]");
-    const defaultSort = location.pathname === "/search" ? "relevance" : "name";
-    const isDefault = sort.value === defaultSort || (sort.value === "relevance" && q === "");
     const path = isSearch ? "/" : location.pathname;
     return withQuery(q === "" ? path : "/search", {
       q,
-      sort: !isDefault && sort.value,
+      sort: sort.selectedIndex > 0 && sort.value, // The first order is the default.
       in_stock: $("[name=in_stock][type=checkbox]").checked && "1",
     });
   }
@@ -158,7 +157,7 @@ export function listingView(shop, page) {
       request += 1;
       element.ariaBusy = null;
       $("#search").value = new URL(view.page.url).searchParams.get("q") ?? "";
-      for (const unsubscribe of subscriptions) unsubscribe();
+      for (const unsubscribe of subscriptions.splice(0)) unsubscribe();
       removeEventListener("scrollend", watchCards);
     },
     /** Move the focus to the next product, or to the previous one if `delta` is -1. */
