@@ -133,14 +133,24 @@ def test_operator_is_warned_of_a_new_currency(browsers, shop):
     expect(page.locator("#currency")).to_be_empty()
 
 
-def test_page_works_until_the_decimals_are_known(browsers):
+def test_page_works_until_the_decimals_are_known(browsers, shop):
+    """Without the decimals, stock is live, and prices stay as the server wrote them."""
     browsers.allow_error("503")
     page = browsers.page()
+
+    def drop_decimals(route):
+        response = route.fetch()
+        body = response.text().replace("data-decimals", "data-dropped")
+        route.fulfill(response=response, body=body)
+
+    page.route(f"{browsers.url}/", drop_decimals, times=1)
     page.route("**/api/v1/shop", lambda route: route.fulfill(status=503))
     page.goto("/")
-    expect(page.locator("#view")).to_contain_text("Item B")
-    expect(page.locator("#view")).not_to_contain_text("RWF")
+    card = page.locator('.item[data-item="B"]')
+    shop.operator.call("change_item", {"item": "B", "price": 300, "stock": 3})
+    expect(card).to_contain_text("Only 3 left")
+    expect(card).to_contain_text(re.compile(r"RWF\s250"))
 
     page.unroute("**/api/v1/shop")
 
-    expect(page.locator("#view")).to_contain_text(re.compile(r"RWF\s250"))
+    expect(card).to_contain_text(re.compile(r"RWF\s300"))

@@ -223,7 +223,7 @@ def test_contact_details_are_stored_per_user(
 
     page.get_by_role("link", name=f"Account of {ann}").click()
     page.get_by_role("button", name="Log out", exact=True).click()
-    expect(page.get_by_role("link", name="Log in")).to_be_visible()
+    expect(page.get_by_role("heading", level=1)).to_have_text("Shop")
     log_in(page, ben)
     store_script = "text => localStorage.setItem('cartnet.contact.null', text)"
     page.evaluate(store_script, json.dumps(ROBIN))  # As older releases did.

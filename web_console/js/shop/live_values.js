@@ -1,7 +1,7 @@
 // Updates the price and the stock in the server's markup, in the server's words.
 
 import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
-import { formatInteger, formatMoney } from "../lib/format.js";
+import { decimals, formatInteger, formatMoney } from "../lib/format.js";
 
 const LOW_STOCK_MAX = 5;
 const UNTRACKED_STOCK = 1_000_000_000;
@@ -15,7 +15,8 @@ const UNTRACKED_STOCK = 1_000_000_000;
 export function showLiveValues(container, variants) {
   const stock = variants.reduce((sum, item) => sum + item.stock, 0);
   setAttribute(container, "data-sold-out", stock === 0);
-  if (variants.length > 0) showPrice(container.querySelector(".item-price"), variants);
+  if (variants.length > 0 && decimals !== null)
+    showPrice(container.querySelector(".item-price"), variants);
   const badge = container.querySelector("[data-stock]");
   const [className, text] = variants.length > 0 ? stockLabel(stock) : ["bad", "No longer sold"];
   if (badge.textContent === text) return null;
