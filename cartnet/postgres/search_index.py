@@ -17,7 +17,6 @@ from cartnet.base.errors import ApiError
 from cartnet.postgres.connection import DatabaseLost, Unprepared
 from cartnet.postgres.transaction import BEGIN_READ, BEGIN_WRITE, Transaction
 from cartnet.shop.search.schema import INDEXES, TABLES, IndexDamaged, read_state
-from cartnet.shop.search.text import CATEGORY_SEPARATOR
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -43,6 +42,7 @@ _SETTINGS: Final = (
     # commit that is lost is simply made again.
     "SELECT set_config('jit', 'off', true),"
     " set_config('max_parallel_workers_per_gather', '0', true),"
+    " set_config('enable_mergejoin', 'off', true),"
     " set_config('random_page_cost', '1.1', true),"
     " set_config('synchronous_commit', 'off', true)"
 )
@@ -191,17 +191,11 @@ class _Sql:
                 self.write(f"ANALYZE {', '.join(TABLES)}", [()])
 
     def candidates(self, wanted: Text, /) -> tuple[str, dict[str, Any]]:
-        conditions, values = [], {}
+        """Select by the words only. The planner uses the index of categories itself."""
+        conditions, values = ["TRUE"], {}
         for column, words in (("title", wanted.title), ("words", wanted.words)):
             for at, word in enumerate(words.split()):
                 conditions.append(f"{column} LIKE :like{at}")
                 values[f"like{at}"] = "%" + _LIKE_SPECIAL.sub(r"\\\g<0>", word) + "%"
-        if conditions:
-            where = " AND ".join(conditions)
-            return f"SELECT number FROM search_texts WHERE {where}", values
-        # Every descendant's path sorts between these two.
-        end = wanted.category + CATEGORY_SEPARATOR.rstrip() + "!"
-        return (
-            "SELECT number FROM search_items WHERE category BETWEEN :first AND :last",
-            {"first": wanted.category, "last": end},
-        )
+        where = " AND ".join(conditions)
+        return f"SELECT number FROM search_texts WHERE {where}", values

@@ -33,10 +33,11 @@ RESULTS_COUNTED_MAX: Final = 1_000
 VARIANT_IDS_MAX: Final = 100
 """The most variants of a product whose ids a search result lists."""
 
-_PLANS: Final = ((False, 250), (False, 2_000), (True, 500))
-"""Each plan tests the next products in the sort order, up to a number. The flag says
-whether it first narrows them down with the text index, which costs time for each hit.
-"""
+_TESTED_FIRST: Final = 200
+"""The number of products in the sort order that a plan tests at first."""
+
+_TESTED_MAX: Final = 2_000
+"""The most products that a plan tests before the next plan is cheaper."""
 
 _EXACT_ID, _IN_TITLE, _ELSEWHERE = range(3)
 """The classes of relevance."""
@@ -89,7 +90,9 @@ class _Finder:
         self._values: dict[str, Any] = {
             **{f"word{at}": word for at, word in enumerate(self._words)},
             "category": self._category,
+            # The paths of the category's descendants sort between these two.
             "below": self._category + CATEGORY_SEPARATOR,
+            "beyond": self._category + CATEGORY_SEPARATOR.rstrip() + "!",
             "group": group_key(args.group or ""),
             "max_stock": args.max_stock,
             "id": (args.text or "").strip(),
@@ -153,7 +156,8 @@ class _Finder:
             conditions.append(f"i.{STOCK_MATTERS} AND i.stock <= :max_stock")
         if self._category:
             conditions.append(
-                "(i.category = :category OR instr(i.category, :below) = 1)"
+                "(i.category = :category"
+                " OR i.category > :below AND i.category < :beyond)"
             )
         return conditions
 
@@ -203,18 +207,30 @@ class _Finder:
             tables += " CROSS JOIN search_products p"
             join += f" AND {is_listed}"
         items = self._items(join, tables=tables)
+        limit = RESULTS_COUNTED_MAX + 1
         if self._lists_variants:
-            query = f"SELECT i.product AS number {items}"
+            numbers = self._numbers(f"SELECT i.product AS number {items} LIMIT {limit}")
         elif self._has_item_filter:
-            query = f"SELECT DISTINCT i.product AS number {items}"
+            numbers = self._distinct_products(items, limit)
         else:
-            query = (
-                f"SELECT number FROM search_products p WHERE {self._product_filter()}"
-            )
-        numbers = self._numbers(f"{query} LIMIT {RESULTS_COUNTED_MAX + 1}")
+            products = f"FROM search_products p WHERE {self._product_filter()}"
+            numbers = self._numbers(f"SELECT number {products} LIMIT {limit}")
         if len(numbers) <= RESULTS_COUNTED_MAX:
             self._matches = numbers
         return len(numbers)
+
+    def _distinct_products(self, items: str, limit: int) -> list[int]:
+        """Return the products of some items, up to a limit.
+
+        With ``DISTINCT``, PostgreSQL reads every item first, so that is tried last.
+        """
+        for count in (3 * limit // 2, 12 * limit):
+            numbers = self._numbers(f"SELECT i.product AS number {items} LIMIT {count}")
+            products = list(dict.fromkeys(numbers))
+            if len(numbers) < count or len(products) >= limit:
+                return products[:limit]
+        query = f"SELECT DISTINCT i.product AS number {items} LIMIT {limit}"
+        return self._numbers(query)
 
     # --- Pages of products -----------------------------------------------------------
 
@@ -243,18 +259,34 @@ class _Finder:
             return self._select(rank, listed, limit, numbers=self._matches)
         if self._args.group or not self._has_item_filter:
             return self._select(rank, condition, limit)
+
+        def test(among: str, count: int) -> tuple[list[Hit], bool]:
+            """Test the next products; return the hits, and whether they suffice."""
+            numbers = self._numbers(
+                f"SELECT p.number {self._sorted(rank, among, count)}"
+            )
+            hits = self._select(rank, listed, limit, numbers=numbers)
+            return hits, len(hits) == limit or len(numbers) < count
+
+        # Common matches are found soonest by going through the products in order.
+        hits, is_done = test("TRUE", _TESTED_FIRST)
+        if hits and not is_done:
+            needed = 3 * _TESTED_FIRST * limit // (2 * len(hits))
+            if needed <= _TESTED_MAX:
+                hits, is_done = test("TRUE", needed)
+        if is_done:
+            return hits
+        # Otherwise sort all candidates, but read the texts of only the first few.
         tables, join = self._candidates(column)
-        narrowed = (
+        candidates = (
             f"p.number IN (SELECT i.product FROM {tables}"
             f" WHERE {join} AND {' AND '.join(self._item_filter())})"
         )
-        for narrows, tested_max in _PLANS:
-            products = self._sorted(rank, narrowed if narrows else "TRUE", tested_max)
-            numbers = self._numbers(f"SELECT p.number {products}")
-            hits = self._select(rank, listed, limit, numbers=numbers)
-            if len(hits) == limit or len(numbers) < tested_max:
+        for count in (_TESTED_FIRST, _TESTED_MAX):
+            hits, is_done = test(candidates, count)
+            if is_done:
                 return hits
-        return self._select(rank, f"{narrowed} AND {condition}", limit)
+        return self._select(rank, f"{candidates} AND {condition}", limit)
 
     @property
     def _sort_column(self) -> str:
@@ -268,6 +300,9 @@ class _Finder:
             self._values |= {"value": after.value, "key": after.key}
             beyond += "=" if self._lists_variants else ""
             condition += f" AND ({column}, p.product_key) {beyond} (:value, :key)"
+        if condition.startswith("p.number IN"):
+            # An expression keeps the planner from scanning the sorted list for them.
+            column += " + 0" if "price" in self._order else " || ''"
         return (
             f"FROM search_products p WHERE {self._product_filter()} AND {condition}"
             f" ORDER BY {column} {direction}, p.product_key {direction} LIMIT {limit}"

@@ -111,7 +111,8 @@ class ModelCase(TestCase):
 
     def shrink_limits(self) -> None:
         self.patch(finder, "RESULTS_COUNTED_MAX", 6)
-        self.patch(finder, "_PLANS", ((False, 4), (False, 9), (True, 5)))
+        self.patch(finder, "_TESTED_FIRST", 4)
+        self.patch(finder, "_TESTED_MAX", 12)
         self.patch(indexer, "INDEX_PAGE_ITEMS_MAX", 7)
         self.patch(indexer, "INDEX_CHANGES_MAX", 12)
         self.patch(listings, "IDS_PER_PART", 10)

@@ -59,7 +59,7 @@ class MeasuredIndex:
 def indexes() -> Iterator[tuple[MeasuredIndex, ...]]:
     with pytest.MonkeyPatch.context() as patched:
         patched.setattr(finder, "RESULTS_COUNTED_MAX", 20)
-        patched.setattr(finder, "_PLANS", ((False, 10), (True, 20)))
+        patched.setattr(finder, "_TESTED_FIRST", 10)
         yield MeasuredIndex(1_000), MeasuredIndex(5_000)
 
 
