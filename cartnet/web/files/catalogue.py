@@ -267,7 +267,8 @@ class _StaffShop:
 
 def _take_body(request: HttpRequest) -> IO[bytes]:
     """Take over a request's body, which Twisted would close with the connection."""
-    body, request.content = request.content, BytesIO()
+    body: IO[bytes] | None = request.content
+    request.content = BytesIO()
     assert body is not None, "the body has been received"
     return body
 

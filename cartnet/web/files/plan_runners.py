@@ -205,9 +205,11 @@ def _child_main() -> None:
     requests, replies = sys.stdin.buffer, sys.stdout.buffer
     descriptor, options, currency = pickle.load(requests)  # noqa: S301 (our own parent)
     plan = _LocalPlan(os.fdopen(descriptor, "rb"), options, currency)
-    while requests.peek(1):  # type: ignore[attr-defined]
+    while True:
         try:
             result = plan.call(*pickle.load(requests))  # noqa: S301
+        except EOFError:
+            return
         except UnreadableFile as error:
             result = error
         pickle.dump(result, replies)

@@ -115,6 +115,8 @@ def _detect_separator(text: str) -> str:
 
 
 def _read_csv(chunks: Iterator[str], separator: str) -> Iterator[list[str]]:
+    number = length = 0
+
     def lines() -> Iterator[str]:
         nonlocal length
         for line in _split_lines(chunks):
@@ -128,7 +130,6 @@ def _read_csv(chunks: Iterator[str], separator: str) -> Iterator[list[str]]:
     reader = csv.reader(
         lines(), delimiter=separator, skipinitialspace=True, strict=True
     )
-    number = 0
     while True:
         number += 1
         length = 0

@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 P = ParamSpec("P")
 T = TypeVar("T")
 
-IMPORT_WINDOW_PARTS: Final = 4
+IMPORT_WINDOW_PARTS: Final = 2
 """The most parts of an import in flight. A checkout may have to wait for them all."""
 
 IMPORT_WAIT_SECONDS: Final = 1.0
@@ -203,13 +203,12 @@ class Importer:
             if error.code != "too_large" or not summary.replaces:
                 raise
             too_large = error
+        # Only a job can replace a large catalogue.
         try:
-            return await self._run_job(
-                summary
-            )  # Only a job replaces a large catalogue.
-        except ApiError as error:
-            # An older release does not know jobs.
-            raise too_large if error.code == "bad_request" else error from None
+            return await self._run_job(summary)
+        except ApiError as rejection:
+            is_older_release = rejection.code == "bad_request"
+            raise too_large if is_older_release else rejection from None
 
     async def _import_small(self, summary: Summary) -> Imported:
         batch = next(self._batches)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import unicodedata
 from decimal import ROUND_HALF_UP, Decimal
+from functools import lru_cache
 from typing import Final, Literal, NamedTuple
 
 from cartnet.base.currencies import format_amount
@@ -59,6 +60,11 @@ def parse_number(cell: str | Decimal, decimals: int = 2) -> ParsedNumber:
             raise ValueError(f"{quoted(cell)} is too large")
         has_fraction = cell != cell.to_integral_value()
         return ParsedNumber(cell, is_money=has_fraction, is_unambiguous=has_fraction)
+    return _parse_text(cell, decimals)
+
+
+@lru_cache(maxsize=256)  # Stocks, weights and prices repeat a lot.
+def _parse_text(cell: str, decimals: int) -> ParsedNumber:
     if plain := _PLAIN.fullmatch(cell):
         if plain[1] is None:
             return ParsedNumber(Decimal(cell))

@@ -61,8 +61,13 @@ class PriceReader:
         for text in (product.texts.get("currency", ""), str(product.price)):
             if text.strip(_DIGITS_AND_SEPARATORS) and (label := currency_in(text)):
                 self._first_row_of_currency.setdefault(label, product.row)
+        self._survey_cell(product.price)
+        if product.compare_at_price != "":
+            self._survey_cell(product.compare_at_price)
+
+    def _survey_cell(self, cell: Cell) -> None:
         try:
-            number = parse_number(product.price, self._currency.decimals)
+            number = parse_number(cell, self._currency.decimals)
         except ValueError:
             return  # The conversion reports it.
         if number.is_money and self._options.prices is None:

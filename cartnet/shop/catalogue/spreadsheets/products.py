@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 import unicodedata
 from collections.abc import Iterable, Iterator, Mapping
-from decimal import Decimal
 from hashlib import sha256
 from typing import TYPE_CHECKING, Final
 
@@ -103,7 +102,7 @@ class ProductParser:
         """Yield a product for each non-empty row, even a skipped or invalid one."""
         columns = self._header.cells
         for number, row in rows:
-            if not any(not isinstance(cell, str) or cell.strip() for cell in row):
+            if not any(map(str.strip, map(str, row))):
                 continue
             product = _parse_row(self._header, number, row)
             if len(row) > len(columns) and any(row[len(columns) :]):
@@ -116,7 +115,7 @@ class ProductParser:
                 product.skip_reason = "only one cell is filled in"
             elif _is_total(product.texts):
                 product.skip_reason = "it is a total"
-            elif tuple(row) == columns:
+            elif row[0] == columns[0] and tuple(row) == columns:
                 product.skip_reason = "it repeats the header"
             elif not self._header.is_own_export:
                 self._complete(product)
@@ -145,7 +144,7 @@ class ProductParser:
             product.name = one_line(texts.get("name", ""))
         elif key:
             parents[key] = texts
-        if kind_of(product) in platform.parent_kinds:
+        if platform.parent_kinds and kind_of(product) in platform.parent_kinds:
             product.skip_reason = (
                 "it is a parent row, so only its variants are imported"
             )
@@ -203,20 +202,28 @@ def is_certainly_an_item(header: Header, row: Row) -> bool:
 
 
 def _parse_row(header: Header, number: int, row: Row) -> ProductRow:
-    cells = {role: row[at] for role, at in header.positions.items() if at < len(row)}
-    exact = header.is_own_export
+    exact, length = header.is_own_export, len(row)
+    positions = header.positions
     texts = {
-        role: "" if cell == "" else _cell_text(cell, exact=exact)
-        for role, cell in cells.items()
+        role: "" if (cell := row[at]) == "" else _cell_text(cell, exact)
+        for role, at in positions.items()
+        if at < length
     }
+
+    def number_in(role: str) -> Cell:
+        if not texts.get(role):
+            return ""
+        cell = row[positions[role]]
+        return unescape_cell(cell).strip() if isinstance(cell, str) else cell
+
     is_sale_scheduled = texts.get("sale start") or texts.get("sale end")
     return ProductRow(
         number,
         texts,
-        _number_cell(cells.get("price", "")),
-        _number_cell(cells.get("compare_at_price", "")),
-        "" if is_sale_scheduled else _number_cell(cells.get("sale price", "")),
-        _number_cell(cells.get("stock", "")),
+        number_in("price"),
+        number_in("compare_at_price"),
+        "" if is_sale_scheduled else number_in("sale price"),
+        number_in("stock"),
         (texts.get("sku") or texts.get("id", "")).strip(" \t\n\xa0"),
         texts.get("name", "") if exact else one_line(texts.get("name", "")),
         texts.get("group", ""),
@@ -232,18 +239,14 @@ def _filled_cells(texts: Mapping[str, str]) -> int:
 
 def _is_total(texts: Mapping[str, str]) -> bool:
     """Return whether a row is a total of the other rows."""
-    names = [texts.get(name, "") for name in ("id", "sku", "handle", "name")]
+    names = filter(None, map(texts.get, ("id", "sku", "handle", "name")))
     return "".join(names).casefold().rstrip(":") in _TOTALS
 
 
-def _number_cell(cell: Cell) -> Cell:
-    return unescape_cell(cell).strip() if cell and isinstance(cell, str) else cell
-
-
-def _cell_text(cell: Cell, *, exact: bool) -> str:
-    if isinstance(cell, Decimal):
+def _cell_text(cell: Cell, exact: bool) -> str:
+    if not isinstance(cell, str):
         return format(cell, "f")
-    text = unescape_cell(cell).replace("\r\n", "\n")
+    text = (unescape_cell(cell) if cell[0] == "'" else cell).replace("\r\n", "\n")
     return text if exact else unicodedata.normalize("NFC", text.strip())
 
 

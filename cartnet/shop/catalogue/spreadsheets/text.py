@@ -76,7 +76,7 @@ def strip_html(text: str) -> str:
         return "\n" if _NEW_LINE.match(tag[0]) else ""
 
     # Line breaks in HTML source are just spaces.
-    lines = _TAG.sub(replace_tag, re.sub(r"\s+", " ", text)).splitlines()
+    lines = _TAG.sub(replace_tag, one_line(text)).splitlines()
     joined = "\n".join(" ".join(unescape(line).split()) for line in lines)
     return re.sub(r"\n{3,}", "\n\n", joined).strip()
 

@@ -47,9 +47,6 @@ _CLEARABLE_FIELDS: Final = frozenset(
 )
 """The fields that an empty cell clears, in a file that cartnet exported."""
 
-# The variants of a product repeat its description.
-_strip_html: Final = lru_cache(maxsize=1)(strip_html)
-
 _ValidItem: Final = msgspec.defstruct(
     "_ValidItem",
     [(name, FIELD_TYPES[name], None) for name in StagedItem.__struct_fields__],
@@ -84,9 +81,8 @@ class FieldParser:
         self._header = header
         self._has_default_stock = has_default_stock
         self._galleries = DiskMap[list[str]](scratch, "galleries")
-        self._clearable = _CLEARABLE_FIELDS.intersection(
-            header.positions if header.is_own_export else ()
-        )
+        clearable = header.positions if header.is_own_export else ()
+        self._kept_if_empty = {"item", *_CLEARABLE_FIELDS.intersection(clearable)}
         self._option_roles = [
             (f"option {n} name", f"option {n}", f"attribute {n}")
             for n in OPTION_NUMBERS
@@ -130,7 +126,7 @@ class FieldParser:
         values = {
             name: value
             for name, value in fields.items()
-            if value not in (None, "") or name == "item" or name in self._clearable
+            if value is not None and (value != "" or name in self._kept_if_empty)
         }
         if values.get("options") and not product.option:
             values.pop("option", None)  # The shop derives it from the options.
@@ -204,7 +200,7 @@ class FieldParser:
             for name, option, attribute in self._option_roles
             if texts.get(name) and (value := texts.get(option) or texts.get(attribute))
         }
-        if options and not is_valid({"options": options}, _ValidItem):
+        if not all(map(_is_label, (*options, *options.values()))):
             self._note_adjustment("Invalid names of options were left out", product)
             return None
         return options or None
@@ -250,7 +246,7 @@ class FieldParser:
             return text
         if self._header.source == "WooCommerce":
             text = text.replace("\\n", "\n")
-        text = _strip_html(text)
+        text = _plain_text(text)
         if len(text) > DESCRIPTION_CHARACTERS_MAX:
             self._note_adjustment(
                 f"Descriptions were shortened to {DESCRIPTION_CHARACTERS_MAX} "
@@ -258,7 +254,7 @@ class FieldParser:
                 product,
             )
             text = f"{text[: DESCRIPTION_CHARACTERS_MAX - 1].rstrip()}\u2026"
-        return _CONTROLS.sub(" ", text)
+        return text
 
     def _category(self, texts: Mapping[str, str]) -> str:
         """Return the main category, since an item can have only one."""
@@ -267,9 +263,9 @@ class FieldParser:
             return text if self._header.is_own_export else one_line(text)
         if self._header.source == "Shopify":
             text = texts.get("type") or text
-        categories = [one_line(each) for each in re.split(r"(?<!\\),", text)]
-        text = categories[-1 if self._header.source == "PrestaShop" else 0]
-        levels = [each.strip() for each in text.replace("\\,", ",").split(">")]
+        levels = _category_levels(
+            text, -1 if self._header.source == "PrestaShop" else 0
+        )
         text = " > ".join(filter(None, levels))
         if (
             not self._header.platform.has_category_paths
@@ -283,6 +279,8 @@ class FieldParser:
         texts, header = product.texts, self._header
         first = texts.get("own picture") or texts.get("picture", "")
         more = texts.get("more_pictures", "").split()
+        if not more and not header.is_own_export and not header.platform.has_galleries:
+            return {"picture": first and self._picture(first, product)}
         if header.is_own_export:
             pictures = [first, *more] if first else more
             has_all = "more_pictures" in texts and ("picture" in texts or bool(more))
@@ -310,8 +308,7 @@ class FieldParser:
         """Return the first picture in a cell, or an empty string if it is invalid."""
         if _UPLOADED.fullmatch(text):
             return text
-        match = _URL.match(text)
-        url = "" if match is None else quote(match[0], safe="%/:=&?~#+!$,;'@()*[]")
+        url = _first_url(text)
         if not 0 < len(url) <= PICTURE_CHARACTERS_MAX:
             self._note_adjustment(
                 "Pictures without a valid https:// address were left out",
@@ -326,6 +323,33 @@ class FieldParser:
 
     def _note_adjustment(self, adjustment: str, product: ProductRow) -> None:
         self.adjustments.setdefault(adjustment, product.row)
+
+
+# The caches below serve the variants of a product, which repeat its cells.
+
+
+@lru_cache(maxsize=1)
+def _plain_text(html: str) -> str:
+    text = strip_html(html)
+    return text if text.isprintable() else _CONTROLS.sub(" ", text)
+
+
+@lru_cache(maxsize=16)
+def _category_levels(text: str, position: int) -> tuple[str, ...]:
+    """Return the levels of one of the categories in a list."""
+    category = one_line(re.split(r"(?<!\\),", text)[position])
+    return tuple(each.strip() for each in category.replace("\\,", ",").split(">"))
+
+
+@lru_cache(maxsize=2 * ITEM_PICTURES_MAX)
+def _first_url(text: str) -> str:
+    match = _URL.match(text)
+    return "" if match is None else quote(match[0], safe="%/:=&?~#+!$,;'@()*[]")
+
+
+@lru_cache(maxsize=64)
+def _is_label(text: str) -> bool:
+    return is_valid({"group": text}, _ValidItem)
 
 
 def _validate(name: str, value: object) -> None:

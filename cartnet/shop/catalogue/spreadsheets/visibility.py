@@ -56,6 +56,9 @@ class Visibility:
         self._header = header = parsed.header
         self._platform = header.platform
         self._flag_roles = [role for role in _FLAG_ROLES if role in header.positions]
+        self._is_silent = (
+            not self._flag_roles and self._platform.parent_link == "handle"
+        )
         self._unknown_word = ""
         self._noted: dict[str, Sample[str]] = defaultdict(Sample)
         self._last_noted: dict[str, int] = {}
@@ -88,6 +91,8 @@ class Visibility:
 
     def is_hidden(self, item: ProductRow) -> bool | None:
         """Return whether an item is hidden, or None if the file does not say."""
+        if self._is_silent:
+            return None
         key = self._parent_key(item)
         hidden = self._decide(item, (key and self._parents.get(key)) or [])
         if hidden:
@@ -113,7 +118,7 @@ class Visibility:
             case "handle":
                 # These files repeat a product's visibility or leave it blank.
                 is_blank = not any(map(texts.get, self._flag_roles))
-                return texts.get("handle") if is_blank and self._flag_roles else None
+                return texts.get("handle") if is_blank else None
             case "position":
                 return None if _starts_product(item) else str(item.row)
             case "reference":
@@ -145,7 +150,8 @@ class Visibility:
         hidden = _any_of([own, *map(self._own_flag, parents)])
         if hidden:
             return True
-        if any(self._is_unlisted(each, item) for each in (item, *parents)):
+        rows: list[ProductRow | _Parent] = [item, *parents]
+        if self._platform.unlisted and any(self._is_unlisted(r, item) for r in rows):
             text = (
                 f"Listed here, although {self._header.source} sells them only by link"
             )
@@ -212,8 +218,7 @@ def _word(cell: str) -> str:
 
 def _any_of(flags: list[bool | None]) -> bool | None:
     """Return whether any flag is true, or None if all are None."""
-    known = [flag for flag in flags if flag is not None]
-    return any(known) if known else None
+    return True if True in flags else False if False in flags else None
 
 
 def _starts_product(product: ProductRow) -> bool:
