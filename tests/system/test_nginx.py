@@ -105,13 +105,13 @@ def test_uploads(cluster: ProcessCluster, urls: tuple[str, str]) -> None:
     """nginx lets through the largest uploads that cartnet accepts."""
     log_in(cluster, urls[1])
     picture = small(0).ljust(UPLOADED_PICTURE_BYTES_MAX, b"x")
-    rows = IMPORT_FILE_BYTES_MAX // 8_192
+    rows = UPLOADED_PICTURE_BYTES_MAX // 8_192 + 1
     catalogue = b"id,name,price,stock,unused\n" + b"".join(
         (b"i%d,Item,100,1," % row).ljust(8_191, b"x") + b"\n" for row in range(rows)
     )
     for path, content_type, data in (
         ("pictures", "image/png", picture),
-        ("catalogue?check=true", "text/csv", catalogue[:IMPORT_FILE_BYTES_MAX]),
+        ("catalogue?check=true", "text/csv", catalogue),
     ):
         (cluster.folder / "upload").write_bytes(data)
         response = curl(
@@ -121,3 +121,10 @@ def test_uploads(cluster: ProcessCluster, urls: tuple[str, str]) -> None:
             *("--data-binary", "@upload"),
         )
         assert 200 <= response.status < 300, response
+    # Without a session, cartnet refuses the largest catalogue before it is sent.
+    response = curl(
+        cluster.folder,
+        f"{urls[1]}/api/v1/catalogue",
+        *("-H", f"Content-Length: {IMPORT_FILE_BYTES_MAX}", "--data-binary", "id"),
+    )
+    assert response.status == 401, response
