@@ -10,7 +10,7 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import CATALOGUE_ITEMS_MAX, STAGED_ITEMS_MAX
+from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX, STAGED_ITEMS_MAX
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.line_clients import LineClient
 from tests.tools.balancers import FakeBalancer
@@ -24,10 +24,10 @@ NAMES = ("สบู่มะลิอ่อน", "Синяя кружка 400", 
 
 
 class FullCatalogueTests(SynchronousTestCase):
-    """A catalogue of the maximum size, with names in three scripts and pictures."""
+    """A full small catalogue, with names in three scripts and pictures."""
 
     def test_import_and_export_round_trip(self) -> None:
-        """A full catalogue survives a round trip; an oversized one is rejected."""
+        """It becomes large with longer names, and survives a round trip."""
         with temporary_cluster(
             Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 3}
         ) as cluster:
@@ -38,29 +38,25 @@ class FullCatalogueTests(SynchronousTestCase):
             self.write(cluster, "long.csv", 10)
             (cluster.folder / "one.csv").write_text("id,price\nI7,7.77\n")
             for file, summary in (
-                ("full.csv", f"{CATALOGUE_ITEMS_MAX} new, 3 removed"),
+                ("full.csv", f"{SMALL_CATALOGUE_ITEMS_MAX} new, 3 removed"),
                 ("one.csv", "1 changed"),
-                ("full.csv", f"1 changed, {CATALOGUE_ITEMS_MAX - 1} unchanged"),
+                ("full.csv", f"1 changed, {SMALL_CATALOGUE_ITEMS_MAX - 1} unchanged"),
+                ("long.csv", f"{SMALL_CATALOGUE_ITEMS_MAX} changed"),
             ):
                 imported = cluster.tool("import-catalog", file)
                 self.assertEqual((imported.returncode, imported.stderr), (0, ""))
                 self.assertIn(f"\n{summary}\n", imported.stdout)
-            rejected = cluster.tool("import-catalog", "long.csv")
-            self.assertEqual((rejected.returncode, rejected.stdout), (1, ""))
-            self.assertRegex(
-                rejected.stderr, "catalogue is too large.*; nothing was imported"
-            )
 
             exported = cluster.tool("export-catalog", "out.csv")
             self.assertEqual((exported.returncode, exported.stderr), (0, ""))
             back = cluster.tool("import-catalog", "--replace", "out.csv")
-            self.assertIn(f"\n{CATALOGUE_ITEMS_MAX} unchanged\n", back.stdout)
+            self.assertIn(f"\n{SMALL_CATALOGUE_ITEMS_MAX} unchanged\n", back.stdout)
             cluster.stop()
 
     def write(self, cluster: ProcessCluster, name: str, times: int) -> None:
         rows = [
             f"I{at},{(NAMES[at % 3] * times)[:95]} {at},{at}.50,5,{at:032x}.jpg\n"
-            for at in range(CATALOGUE_ITEMS_MAX)
+            for at in range(SMALL_CATALOGUE_ITEMS_MAX)
         ]
         text = "id,name,price,stock,picture\n" + "".join(rows)
         (cluster.folder / name).write_text(text, "utf-8")

@@ -11,6 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.currencies import Currency
 from cartnet.base.limits import STAGED_ITEMS_MAX
 from cartnet.ops.errors import ToolError
+from cartnet.shop.catalogue.spreadsheets import importer
 from cartnet.shop.catalogue.spreadsheets.importer import (
     ImportResult,
     Progress,
@@ -203,6 +204,21 @@ class AtomicImportTests(UploadTests):
         """A server that uses another protocol is reported as not being a balancer."""
         with self.assertRaisesRegex(ToolError, "the server is not a cartnet balancer"):
             self.upload(lambda request: {"error": "what?"})
+
+    def test_interrupt_cancels_the_job(self) -> None:
+        """Ctrl-C frees the shop for the next import at once."""
+
+        class Interrupting(list[Progress]):
+            def append(self, progress: Progress) -> None:
+                if progress.step == "uploading":
+                    raise KeyboardInterrupt
+
+        self.progress = Interrupting()
+        self.patch(importer, "SMALL_CATALOGUE_ITEMS_MAX", 0)
+        with self.assertRaises(KeyboardInterrupt):
+            self.upload(FakeShop(*[{"ok": {}}] * 3))
+        calls = ["begin_import", "add_import_items", "cancel_import"]
+        self.assertEqual(self.calls()[2:], calls)
 
     def test_first_catalogue(self) -> None:
         """The first import replaces the demo items, but never a shop's own items."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
@@ -9,12 +10,21 @@ from unittest.mock import patch
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.limits import HTTP_BODY_BYTES_MAX
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import HTTP_BODY_BYTES_MAX, IMPORT_FILE_BYTES_MAX
 from cartnet.config.shop import ShopConfig
-from cartnet.web.files import upload_limits
+from cartnet.shop.catalogue import handlers
+from cartnet.shop.catalogue.spreadsheets import importer, writer
+from cartnet.web.files import catalogue, upload_limits
 from cartnet.web.files.upload_limits import HTTP_UPLOADS_MAX
+from cartnet.web.http import channel
 from tests.shop.catalogue.spreadsheets.files import excel
-from tests.web.http_harness import ConsoleHarness, HttpResponse, asset_folder
+from tests.web.http_harness import (
+    ConsoleHarness,
+    HttpConnection,
+    HttpResponse,
+    asset_folder,
+)
 
 PATH = "/api/v1/catalogue"
 PRICES = "Artikelnummer;Titel;Preis;Farbe\nmug;Becher;8,59;rot\nlamp;Lampe;1.279,00;\n"
@@ -213,3 +223,129 @@ class CatalogueFileTests(SynchronousTestCase):
 
         self.assertRegex(last.transport.value(), rb"^HTTP/1.1 200")
         self.assertEqual(last.transport.producerState, "producing")
+
+    def test_upload_is_stored_only_for_staff(self) -> None:
+        """No file is created for a stranger, or for a body that is too large."""
+        shopper, too_large = f"Bearer {self.console.token()}", IMPORT_FILE_BYTES_MAX + 1
+        with patch.object(channel.tempfile, "TemporaryFile") as create:
+            for bearer, length, status in (
+                ("", 10**9, 401),
+                (shopper, 10**9, 403),
+                (self.bearer, too_large, 413),
+            ):
+                client = self.console.connect()
+                client.send(
+                    "POST",
+                    PATH,
+                    b"x" * 9,
+                    Content_Length=str(length),
+                    Authorization=bearer,
+                )
+                self.assertEqual(client.read_response().status, status)
+        create.assert_not_called()
+
+    def test_full_disk(self) -> None:
+        with patch.object(channel.tempfile, "TemporaryFile") as create:
+            create().write.side_effect = OSError(28, "No space left on device")
+            response = self.send(PRICES)
+        self.assertEqual(response.status_and_code, (503, "unavailable"))
+        self.assertIn("No space left", response.json["error"]["message"])
+
+    def begin(self, method: str, path: str, body: str = "") -> HttpConnection:
+        client = self.console.connect()
+        client.send(method, path, body.encode() or None, Authorization=self.bearer)
+        return client
+
+    def lines(self, client: HttpConnection) -> list[Any]:
+        """Return the lines of JSON in a chunked response."""
+        lines = client.transport.value().splitlines()
+        return [json.loads(line) for line in lines if line.startswith(b"{")]
+
+    def use_jobs(self) -> None:
+        """Make even the smallest import a job."""
+        self.patch(importer, "SMALL_CATALOGUE_ITEMS_MAX", 0)
+        next(iter(self.console.shop.inventory.members.values())).require_version(
+            versions.V7
+        )
+
+    def job(self, method: str, path: str, body: object = None) -> Any:
+        return self.console.api(
+            method, f"/imports{path}", body, Authorization=self.bearer
+        ).json
+
+    def test_progress_while_waiting_for_another_job(self) -> None:
+        """The comparison is repeated, since the other job has changed the shop."""
+        self.use_jobs()
+        self.job("PUT", "/other", {"replace": True})
+        client = self.begin("POST", f"{PATH}?progress=true", PRICES)
+        self.console.clock.pump([1, 1])
+        waiting = {"progress": {"step": "waiting", "done": 0, "total": 0}}
+        self.assertEqual(self.lines(client), [waiting, waiting])
+
+        self.job("DELETE", "/other")
+        self.console.api(
+            "PUT",
+            "/inventory/mug",
+            {"name": "Mug", "price": 1, "stock": 9},
+            Authorization=self.bearer,
+        )
+        self.console.clock.advance(1)
+
+        report = self.lines(client)[-1]["report"]
+        self.assertEqual((report["added"], report["changed"]), (1, 1))
+        self.assertEqual(self.items()["mug"]["stock"], 9)
+
+    def test_progress_ends_with_the_error(self) -> None:
+        client = self.begin("POST", f"{PATH}?progress=true", PRICES + "x;Neu;;\n")
+        self.assertEqual(self.lines(client), [self.send(PRICES + "x;Neu;;\n").json])
+
+    def test_only_an_import_outlives_its_connection(self) -> None:
+        for query, goes_on in (("check=true", False), ("", True)):
+            self.console.calls.holds = "get_shop"
+            client = self.begin("POST", f"{PATH}?progress=true&{query}", PRICES)
+            client.transport.loseConnection()
+            self.console.clock.advance(1)
+            self.console.calls.holds = None
+            with patch.object(catalogue, "Importer", wraps=importer.Importer) as run:
+                self.console.calls.release()
+            self.assertEqual((run.called, "mug" in self.items()), (goes_on, goes_on))
+
+    def test_failed_job_is_cancelled(self) -> None:
+        self.use_jobs()
+        self.console.calls.holds = "add_import_items"
+        client = self.begin("POST", PATH, "id,price\nA,1.23\n")
+        self.console.api("DELETE", "/inventory/A", Authorization=self.bearer)
+        self.console.calls.holds = None
+
+        self.console.calls.release()
+
+        self.assertEqual(client.read_response().status, 404)
+        self.assertEqual(self.job("GET", "")["state"], "cancelled")
+
+    def test_export_waits_for_its_reader_and_aborts_on_failure(self) -> None:
+        self.patch(writer, "SMALL_CATALOGUE_ITEMS_MAX", 0)
+        self.patch(handlers, "ORDERS_PAGE_BYTES_MAX", 70)  # One item to a page.
+        complete = self.begin("GET", f"{PATH}.csv").transport.value()
+        self.assertRegex(complete, rb'(?s)"A".*"B".*"C".*"\r\n\r\n0\r\n\r\n$')
+
+        self.console.calls.holds = "get_shop"
+        client = self.begin("GET", f"{PATH}.csv")
+        self.console.calls.holds = None
+        write = client.transport.write
+
+        def write_and_pause(data: bytes) -> None:
+            write(data)
+            client.transport.producer.pauseProducing()
+
+        self.patch(
+            client.transport, "writeSequence", lambda d: write_and_pause(b"".join(d))
+        )
+        self.console.calls.release()
+        self.assertRegex(client.transport.value(), rb'"A"[^B]*$')
+
+        with patch.object(
+            catalogue, "call_with_retry", side_effect=ApiError("forbidden", "no")
+        ):
+            client.transport.producer.resumeProducing()
+        self.assertFalse(client.transport.connected)
+        self.assertFalse(client.transport.value().endswith(b"0\r\n\r\n"))

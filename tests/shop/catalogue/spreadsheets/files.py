@@ -79,9 +79,11 @@ def compare(plan: ImportPlan, known: Sequence[DescribedItem] = ()) -> ImportPlan
     return plan
 
 
-def changes(data: bytes | str, known: Sequence[DescribedItem] = ()) -> list[StagedItem]:
+def changes(
+    data: bytes | str, known: Sequence[DescribedItem] = (), decimals: int = 2
+) -> list[StagedItem]:
     """Return the items that an import would upload, sorted by id."""
-    plan = compare(read(data), known)
+    plan = compare(read(data, decimals=decimals), known)
     assert plan.report("").errors == ()
     plan.begin_parts(for_job=True)
     decode = msgspec.json.Decoder(list[StagedItem]).decode
