@@ -50,8 +50,8 @@ TOO_LARGE_TO_LIST: Final = CommandRejected(
     " watch_items or list_items.",
 )
 
-_LIST_ROWS: Final = 500
-"""The number of items that ``list_items`` reads at a time."""
+LIST_ITEMS_MAX: Final = 1_000
+"""The most items in one page of ``list_items``, if the catalogue is large."""
 
 _encode = msgspec.json.Encoder().encode
 
@@ -160,7 +160,7 @@ def list_page(tables: Tables, after: str | None, length_max: int) -> DescribedIt
     """
     listed: list[DescribedItem] = []
     length = 0
-    while rows := view.page(tables, after or "", _LIST_ROWS):
+    while rows := view.page(tables, after or "", LIST_ITEMS_MAX):
         texts = view.descriptions(tables, [row.item for row in rows])
         for row in rows:
             values = asdict(to_response(row))
@@ -170,6 +170,8 @@ def list_page(tables: Tables, after: str | None, length_max: int) -> DescribedIt
                 return DescribedItems(tuple(listed), listed[-1].id)
             listed.append(item)
         after = rows[-1].item
+        if not size.is_small(tables) and view.page(tables, after, 1):
+            return DescribedItems(tuple(listed), after)
     return DescribedItems(tuple(listed), None)
 
 
