@@ -88,8 +88,8 @@ def test_extreme_items_fit_a_phone(browsers: Browsers, shop: ShopHelper) -> None
 def test_server_and_scripts_agree(browsers: Browsers, shop: ShopHelper) -> None:
     """Prices in any currency and placeholders look the same from either source."""
     codes = map("".join, itertools.product(string.ascii_uppercase, repeat=3))
-    # Only some browsers know the symbol of the Caribbean guilder.
-    prices = [(code, 2, 123_450) for code in codes if code != "XCG"] + [
+    # Browsers disagree on the Caribbean guilder, and on the code for "no currency".
+    prices = [(code, 2, 123_450) for code in codes if code not in ("XCG", "XXX")] + [
         (None, decimals, amount)
         for decimals in range(5)
         for amount in (0, 7, 1000, 10**15 - 1, 10**15)

@@ -35,7 +35,6 @@ _PREFIXES: Final = {
     "XCG": "Cg.\u00a0",
     "XOF": "F\u202fCFA\u00a0",
     "XPF": "CFPF\u00a0",
-    "XXX": "¤",
 }
 
 

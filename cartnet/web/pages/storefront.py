@@ -154,7 +154,7 @@ class Storefront:
             visit.shop,
             base_url=visit.base_url,
             knows_decimals=visit.knows_decimals,
-            is_stale=visit.catalogue.is_stale,
+            is_stale=status == 200 and visit.catalogue.is_stale,
         )
         cached_tags = header(request, "If-None-Match") if status == 200 else None
         found, file_headers, body = StaticFile.rendered(body).render(

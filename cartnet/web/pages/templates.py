@@ -23,8 +23,8 @@ if TYPE_CHECKING:
     from cartnet.web.pages.static_files import StaticFiles
 
 CARDS_CACHED_MAX: Final = 1_024
-"""The most rendered product cards that a web server keeps. Cards are most of the work of
-rendering a list.
+"""The most rendered product cards that a web server keeps. Cards are most of the work
+of rendering a list.
 """
 
 

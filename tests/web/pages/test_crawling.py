@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from urllib.robotparser import RobotFileParser
 
+import pytest
+
 from cartnet.config.shop import ShopConfig
 from tests.web.pages.documents import Document, crawl, sitemap_urls
 from tests.web.pages.shop_fixture import ORIGIN, PICTURES, PROXY, PagesTestCase
@@ -23,6 +25,7 @@ AWKWARD = (
 class CrawlTests(PagesTestCase):
     """A crawler that runs no scripts."""
 
+    @pytest.mark.full
     def test_reaches_every_item(self) -> None:
         """Links and the sitemap each lead to all items and categories for sale."""
         items = {f"n{n}" for n in range(60)}

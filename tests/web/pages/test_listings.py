@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from msgspec.structs import replace
 
 from cartnet.web.pages.listings import CATEGORY_LINKS_MAX, PRODUCTS_PER_PAGE
@@ -124,6 +125,7 @@ class ListingTests(PagesTestCase):
                     Document(response.body).texts("h1"), ["Category not found"]
                 )
 
+    @pytest.mark.full
     def test_first_page_does_not_grow(self) -> None:
         """More items and categories add neither calls nor bytes to the home page."""
         sizes = []

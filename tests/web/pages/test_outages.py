@@ -72,6 +72,20 @@ class OutageTests(PagesTestCase):
             self.console.clock.advance(seconds)
             self.assertEqual(wire.read_response().status, status)
 
+    def test_item_from_the_cache(self) -> None:
+        """An item that no page has shown yet comes from the process's item cache."""
+        self.put("lamp")
+        self.console.refresh_catalogue()
+        self.console.calls.holds = "get_item"
+        wire = self.console.connect()
+        wire.send("GET", "/items/lamp")
+        self.console.clock.advance(PAGE_WAIT_SECONDS_MAX)
+
+        page = Document(wire.read_response().body)
+
+        self.assertEqual(page.chosen_item, "lamp")
+        self.assertEqual(page.values("div[@data-stale]", "id"), ["content"])
+
     def test_slow_inventory(self) -> None:
         """A response that is too late for its own page is used for the next one."""
         self.put("old")
