@@ -1,15 +1,15 @@
-"""An in-memory shop with the real pages."""
+"""An in-memory shop with the real templates."""
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.resources import resource
 from cartnet.config.shop import ShopConfig
 from cartnet.web.http.proxies import TrustedProxies
-from tests.web.http_harness import HOST, ConsoleHarness
+from tests.web.http_harness import HOST, ConsoleHarness, asset_folder
 from tests.web.pages.documents import Document
 
 ORIGIN = f"http://{HOST}"
@@ -24,7 +24,7 @@ class PagesTestCase(SynchronousTestCase):
 
     def setUp(self) -> None:
         self.console = ConsoleHarness(
-            resource("web_console"),
+            asset_folder(Path(self.mktemp())),
             proxies=TrustedProxies([PROXY]),
             settings=self.config,
         )

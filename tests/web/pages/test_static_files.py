@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gzip
+import re
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -31,6 +32,9 @@ class PagesTests(SynchronousTestCase):
     def test_own_pages(self) -> None:
         """Every asset that the shipped pages refer to exists."""
         pages = StaticFiles(resource("web_console"))
+        frame = (pages.templates / "base.html").read_text()
+        for path in re.findall(r'"\{\{ static \}\}/([^"]+)', frame):
+            self.assertIsNotNone(pages.asset(pages.version, path), path)
         for name in ("operator.html", "404.html"):
             page = pages.page(name)
             assert page is not None, name
