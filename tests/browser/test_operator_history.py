@@ -10,7 +10,7 @@ from playwright.sync_api import Browser, expect
 from cartnet.web.monitoring.history import ConsoleHistory
 from cartnet.web.monitoring.report import Event
 from cartnet.web.monitoring.timeline import TIMELINE_SHOWN_FIRST
-from tests.browser.browsers import ShopHelper, open_browsers
+from tests.browser.browsers import ShopHelper, log_in, open_browsers
 from tests.browser.operator_page import open_page
 from tests.system.clusters import temporary_cluster
 from tests.web.monitoring.test_history import report
@@ -43,3 +43,14 @@ def test_history_from_days_ago_is_shown(chromium: Browser, tmp_path: Path) -> No
             expect(page.get_by_role("table")).to_contain_text("321")
             page.goto("/operator#timeline")
             expect(page.locator(".entry").last).to_contain_text("death 1.")
+
+            # Staff who may not see the products get the recorded stock.
+            user = ShopHelper(cluster, operator).create_account()
+            operator.call("put_staff", {"user": user, "rights": ["cluster"]})
+            page = browsers.page()
+            log_in(page, user)
+            page.goto("/operator#charts")
+            page.get_by_role("button", name="7 d").click()
+            expect(page.get_by_label("Stock of").locator("option")).to_contain_text(
+                ["Lowest six", "Total", "A"]
+            )

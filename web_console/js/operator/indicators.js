@@ -36,7 +36,11 @@ export class Indicator {
 export function stockStatus({ conservation }) {
   const { conserved } = conservation;
   if (conserved === null) {
-    return ["unknown", "Stock not checked", "The inventory is not responding."];
+    return [
+      "unknown",
+      "Stock not checked",
+      "The check has not finished yet, or the inventory is not responding.",
+    ];
   }
   return conserved
     ? [

@@ -170,6 +170,7 @@ export class Products {
 
   #drawStale(stale) {
     this.notice.hidden = !stale;
+    if (stale) this.loadProblem.replaceChildren(); // The notice explains why the list fails to load.
     if (stale && !this.notice.firstChild) {
       const [title, until] = usesPostgres(this.model.report)
         ? ["The database is not responding.", "it is back"]
