@@ -64,7 +64,9 @@ class SearchHandlers:
 
     async def _query(self, context: RequestContext, job: Callable[[Sql], T]) -> T:
         async def run() -> T:
-            await self.indexer.catch_up()
+            # Staff expect to see what they have just saved. Customers prefer speed.
+            is_staff = getattr(context.args, "all", False)
+            await self.indexer.catch_up(even_in_pass=is_staff)
             if len(self._slots.waiting) >= SEARCHES_WAITING_MAX:
                 raise ApiError("overloaded", "too many searches are waiting: try again")
             async with self._slots:

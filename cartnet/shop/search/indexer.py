@@ -111,8 +111,13 @@ class Indexer:
 
     # --- Queries ---------------------------------------------------------------------
 
-    async def catch_up(self) -> None:
-        """Wait briefly for the index to reach the catalogue's current revision."""
+    async def catch_up(self, *, even_in_pass: bool) -> None:
+        """Wait briefly for the index to reach the catalogue's current revision.
+
+        :param even_in_pass: Whether to wait during a long pass, whose steps are slow.
+        """
+        if self._is_in_long_pass and not even_in_pass:
+            return
         revision = await self._store.read(view.revision, stale=True)
         if not self._has_reached(revision):
             await self._wait_for(revision)
@@ -142,8 +147,15 @@ class Indexer:
         state = self._state
         if state is None or state.revision < revision:
             return False
-        # A pass over a large catalogue takes too long to wait for.
-        return state.pass_after is None or state.items > INDEX_CHANGES_MAX
+        return state.pass_after is None or self._is_in_long_pass
+
+    @property
+    def _is_in_long_pass(self) -> bool:
+        """Whether a pass is running whose end is too far away to wait for."""
+        state = self._state
+        if state is None or state.pass_after is None:
+            return False
+        return state.items > INDEX_CHANGES_MAX
 
     async def _wait_for(self, revision: int) -> None:
         if self._rests_until > self._clock.seconds() + INDEX_WAIT_SECONDS_MAX:
@@ -202,6 +214,7 @@ class Indexer:
         self._rests_until = self._clock.seconds() + rest
         for waiter, revision in list(self._waiters.items()):
             if self._has_reached(revision) and not waiter.called:
+                del self._waiters[waiter]
                 waiter.callback(None)
         self._is_stepping, self._running = False, None
         self._schedule()

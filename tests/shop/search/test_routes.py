@@ -71,6 +71,19 @@ class SearchTests(SynchronousTestCase):
         page = self.market.ask("find_items")
         self.assertEqual([(i["id"], i["price"]) for i in page["items"]], [("B", 7)])
 
+    def test_a_long_pass_delays_only_staff(self) -> None:
+        self.patch(indexer, "INDEX_CHANGES_MAX", 2)
+        self.assertEqual(self.ids(), ["A", "B", "C"])
+        self.patch(indexer, "INDEX_PAGE_ITEMS_MAX", 1)
+        for item in "DEF":  # More changes than the limit start a pass.
+            self.put(item, "New")
+        self.assertEqual(self.ids(text="new"), [])
+        self.put("G", "Saved")
+        self.assertEqual(self.ids(text="saved"), [])
+        self.assertEqual(self.ids(self.operator, text="saved", all=True), ["G"])
+        self.market.run(1)
+        self.assertEqual(self.ids(text="new"), ["D", "E", "F"])
+
     def test_forged_cursors(self) -> None:
         by_price = self.market.ask("find_items", sort="price", limit=1)["next"]
         self.assertEqual(self.ids(sort="price", after=by_price), ["B", "C"])
