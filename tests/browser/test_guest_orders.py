@@ -137,13 +137,11 @@ def test_page_works_until_the_decimals_are_known(browsers, shop):
     """Without the decimals, stock is live, and prices stay as the server wrote them."""
     browsers.allow_error("503")
     page = browsers.page()
-
-    def drop_decimals(route):
-        response = route.fetch()
-        body = response.text().replace("data-decimals", "data-dropped")
-        route.fulfill(response=response, body=body)
-
-    page.route(f"{browsers.url}/", drop_decimals, times=1)
+    page.add_init_script(
+        """document.addEventListener("readystatechange", () => {
+          delete document.documentElement.dataset.decimals;
+        });"""
+    )
     page.route("**/api/v1/shop", lambda route: route.fulfill(status=503))
     page.goto("/")
     card = page.locator('.item[data-item="B"]')
