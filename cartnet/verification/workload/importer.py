@@ -59,9 +59,13 @@ class Importer(InventoryOperator):
         changes = [self._random_change(item) for item in self._random_items(replaces)]
         is_staged = await self._stage(batch, changes)
         ending = random.random()
-        if ending < 0.05:
+        if ending < 0.1:
             return  # The shop cancels an abandoned job.
-        if not is_staged or ending < 0.2 or not await self._commit(batch, len(changes)):
+        if (
+            not is_staged
+            or ending < 0.25
+            or not await self._commit(batch, len(changes))
+        ):
             await self._call_job("cancel_import", batch)
 
     def _random_items(self, replaces: bool) -> list[str]:
