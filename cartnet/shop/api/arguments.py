@@ -8,6 +8,7 @@ shop's state.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import cache
 from types import GenericAlias
 from typing import Annotated, Any, Final, Literal, get_args, get_origin
 
@@ -151,12 +152,16 @@ def arguments_for(
     return cls
 
 
+_element_for: Final = cache(arguments_for)
+"""Lists of the same struct share one class, and so one name in the OpenAPI document."""
+
+
 def list_of(
     part: type[msgspec.Struct], count_max: int, noun: str, count_min: int = 1
 ) -> Any:
     description = f"a list of {count_min} to {count_max} {noun}"
     bounds = Meta(min_length=count_min, max_length=count_max, description=description)
-    return Annotated[GenericAlias(tuple, (arguments_for(part), ...)), bounds]
+    return Annotated[GenericAlias(tuple, (_element_for(part), ...)), bounds]
 
 
 class ControlReplica(Arguments, frozen=True):
