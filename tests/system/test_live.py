@@ -17,6 +17,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from tests.replication.storage.doubles import sqlite
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
+from tests.system.storm.imports import ImportClient
 
 CHAOS = "chaos = yes\n"
 CHECK_ITEM = re.compile(r"(?m)^check-\w+-[A-D] ")
@@ -80,6 +81,19 @@ class LiveCheckTests(SynchronousTestCase):
                 {(order["status"], order["address"]["name"]) for order in orders},
                 {("unpaid", "Test order, do not ship")},
             )
+            cluster.stop()
+
+    def test_large_catalogue(self) -> None:
+        """The check reads and watches only its own items."""
+        with temporary_cluster(self.folder(), {"lb": 1, "s1": 1, "it": 1}) as cluster:
+            self.start(cluster)
+            with cluster.operator() as operator:
+                ImportClient(operator, 4_001).open()
+            done = cluster.tool("check", "--live", "--seconds", "4", "--users", "4")
+
+            self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+            self.assertRegex(done.stdout, r"S7 .* ok .* sold")
+            self.assertRegex(done.stdout, r"feeds .* ok .* to 3 watchers")
             cluster.stop()
 
     def test_healthy_cluster_passes(self) -> None:
