@@ -311,8 +311,15 @@ class WorkloadClient:
             ):
                 anonymous = operation.call == "create_account"
                 await self.send_with_retries(
-                    operation, anonymous=anonymous, keep_retrying=True
+                    operation,
+                    anonymous=anonymous,
+                    keep_retrying=True,
+                    session=self._session_of(operation.user),
                 )
+
+    def _session_of(self, user: str) -> str | None:
+        """Return the session with which to retry a call that was made as ``user``."""
+        return self.session
 
     def _is_remembered(self, operation: Operation) -> bool:
         """Return whether the shop still remembers the operation's idempotency key.

@@ -209,6 +209,12 @@ class Merchant(WorkloadClient):
         return done
 
     @override
+    def _session_of(self, user: str) -> str | None:
+        if self._provider is not None and user == self._provider[0]:
+            return self._provider[1]
+        return self.session
+
+    @override
     def _different_arguments(self, operation: Operation) -> dict[str, Any]:
         return {**operation.args, "note": "another"}
 
