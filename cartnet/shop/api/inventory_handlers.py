@@ -119,7 +119,9 @@ class InventoryHandlers:
             dispatcher, from_file, currency, has_stripe=has_stripe
         )
         self._catalogue = CatalogueHandlers(dispatcher)
-        self._search = search_index and SearchHandlers(dispatcher, search_index)
+        self._search = (
+            None if search_index is None else SearchHandlers(dispatcher, search_index)
+        )
         self._subscribers = SubscriberHandlers(dispatcher, receivers)
         self._offsets = OffsetHandlers(dispatcher, self._subscribers)
         dispatcher.add_internal(

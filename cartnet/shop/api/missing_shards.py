@@ -180,6 +180,10 @@ class MissingShard:
         """Raise ``unavailable``."""
         raise self.error()
 
+    async def call_any_member(self, *_: Any, **__: Any) -> NoReturn:
+        """Raise ``unavailable``."""
+        raise self.error()
+
     def watch(self, *_: Any, **__: Any) -> NoReturn:
         """Raise ``unavailable``."""
         raise self.error()

@@ -8,9 +8,7 @@ import msgspec
 
 from cartnet.replication.objects.layout import Since, stored
 
-ITEMS_CACHED_MAX: Final = 50_000
-"""The most items that a replica or a balancer keeps in memory."""
-
+_ITEM_ROWS_CACHED_MAX: Final = 50_000
 _ROWS_CACHED_MAX: Final = 2_000
 
 MERGED_REVISION: Final = 0
@@ -30,7 +28,7 @@ ImportState = Literal["staging", "merging", "done", "cancelled"]
         "items_by_id ON items (item COLLATE BINARY) WHERE removed = 0",
     ),
     kept=True,
-    cached_max=ITEMS_CACHED_MAX,
+    cached_max=_ITEM_ROWS_CACHED_MAX,
 )
 class ItemRow(msgspec.Struct, frozen=True, gc=False):
     """A catalogue item. Removed items keep their row.
