@@ -68,7 +68,8 @@ class FakeGroupClient:
         return await self._call(call, args)
 
     async def call_members(self, call: str, *, timeout: float) -> list[msgspec.Raw]:
-        """Report to the release gate that older processes are shut out already."""
+        """Shut out older processes, and report that to the release gate."""
+        await self._memory.members[self.group.names[0]].require_version(7)
         return [msgspec.Raw(b'{"version": 7, "minimum": 7}')]
 
     async def _call(

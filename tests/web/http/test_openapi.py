@@ -48,6 +48,8 @@ BODIES: dict[str, Any] = {
     "put_staff": {"rights": ["orders"]},
     "stage_items": {"part": 0, "items": [{"item": "A", "price": 1}]},
     "import_items": {"parts": 1},
+    "add_import_items": {"part": 0, "items": [{"item": "A", "price": 1}]},
+    "commit_import": {"count": 1},
     "merge_cart": {"items": [{"item": "A", "quantity": 1}]},
     "change_password": {"password": PASSWORD, "new_password": PASSWORD},
     "change_account": {"email": "ann@example.com"},
@@ -62,7 +64,7 @@ BODIES: dict[str, Any] = {
 NOT_BY_HTTP = {
     *("watch_inventory", "watch_cart", "watch_cluster", "cancel", "get_log"),
     "get_history",
-    "list_item_ids",
+    *("list_item_ids", "watch_items"),
     *("ping", "status", "heartbeat", "update_inventory", "watch_orders"),
 }
 
