@@ -87,7 +87,8 @@ class CommandRunner:
         self._inventory = inventory
         self._inventory_machine = machine_for("inventory")
         self._terms = terms
-        # A cache of each group's own row, which hardly changes once it has an id.
+        # A cache of each group's own row. Once it has an id, only its minimum version
+        # changes.
         self._group_rows: dict[str, GroupRow] = {}
 
     def apply(self, command: Any, now: int, transaction: Transaction) -> CommandResult:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.size import CatalogueSize
-from cartnet.shop.catalogue.tables import CatalogueRow, ImportRow
+from cartnet.shop.catalogue.tables import CatalogueRow, ImportJobRow
 from cartnet.verification.report import count
 
 if TYPE_CHECKING:
@@ -47,7 +47,7 @@ def _check_jobs(
     inventory: ReplayedGroup, catalogue: CatalogueRow, section: ReportSection
 ) -> None:
     rows = dict(inventory.rows("SELECT number, COUNT(*) FROM import_rows GROUP BY 1"))
-    for job in Tables(inventory.cursor).select(ImportRow, "TRUE ORDER BY number"):
+    for job in Tables(inventory.cursor).select(ImportJobRow, "TRUE ORDER BY number"):
         name, found = f"import {job.batch}", rows.get(job.number, 0)
         has_cursor = job.number == catalogue.number and (
             catalogue.merged_until is not None

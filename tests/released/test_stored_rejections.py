@@ -19,9 +19,9 @@ import cartnet.shop
 from cartnet.base import versions
 from cartnet.base.limits import (
     CART_LINES_MAX,
-    SMALL_CATALOGUE_ITEMS_MAX,
     ORDER_CHANGES_MAX,
     QUANTITY_MAX,
+    SMALL_CATALOGUE_ITEMS_MAX,
     STOCK_MAX,
 )
 from cartnet.replication.objects.commands import CommandRejected

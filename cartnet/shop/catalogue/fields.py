@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import TYPE_CHECKING, Final, TypeVar
 
 import msgspec
@@ -18,6 +19,7 @@ T = TypeVar("T", str, int)
 
 _BLANK: Final = ItemRow("", "", 0, 0, 0, 0, 0, 0)
 
+_words = re.compile(r"\w+").findall
 _encode = msgspec.json.Encoder().encode
 decode_options = msgspec.json.Decoder(dict[str, str]).decode
 decode_pictures = msgspec.json.Decoder(tuple[str, ...]).decode
@@ -75,6 +77,18 @@ def updated(old: ItemRow | None, change: ItemChange, revision: int) -> ItemRow:
     )
 
 
+def line_name(name: str, option: str | None, options: object) -> str:
+    """Return an item's name in a cart or an order.
+
+    Variants with named options may share one name, so it is completed by their values
+    unless it has them already.
+    """
+    if options is None or option is None:
+        return name
+    is_included = set(_words(option.casefold())) <= set(_words(name.casefold()))
+    return name if is_included else f"{name} ({option})"
+
+
 def removed(old: ItemRow, revision: int) -> ItemRow:
     """Return an item's row after its removal, which writes its stock off."""
     return msgspec.structs.replace(
@@ -130,10 +144,12 @@ def _updated_options(
 ) -> tuple[str | None, str | None]:
     """Return the columns ``option`` and ``options``.
 
-    Clients that only know ``option`` get the values of the named options there.
+    Clients that only know ``option`` get the values of the named options there. If
+    such a client changes it, the named options no longer apply.
     """
     if change.options is None:
-        return _updated(change.option, before.option), before.options
+        label = _updated(change.option, before.option)
+        return label, before.options if label == before.option else None
     label = change.option
     if label is None and (change.options or before.options):
         label = " / ".join(change.options.values())[:LABEL_CHARACTERS_MAX]

@@ -31,7 +31,7 @@ from cartnet.shop.catalogue.tables import (
     CatalogueRow,
     DescriptionRow,
     ImportedItemRow,
-    ImportRow,
+    ImportJobRow,
     ItemRow,
     ReloadRow,
 )
@@ -81,8 +81,8 @@ def apply(
     tables: Tables, index: int, now: int, command: JobCommand
 ) -> ImportStatus | CommandRejected:
     """Apply a command to its job. Every such command can safely be repeated."""
-    job = tables.get(ImportRow, command.batch)
-    outcome: ImportRow | CommandRejected
+    job = tables.get(ImportJobRow, command.batch)
+    outcome: ImportJobRow | CommandRejected
     if isinstance(command, BeginImport):
         outcome = _begin(tables, now, job, command)
     elif job is None:
@@ -105,11 +105,11 @@ def status(tables: Tables, batch: str | None) -> ImportStatus:
 
     :raises ApiError: ``not_found``.
     """
-    job = _latest(tables) if batch is None else tables.get(ImportRow, batch)
+    job = _latest(tables) if batch is None else tables.get(ImportJobRow, batch)
     return UNKNOWN_JOB.raise_() if job is None else _status(tables, job)
 
 
-def _status(tables: Tables, job: ImportRow) -> ImportStatus:
+def _status(tables: Tables, job: ImportJobRow) -> ImportStatus:
     # Staff may have removed items since they were counted as unchanged.
     unchanged = min(job.unchanged, job.matched)
     return ImportStatus(
@@ -126,21 +126,26 @@ def _status(tables: Tables, job: ImportRow) -> ImportStatus:
     )
 
 
-def _removed_count(tables: Tables, job: ImportRow) -> int:
+def _removed_count(tables: Tables, job: ImportJobRow) -> int:
     return size.current(tables).items - job.matched if job.replaces else 0
 
 
-def _latest(tables: Tables) -> ImportRow | None:
+def _latest(tables: Tables) -> ImportJobRow | None:
     row = tables.get(CatalogueRow, 1)
-    return None if row is None or not row.batch else tables.get(ImportRow, row.batch)
+    return None if row is None or not row.batch else tables.get(ImportJobRow, row.batch)
 
 
-def _reject_unless_staging(job: ImportRow) -> CommandRejected | None:
+def _reject_unless_staging(job: ImportJobRow) -> CommandRejected | None:
     if job.state == "staging":
         return None
-    message = "This import has been committed already."
     if job.state == "cancelled":
-        message = f"This import was cancelled: {job.reason}."
+        return _was_cancelled(job)
+    message = "This import has been committed already."
+    return CommandRejected("conflict", message, {"state": job.state})
+
+
+def _was_cancelled(job: ImportJobRow) -> CommandRejected:
+    message = f"This import was cancelled: {job.reason}."
     return CommandRejected("conflict", message, {"state": job.state})
 
 
@@ -148,8 +153,8 @@ def _reject_unless_staging(job: ImportRow) -> CommandRejected | None:
 
 
 def _begin(
-    tables: Tables, now: int, job: ImportRow | None, command: BeginImport
-) -> ImportRow | CommandRejected:
+    tables: Tables, now: int, job: ImportJobRow | None, command: BeginImport
+) -> ImportJobRow | CommandRejected:
     if job is not None:
         if job.replaces != command.replace:
             return CommandRejected("conflict", "Another import has used this batch id.")
@@ -171,20 +176,20 @@ def _begin(
 
 def _create(
     tables: Tables, now: int, batch: str, replaces: bool, total: int | None
-) -> ImportRow:
+) -> ImportJobRow:
     row = size.stored(tables)
     number = row.number + 1
-    for old in tables.select(ImportRow, "number <= ?", number - IMPORT_JOBS_KEPT):
+    for old in tables.select(ImportJobRow, "number <= ?", number - IMPORT_JOBS_KEPT):
         tables.remove(old)
-    job = ImportRow(batch, number, "staging", int(replaces), now, total)
+    job = ImportJobRow(batch, number, "staging", int(replaces), now, total)
     tables.put(job)
     tables.put(replace(row, number=number, batch=batch, replaces=job.replaces))
     return job
 
 
 def _add(
-    tables: Tables, job: ImportRow, part: int, changes: Sequence[StagedItem]
-) -> ImportRow | CommandRejected:
+    tables: Tables, job: ImportJobRow, part: int, changes: Sequence[StagedItem]
+) -> ImportJobRow | CommandRejected:
     """Stage and count the items of one part, except those that it has staged before."""
     ids = [change.item for change in changes]
     tables.load(ImportedItemRow, [(job.number, item) for item in ids])
@@ -195,13 +200,14 @@ def _add(
     for change in changes:
         item, old = change.item, existing.get(change.item)
         staged = tables.get(ImportedItemRow, (job.number, item))
-        if staged is not None and staged.part == part:
+        row = ImportedItemRow(job.number, item, part, _encode(change).decode())
+        if staged == row:
             continue
         if staged is not None or item in rows:
             return duplicate(item)
         if fields.is_incomplete(old, change):
             return incomplete(item)
-        rows[item] = ImportedItemRow(job.number, item, part, _encode(change).decode())
+        rows[item] = row
         unchanged += catalogue.is_unchanged(tables, old, change)
         job = size.counted(job, old, change)
     job = replace(
@@ -227,13 +233,13 @@ def incomplete(item: str) -> CommandRejected:
     return CommandRejected("not_found", message, {"item": item})
 
 
-def _cancel_once(tables: Tables, job: ImportRow) -> ImportRow | CommandRejected:
+def _cancel_once(tables: Tables, job: ImportJobRow) -> ImportJobRow | CommandRejected:
     if job.state == "cancelled":
         return job
     return _reject_unless_staging(job) or _cancel(tables, job, "a client asked for it")
 
 
-def _cancel(tables: Tables, job: ImportRow, reason: str) -> ImportRow:
+def _cancel(tables: Tables, job: ImportJobRow, reason: str) -> ImportJobRow:
     job = replace(job, state="cancelled", reason=reason)
     tables.put(job)
     tables.put(replace(size.stored(tables), discard_until=job.number))
@@ -244,10 +250,10 @@ def _cancel(tables: Tables, job: ImportRow, reason: str) -> ImportRow:
 
 
 def _commit_once(
-    tables: Tables, index: int, job: ImportRow, count: int
-) -> ImportRow | CommandRejected:
+    tables: Tables, index: int, job: ImportJobRow, count: int
+) -> ImportJobRow | CommandRejected:
     if job.state == "cancelled":
-        return _reject_unless_staging(job) or job
+        return _was_cancelled(job)
     if job.staged != count:
         return CommandRejected(
             "not_found", f"This import has {job.staged} items, not {count}."
@@ -255,17 +261,14 @@ def _commit_once(
     if job.state != "staging":
         return job
     if job.incomplete:
-        return CommandRejected(
-            "conflict",
-            "Items were removed during this import, and it has no name or price to"
-            " create them again: start it again.",
-        )
+        reason = "staff removed items for which the import has no name or no price"
+        return _was_cancelled(_cancel(tables, job, reason))
     if size.after_job(tables, job).items > CATALOGUE_ITEMS_MAX:
         return size.TOO_MANY_ITEMS
     return _commit(tables, index, job)
 
 
-def _commit(tables: Tables, index: int, job: ImportRow) -> ImportRow:
+def _commit(tables: Tables, index: int, job: ImportJobRow) -> ImportJobRow:
     items, length = size.after_job(tables, job)
     job = replace(job, state="merging", removed=_removed_count(tables, job))
     tables.put(job)
@@ -291,7 +294,7 @@ def reset(tables: Tables, index: int, now: int) -> CommandRejected | None:
         for each in catalogue.INITIAL_ITEMS
     ]
     staged = _add(tables, job, 0, samples)
-    assert isinstance(staged, ImportRow), "the sample items are valid"
+    assert isinstance(staged, ImportJobRow), "the sample items are valid"
     _commit(tables, index, staged)
     return None
 
@@ -336,6 +339,12 @@ def next_work(tables: Tables, now: int) -> Work | None:
     return "wait" if is_staging else None
 
 
+def merge_position(tables: Tables) -> str | None:
+    """Return the id of the last item that a running merge has passed."""
+    row = tables.get(CatalogueRow, 1)
+    return None if row is None else row.merged_until
+
+
 def step(tables: Tables, now: int) -> None:
     """Do a bounded amount of the pending background work."""
     job, work = _latest(tables), next_work(tables, now)
@@ -349,7 +358,7 @@ def step(tables: Tables, now: int) -> None:
         _discard_rows(tables)
 
 
-def _merge_rows(tables: Tables, job: ImportRow) -> None:
+def _merge_rows(tables: Tables, job: ImportJobRow) -> None:
     """Store the current values of the next items, which changes nothing for readers."""
     row = size.stored(tables)
     assert row.merged_until is not None, "a merging job has a cursor"

@@ -13,6 +13,7 @@ from cartnet.shop.catalogue import import_jobs
 from cartnet.shop.catalogue.commands import ContinueImport
 
 if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
 
 IDLE_SECONDS: Final = 1.0
@@ -23,12 +24,14 @@ class ImportMerger:
     """Proposes one step at a time while there is work. The log holds the progress.
 
     After each step it pauses for as long as the step took, which leaves at least half
-    of the group's time to checkouts.
+    of the group's time to checkouts. On PostgreSQL every process acts as a leader, so a
+    process stands back while another one advances the merge.
     """
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
         self._clock = dispatcher.environment.clock
+        self._position: str | None = None
         self._poller = CoalescingPoller(
             self._clock, self._poll, dispatcher.logger, dispatcher.on_fatal_error
         )
@@ -46,20 +49,32 @@ class ImportMerger:
         dispatcher, store = self._dispatcher, self._dispatcher.store
         if not store.is_leader:
             return IDLE_SECONDS
-        started, now = self._clock.seconds(), store.now()
+        started = self._clock.seconds()
         deadline = started + dispatcher.request_timeout
         try:
-            # A stale read is enough, because the step itself decides what to do.
-            reading = store.read(
-                lambda tables: import_jobs.next_work(tables, time_at(tables, now)),
-                stale=True,
-            )
-            work = await dispatcher.wait_until(deadline, reading, read_timed_out)
+            expected = self._position or ""
+            work = await self._look(deadline)
             self._poller.due |= work is not None
-            if work is None or work == "wait":
+            if work in (None, "wait") or (self._position or "") != expected:
                 return IDLE_SECONDS
             await dispatcher.propose(ContinueImport(), deadline)
+            await self._look(deadline)
         except ApiError:
             self._poller.due = True
             return IDLE_SECONDS
         return min(self._clock.seconds() - started, IDLE_SECONDS)
+
+    async def _look(self, deadline: float) -> import_jobs.Work | None:
+        """Return the pending work, and note how far the merge has come."""
+        now = self._dispatcher.store.now()
+
+        def query(tables: Tables) -> tuple[import_jobs.Work | None, str | None]:
+            work = import_jobs.next_work(tables, time_at(tables, now))
+            return work, import_jobs.merge_position(tables)
+
+        # A stale read is enough, because the step itself decides what to do.
+        reading = self._dispatcher.store.read(query, stale=True)
+        work, self._position = await self._dispatcher.wait_until(
+            deadline, reading, read_timed_out
+        )
+        return work

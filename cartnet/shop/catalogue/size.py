@@ -23,7 +23,7 @@ from cartnet.shop.catalogue import fields, view
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
     ImportedItemRow,
-    ImportRow,
+    ImportJobRow,
     ItemRow,
     ReloadRow,
 )
@@ -169,7 +169,8 @@ def stored(tables: Tables) -> CatalogueRow:
 
 def record_change(tables: Tables, old: ItemRow | None, new: ItemRow) -> None:
     """Update the size for a change to an item that is about to be stored."""
-    if not may_be_large(tables):
+    # On PostgreSQL, the minimum version may have been read before it was raised.
+    if not may_be_large(tables) and tables.get(CatalogueRow, 1) is None:
         if CatalogueSize in tables.notes:
             tables.note(CatalogueSize, current(tables).with_change(old, new))
         return
@@ -185,8 +186,8 @@ def record_change(tables: Tables, old: ItemRow | None, new: ItemRow) -> None:
 
 
 def counted(
-    job: ImportRow, old: ItemRow | None, change: StagedItem, sign: int = 1
-) -> ImportRow:
+    job: ImportJobRow, old: ItemRow | None, change: StagedItem, sign: int = 1
+) -> ImportJobRow:
     """Add the effect of one of its items to a job's totals, or subtract it."""
     present = fields.if_present(old)
     return replace(
@@ -199,7 +200,7 @@ def counted(
     )
 
 
-def after_job(tables: Tables, job: ImportRow) -> CatalogueSize:
+def after_job(tables: Tables, job: ImportJobRow) -> CatalogueSize:
     """Return the size that the catalogue would have if a job were committed now."""
     if job.replaces:
         return CatalogueSize(job.staged, job.length)
@@ -213,7 +214,7 @@ def _recount_in_job(
     tables: Tables, catalogue: CatalogueRow, old: ItemRow | None, new: ItemRow
 ) -> None:
     """Keep a job's totals exact when staff change an item that it has staged."""
-    job = None if catalogue.batch is None else tables.get(ImportRow, catalogue.batch)
+    job = None if catalogue.batch is None else tables.get(ImportJobRow, catalogue.batch)
     if job is None or job.state != "staging":
         return
     imported = tables.get(ImportedItemRow, (job.number, new.item))

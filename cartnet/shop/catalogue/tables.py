@@ -131,7 +131,7 @@ class ReloadRow(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("import_jobs", "batch", kept=True)
-class ImportRow(msgspec.Struct, frozen=True, gc=False):
+class ImportJobRow(msgspec.Struct, frozen=True, gc=False):
     """An import job, with the totals from which its effect is known in advance.
 
     :ivar replaces: 1 if it removes the items that it does not list.

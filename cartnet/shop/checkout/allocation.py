@@ -16,6 +16,7 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.fields import line_name
 from cartnet.shop.checkout.commands import (
     Allocated,
     AllocatedLine,
@@ -200,7 +201,12 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
         return OutOfStock(tuple(shortages))
     lines = tuple(
         [
-            AllocatedLine(item.item, item.name, quantity, item.price)
+            AllocatedLine(
+                item.item,
+                line_name(item.name, item.option, item.options),
+                quantity,
+                item.price,
+            )
             for item, quantity in found
         ]
     )

@@ -28,7 +28,7 @@ from cartnet.shop.catalogue.tables import (
     CatalogueRow,
     DescriptionRow,
     ImportedItemRow,
-    ImportRow,
+    ImportJobRow,
     ItemRow,
     ReloadRow,
     StagedItemsRow,
@@ -131,7 +131,7 @@ INVENTORY_TABLES: Final = (
     UnmatchedPaymentRow,
     CatalogueRow,
     ReloadRow,
-    ImportRow,
+    ImportJobRow,
     ImportedItemRow,
 )
 

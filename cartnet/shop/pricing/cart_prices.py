@@ -8,6 +8,7 @@ import msgspec
 
 from cartnet.shop.api import capabilities
 from cartnet.shop.carts.results import Cart, PricedCart, PricedLine
+from cartnet.shop.catalogue.fields import line_name
 from cartnet.shop.pricing.quote import Prices, quote
 
 if TYPE_CHECKING:
@@ -52,7 +53,8 @@ def price_cart(
         if item is None or item.hidden:
             lines.append(PricedLine(line.item, None, line.quantity, None))
         else:
-            lines.append(PricedLine(line.item, item.name, line.quantity, item.price))
+            name = line_name(item.name, item.option, item.options)
+            lines.append(PricedLine(line.item, name, line.quantity, item.price))
             for_sale.append((item, line.quantity))
     total, shipping = 0, None
     if lines:  # An empty cart has no shipping cost.

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from cartnet.base.limits import INTEGER_MAX
 from cartnet.config.shop import format_tax_rate
 from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.fields import line_name
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.quote import Prices, quote
@@ -117,7 +118,7 @@ def quote_cart(
     quoted = [
         QuotedLine(
             item.item,
-            item.name,
+            line_name(item.name, item.option, item.options),
             quantity,
             item.price,
             paid.discount,

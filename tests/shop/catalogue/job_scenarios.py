@@ -141,7 +141,8 @@ class Scenario:
             ImportItems(None, None, command.batch, 1, self._begin.replace)
         )
         if isinstance(expected, CommandRejected):
-            assert result.code == "conflict"
+            assert result.details == {"state": "cancelled"}
+            self._begin = None
             return
         assert isinstance(result, ImportStatus), result
         assert (result.added, result.removed) == (expected.added, expected.removed)

@@ -85,3 +85,23 @@ def test_invalid_values_name_their_field(market, fields):
     with pytest.raises(ApiError) as raised:
         change(market, **fields)
     assert raised.value.details["field"].split(".")[0] in fields
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [("Linen shirt", "Linen shirt (L / Red)"), ("Shirt, red, L", "Shirt, red, L")],
+)
+def test_lines_name_the_chosen_options(market, name, expected):
+    change(market, name=name, options={"Size": "L", "Colour": "Red"})
+    market.run(1)  # The balancer's cache follows.
+    session = market.log_in("s1", "ann")
+    cart = market.ask("add_to_cart", session, item="A", quantity=1)
+    quote, order = market.ask("quote", session), market.ask("checkout", session)
+    lines = [*cart["items"], *quote["lines"], *order["lines"]]
+    assert [line["name"] for line in lines] == [expected] * 3
+
+
+def test_released_option_field_replaces_the_named_options(market):
+    change(market, options={"Size": "M"})
+    assert change(market, option="M")["options"] == {"Size": "M"}
+    assert "options" not in change(market, option="XL")

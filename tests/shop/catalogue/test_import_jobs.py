@@ -189,6 +189,7 @@ def test_commit_needs_every_item_once_and_is_final(group):
     stage(group, 2)
     again = AddImportItems(None, None, "b", 7, (StagedItem("i000001", "Cup", 1),))
     assert group.do(again).details == {"item": "i000001"}
+    assert group.do(msgspec.structs.replace(again, part=0)).code == "conflict"
     assert group.do(CommitImport(None, None, "b", 3)).code == "not_found"
 
     committed = group.do(CommitImport(None, None, "b", 2))

@@ -116,10 +116,8 @@ export class ItemRow {
     this.element.classList.toggle("in-group", Boolean(item.isUnderHeading));
     setText(this.category, item.category ?? "");
     setText(this.price, formatMoney(item.price));
-    setText(
-      this.formerPrice,
-      item.compare_at_price > item.price ? formatMoney(item.compare_at_price) : "",
-    );
+    this.formerPrice.hidden = !(item.compare_at_price > item.price);
+    setText(this.formerPrice, this.formerPrice.hidden ? "" : formatMoney(item.compare_at_price));
     this.stock.hidden = !isTracked(item);
     this.untracked.hidden = isTracked(item);
     if (this.#stockAtEdit === null) this.#showStock();
