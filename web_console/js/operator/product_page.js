@@ -129,7 +129,7 @@ export class ProductPage {
     this.stock = text("stock", "In stock");
     this.description = text("description", "Description", {
       lines: 5,
-      hint: "Shown on the product page.",
+      hint: "Shown on the product page. Search covers the first 200 characters.",
     });
     this.category = text("category", "Category", {
       options: [],
