@@ -62,24 +62,38 @@ class SearchHandlers:
             }
         )
 
-    async def _query(self, context: RequestContext, job: Callable[[Sql], T]) -> T:
-        async def run() -> T:
+    async def _query(
+        self, context: RequestContext, job: Callable[[Sql], T]
+    ) -> tuple[T, bool]:
+        """Return a job's result, and whether the index was up to date."""
+
+        async def run() -> tuple[T, bool]:
             # Staff expect to see what they have just saved. Customers prefer speed.
             is_staff = getattr(context.args, "all", False)
-            await self.indexer.catch_up(even_in_pass=is_staff)
+            is_current = await self.indexer.catch_up(even_in_pass=is_staff)
             if len(self._slots.waiting) >= SEARCHES_WAITING_MAX:
                 raise ApiError("overloaded", "too many searches are waiting: try again")
             async with self._slots:
-                return await self.indexer.query(job)
+                return await self.indexer.query(job), is_current
 
         running = Deferred.fromCoroutine(run())
         return await self._dispatcher.wait_until(
             context.deadline, running, read_timed_out
         )
 
-    async def _items(self, context: RequestContext, ids: list[str]) -> dict[str, Item]:
+    async def _items(
+        self, context: RequestContext, ids: list[str], *, hidden: bool = False
+    ) -> dict[str, Item]:
+        """Read items from the catalogue, which alone decides who may see them.
+
+        :param hidden: Whether to include hidden items.
+        """
+
         def query(tables: Tables) -> dict[str, Item]:
-            return {row.item: to_response(row) for row in view.get_many(tables, ids)}
+            rows = view.get_many(tables, list(dict.fromkeys(ids)))
+            return {
+                row.item: to_response(row) for row in rows if hidden or not row.hidden
+            }
 
         reading = self._dispatcher.store.read(query, stale=True)
         return await self._dispatcher.wait_until(
@@ -88,15 +102,18 @@ class SearchHandlers:
 
     async def _find_items(self, context: RequestContext) -> FoundItems:
         args = context.args
-        hits, has_more, total = await self._query(
+        (hits, has_more, total), is_current = await self._query(
             context, partial(finder.find, args=args)
         )
         ids = [item for hit in hits for item in (hit.item, hit.pictured) if item]
-        items = await self._items(context, list(dict.fromkeys(ids)))
-        # The index may lag, so it never decides whether a customer may see an item.
-        items = {
-            key: item for key, item in items.items() if args.all or not item.hidden
-        }
+        # Variants can be many, so they are only read if the index may be wrong.
+        doubtful = [
+            h.group for h in hits if not is_current and "variant_ids" in h.group
+        ]
+        ids += [item for group in doubtful for item in group["variant_ids"]]
+        items = await self._items(context, ids, hidden=args.all)
+        for group in doubtful:
+            group["variant_ids"] = tuple(i for i in group["variant_ids"] if i in items)
         products, length = [], 0
         for hit in hits:
             if item := items.get(hit.item):
@@ -116,15 +133,19 @@ class SearchHandlers:
         )
 
     async def _list_categories(self, context: RequestContext) -> object:
-        return await self._query(
-            context, partial(listings.categories, args=context.args)
-        )
+        job = partial(listings.categories, args=context.args)
+        categories, _ = await self._query(context, job)
+        return categories
 
     async def _get_stock_summary(self, context: RequestContext) -> object:
         job = partial(listings.stock_summary, threshold=context.args.threshold or 0)
-        summary, ids = await self._query(context, job)
+        (summary, ids), _ = await self._query(context, job)
         items = await self._items(context, ids)
         return replace(summary, lowest=tuple(items[key] for key in ids if key in items))
 
     async def _list_item_ids(self, context: RequestContext) -> object:
-        return await self._query(context, partial(listings.item_ids, args=context.args))
+        job = partial(listings.item_ids, args=context.args)
+        page, is_current = await self._query(context, job)
+        if is_current:
+            return page
+        return replace(page, ids=tuple(await self._items(context, list(page.ids))))

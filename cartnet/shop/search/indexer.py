@@ -111,16 +111,18 @@ class Indexer:
 
     # --- Queries ---------------------------------------------------------------------
 
-    async def catch_up(self, *, even_in_pass: bool) -> None:
+    async def catch_up(self, *, even_in_pass: bool) -> bool:
         """Wait briefly for the index to reach the catalogue's current revision.
 
         :param even_in_pass: Whether to wait during a long pass, whose steps are slow.
+        :return: whether the index now has every change up to that revision.
         """
         if self._is_in_long_pass and not even_in_pass:
-            return
+            return False
         revision = await self._store.read(view.revision, stale=True)
         if not self._has_reached(revision):
             await self._wait_for(revision)
+        return self._has_reached(revision) and not self._is_in_long_pass
 
     async def query(self, job: Callable[[Sql], T]) -> T:
         """Run a query on the index.
