@@ -16,7 +16,13 @@ from psycopg import OperationalError, errors
 from cartnet.base.errors import ApiError
 from cartnet.postgres.connection import DatabaseLost, Unprepared
 from cartnet.postgres.transaction import BEGIN_READ, BEGIN_WRITE, Transaction
-from cartnet.shop.search.schema import INDEXES, TABLES, IndexDamaged, read_state
+from cartnet.shop.search.schema import (
+    INDEXES,
+    TABLES,
+    IndexDamaged,
+    read_state,
+    too_much_work,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -28,6 +34,9 @@ if TYPE_CHECKING:
     from cartnet.shop.search.schema import Sql, Text
 
 T = TypeVar("T")
+
+SEARCH_STATEMENT_SECONDS_MAX: Final = 2.0
+"""The longest that PostgreSQL runs a search's statement before it is ``too_large``."""
 
 _LOCK_ID: Final = int.from_bytes(b"cartnetI")
 
@@ -109,7 +118,12 @@ class DatabaseIndex:
             )
 
     async def read(self, job: Callable[[Sql], T]) -> T:
-        return await self._run(BEGIN_READ, job)
+        def limited(sql: Sql) -> T:
+            timeout = f"{SEARCH_STATEMENT_SECONDS_MAX * 1_000:.0f}ms"
+            sql.write("SELECT set_config('statement_timeout', ?, true)", [(timeout,)])
+            return job(sql)
+
+        return await self._run(BEGIN_READ, limited)
 
     async def write(self, job: Callable[[Sql], T]) -> T:
         def locked(sql: Sql) -> T:
@@ -137,7 +151,9 @@ class DatabaseIndex:
             return await self._pool.run(run, writes=begin == BEGIN_WRITE)
         except _DAMAGE as error:
             raise IndexDamaged(str(error).partition("\n")[0]) from None
-        except (DatabaseLost, OperationalError):
+        except (DatabaseLost, OperationalError) as error:
+            if begin == BEGIN_READ and isinstance(error, errors.QueryCanceled):
+                raise too_much_work() from None
             raise ApiError(
                 "unavailable", "the search index cannot be reached: try again"
             ) from None

@@ -8,7 +8,9 @@ import pytest
 from twisted.internet.defer import Deferred, gatherResults
 from twisted.logger import Logger
 
+from cartnet.base.errors import ApiError
 from cartnet.config.shop import Terms
+from cartnet.postgres import search_index
 from cartnet.postgres.search_index import DatabaseIndex
 from cartnet.shop.catalogue.commands import StagedItem
 from tests.postgres.server import Server
@@ -72,3 +74,14 @@ class DatabaseIndexTests(ModelCase):
             self.sql(f"DROP TABLE it.{table}")
             await searcher.settle()
             self.assertEqual(await searcher.ids(text="item"), ["A", "B", "C"])
+
+    async def test_a_slow_query_is_refused(self) -> None:
+        searcher = await self.start()
+        await searcher.settle()
+        limit = self.patch(search_index, "SEARCH_STATEMENT_SECONDS_MAX", 0.05)
+        with pytest.raises(ApiError) as refusal:
+            await searcher.index.read(lambda sql: sql.rows("SELECT pg_sleep(5)::text"))
+        self.assertEqual(refusal.value.code, "too_large")
+        await searcher.index.write(lambda sql: sql.rows("SELECT pg_sleep(0.1)::text"))
+        limit.restore()
+        self.assertEqual(await searcher.ids(text="item"), ["A", "B", "C"])

@@ -297,8 +297,10 @@ class GroupClient:
 
         The leader is asked first, because it has applied every acknowledged write. Any
         error passes the call on, since a member of an older release does not know it.
+        The exception is ``too_large``, which every member would answer.
 
-        :raises ApiError: ``unavailable`` at the deadline, or ``overloaded``.
+        :raises ApiError: ``unavailable`` at the deadline, ``overloaded`` or
+            ``too_large``.
         """
         members, clock = self._members, self._clock
         if members.link(False) is None:
@@ -315,6 +317,8 @@ class GroupClient:
                 try:
                     return await self.call_member(name, call, args, timeout=seconds)
                 except ApiError as error:
+                    if error.code == "too_large":
+                        raise
                     if error.code == "timeout":
                         until = clock.seconds() + SILENT_MEMBER_SECONDS
                         self._silent_until[name] = until

@@ -130,6 +130,7 @@ CALLS: Final = by_name(
         " result, unless `group` or `ungrouped` is given. `category` includes its"
         " descendants",
         FoundItems,
+        errors=("too_large",),
         http="GET /search",
         is_read=True,
         is_large=True,

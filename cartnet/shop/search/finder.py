@@ -199,6 +199,37 @@ class _Finder:
 
     def _count(self) -> int:
         """Count the results up to the limit, and keep the products if that is all."""
+        limit = RESULTS_COUNTED_MAX + 1
+        numbers = self._few_in_stock(limit)
+        if numbers is None:
+            numbers = self._first_matches(limit)
+        if len(numbers) <= RESULTS_COUNTED_MAX:
+            self._matches = numbers
+        return len(numbers)
+
+    def _listed(self, limit: int) -> list[int]:
+        """Return some products that pass the filter, without testing their items."""
+        # The order makes the planner use an index of the products in stock.
+        return self._numbers(
+            f"SELECT number FROM search_products p WHERE {self._product_filter()}"
+            f" ORDER BY p.price LIMIT {limit}"
+        )
+
+    def _few_in_stock(self, limit: int) -> list[int] | None:
+        """Return the matches by testing each product in stock, if there are few."""
+        if not self._args.in_stock or self._lists_variants or not self._has_item_filter:
+            return None
+        stocked = self._listed(_TESTED_MAX + 1)
+        if len(stocked) > _TESTED_MAX:
+            return None
+        return self._numbers(
+            "SELECT number FROM search_products p WHERE p.list = 0"
+            f" AND p.number IN :numbers AND {self._has_variant('words')} LIMIT {limit}",
+            numbers=stocked,
+        )
+
+    def _first_matches(self, limit: int) -> list[int]:
+        """Return the product of each result, in any order, up to a limit."""
         is_listed = f"{self._product_filter()} AND p.number = i.product"
         tables, join = self._candidates("words")
         if self._args.group:
@@ -207,17 +238,11 @@ class _Finder:
             tables += " CROSS JOIN search_products p"
             join += f" AND {is_listed}"
         items = self._items(join, tables=tables)
-        limit = RESULTS_COUNTED_MAX + 1
         if self._lists_variants:
-            numbers = self._numbers(f"SELECT i.product AS number {items} LIMIT {limit}")
-        elif self._has_item_filter:
-            numbers = self._distinct_products(items, limit)
-        else:
-            products = f"FROM search_products p WHERE {self._product_filter()}"
-            numbers = self._numbers(f"SELECT number {products} LIMIT {limit}")
-        if len(numbers) <= RESULTS_COUNTED_MAX:
-            self._matches = numbers
-        return len(numbers)
+            return self._numbers(f"SELECT i.product AS number {items} LIMIT {limit}")
+        if self._has_item_filter:
+            return self._distinct_products(items, limit)
+        return self._listed(limit)
 
     def _distinct_products(self, items: str, limit: int) -> list[int]:
         """Return the products of some items, up to a limit.

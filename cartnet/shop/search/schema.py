@@ -7,12 +7,14 @@ from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar
 
 import msgspec
 
+from cartnet.base.errors import ApiError
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
 T = TypeVar("T")
 
-LAYOUT: Final = 1
+LAYOUT: Final = 2
 """Increase this with any change to the tables or the tokens. Indexes then rebuild."""
 
 TABLES: Final = {
@@ -68,6 +70,11 @@ INDEXES: Final = (
     "UNIQUE INDEX search_by_key ON search_products (product_key) WHERE list = 0",
     "INDEX search_by_name ON search_products (list, name_key, product_key, standing)",
     "INDEX search_by_price ON search_products (list, price, product_key, standing)",
+    # These two change only when a product moves, sells out or is restocked.
+    "INDEX search_stocked_by_name ON search_products"
+    f" (list, name_key, product_key, standing) WHERE {IN_STOCK}",
+    "INDEX search_stocked_by_price ON search_products"
+    f" (list, price, product_key, standing) WHERE {IN_STOCK}",
     "INDEX search_by_path ON search_categories (sort_key, path)",
     "INDEX search_by_parent ON search_categories (parent, sort_key, path)",
 )
@@ -147,7 +154,10 @@ class Index(Protocol):
         """
 
     async def read(self, job: Callable[[Sql], T]) -> T:
-        """Run a job on a consistent snapshot."""
+        """Run a job on a consistent snapshot.
+
+        :raises ApiError: :func:`too_much_work`, if the job exceeds the engine's limit.
+        """
 
     async def write(self, job: Callable[[Sql], T]) -> T:
         """Run a job in a transaction, while no other job writes."""
@@ -157,6 +167,13 @@ class Index(Protocol):
 
     def close(self) -> None:
         """Release all resources. No calls follow."""
+
+
+def too_much_work() -> ApiError:
+    """Return the error for a search that an engine has stopped."""
+    return ApiError(
+        "too_large", "this search takes too long: add a word or choose a category"
+    )
 
 
 def read_state(sql: Sql) -> State:

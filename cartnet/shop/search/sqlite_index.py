@@ -16,7 +16,7 @@ import msgspec
 from twisted.internet.defer import CancelledError, DeferredList
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.search.schema import INDEXES, TABLES, IndexDamaged
+from cartnet.shop.search.schema import INDEXES, TABLES, IndexDamaged, too_much_work
 from cartnet.shop.search.text import path_and_ancestors
 from cartnet.shop.search.updates import list_number
 
@@ -32,6 +32,12 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 _SUFFIX: Final = ".search.db"
+
+SEARCH_INSTRUCTIONS_MAX: Final = 10_000_000
+"""The most SQLite instructions that one search may run before it gets ``too_large``."""
+
+_WORK_CHECKS: Final = 25
+"""How often a search is checked before its limit. Each check needs the GIL."""
 
 _RUN: Final = 3
 
@@ -56,7 +62,9 @@ _CREATE: Final = (
     " ('search_products', 'search_products', '1000000 1000000 1'),"
     " ('search_products', 'search_by_key', '1000000 1'),"
     " ('search_products', 'search_by_name', '1000000 1000000 1 1 1'),"
-    " ('search_products', 'search_by_price', '1000000 1000000 10 1 1')",
+    " ('search_products', 'search_by_price', '1000000 1000000 10 1 1'),"
+    " ('search_products', 'search_stocked_by_name', '500000 500000 1 1 1'),"
+    " ('search_products', 'search_stocked_by_price', '500000 500000 10 1 1')",
     "ANALYZE sqlite_master",
 )
 
@@ -105,7 +113,7 @@ class SqliteIndex:
         return True
 
     async def read(self, job: Callable[[Sql], T]) -> T:
-        return await self._run(self._reader, partial(_transact, job), writes=False)
+        return await self._run(self._reader, partial(_read, job), writes=False)
 
     async def write(self, job: Callable[[Sql], T]) -> T:
         if not self._disk.exists(self._path):
@@ -153,6 +161,30 @@ def _create(connection: Any) -> None:
     # A power cut may lose the last changes. The index then follows them again.
     connection.cursor().execute("PRAGMA synchronous = NORMAL")
     _transact(create, connection)
+
+
+def _read(job: Callable[[Sql], T], connection: Any) -> T:
+    """Run a job with a limit on its work, which does not depend on any clock."""
+    checks = 0
+
+    def is_over_limit() -> bool:
+        nonlocal checks
+        checks += 1
+        return checks >= _WORK_CHECKS
+
+    def limited(sql: Sql) -> T:
+        interval = SEARCH_INSTRUCTIONS_MAX // _WORK_CHECKS
+        connection.set_progress_handler(is_over_limit, interval)
+        try:
+            return job(sql)
+        except Exception:
+            if checks >= _WORK_CHECKS:
+                raise too_much_work() from None
+            raise
+        finally:
+            connection.set_progress_handler(None, 0)
+
+    return _transact(limited, connection)
 
 
 def _transact(job: Callable[[Sql], T], connection: Any) -> T:

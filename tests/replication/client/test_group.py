@@ -3,7 +3,7 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
-from twisted.internet.defer import CancelledError
+from twisted.internet.defer import CancelledError, Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
@@ -416,3 +416,22 @@ class MemberTests(GroupClientTestCase):
         """An unknown name raises KeyError."""
         with self.assertRaises(KeyError):
             self.call_member("s9r9")
+
+
+class AnyMemberTests(GroupClientTestCase):
+    """Reads that any member can serve."""
+
+    def test_too_large_is_not_repeated(self) -> None:
+        """Each member would spend the same work on the call, only to refuse it."""
+        self.lead(0)
+        for member in self.members:
+            member.answer = lambda request: error("too_large")
+        call = self.client.call_any_member(
+            "find", {}, deadline=self.clock.seconds() + 5
+        )
+
+        with self.assertRaises(ApiError) as caught:
+            self.group.run(Deferred.fromCoroutine(call))
+
+        self.assertEqual(caught.exception.code, "too_large")
+        self.assertEqual(sum(len(member.requests) for member in self.members), 1)

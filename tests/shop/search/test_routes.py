@@ -10,7 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LINE_BYTES_MAX
-from cartnet.shop.search import finder, handlers, indexer
+from cartnet.shop.search import finder, handlers, indexer, sqlite_index
 from tests.shop.market import Market
 from tests.shop.search.memory_disk import INDEX_PATH, MemoryFile
 
@@ -70,6 +70,33 @@ class SearchTests(SynchronousTestCase):
         self.market.ask("remove_item", self.operator, item="C")
         page = self.market.ask("find_items")
         self.assertEqual([(i["id"], i["price"]) for i in page["items"]], [("B", 7)])
+
+    def test_an_index_that_lags_lists_no_hidden_id(self) -> None:
+        for n in range(4):
+            self.put(f"v{n}", "Shirt", group="Shirt")
+        self.assertEqual(self.ids(text="shirt"), ["v0"])
+        self.patch(indexer.Indexer, "_start_step", lambda _: None)
+        self.patch(indexer.Indexer, "_schedule", lambda _: None)
+        self.market.ask("change_item", self.operator, item="v1", hidden=True)
+        self.market.ask("remove_item", self.operator, item="v2")
+        (shirt,) = self.market.ask("find_items", text="shirt")["items"]
+        self.assertEqual(shirt["variant_ids"], ["v0", "v3"])
+        listed = self.market.ask("list_item_ids", part=0)["ids"]
+        self.assertEqual(sorted(listed), ["A", "B", "C", "v0", "v3"])
+
+    def test_a_search_that_takes_too_much_work_is_refused_once(self) -> None:
+        for n in range(200):
+            self.put(f"i{n}", "Shirt", description="cotton tonic")
+        self.market.run(3)
+        self.patch(sqlite_index, "SEARCH_INSTRUCTIONS_MAX", 1_500)
+        statements = self.record_statements()
+        self.assertEqual(self.code("find_items", text="cottonic"), "too_large")
+        self.assertEqual(sum("instr(" in each for each in statements), 1)
+        self.assertEqual(self.ids(text="i199"), ["i199"])
+        for n in range(20):  # Updates have no such limit.
+            self.put(f"i{n}", "Vest")
+        self.market.run(3)
+        self.assertEqual(self.ids(text="i19 vest"), ["i19"])
 
     def test_a_long_pass_delays_only_staff(self) -> None:
         self.patch(indexer, "INDEX_CHANGES_MAX", 2)

@@ -6,6 +6,7 @@ SQLite counts the instructions that it runs, so these tests need no clock.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from functools import partial
 from typing import Any
 
 import pytest
@@ -39,12 +40,13 @@ def store(sql: Sql, items: list[Item]) -> None:
 
 
 class MeasuredIndex:
-    def __init__(self, size: int) -> None:
+    def __init__(self, size: int, stock: int = 5) -> None:
         disk = MemoryDisk()
         self._index = SqliteIndex(disk, INDEX_PATH)
         Deferred.fromCoroutine(self._index.open())
         self._connection = disk.files[INDEX_PATH].connection
-        self.instructions(lambda sql: store(sql, [item(n) for n in range(size)]))
+        items = [item(n, 5 if n < 9 else stock) for n in range(size)]
+        self.instructions(lambda sql: store(sql, items))
 
     def instructions(self, job: Callable[[Sql], object]) -> int:
         ticks: list[None] = []
@@ -86,6 +88,20 @@ def test_a_page(indexes: tuple[MeasuredIndex, ...], args: dict[str, Any]) -> Non
     wanted = FindItemsArgs(limit=5, **args)
     small, large = (i.instructions(lambda s: finder.find(s, wanted)) for i in indexes)
     assert large < 1.5 * small + 500
+
+
+def test_the_few_products_in_stock() -> None:
+    indexes = MeasuredIndex(200, stock=0), MeasuredIndex(1_000, stock=0)
+    searches: list[dict[str, Any]] = [
+        {},
+        {"sort": "-price"},
+        {"category": "Dear"},
+        {"text": "chair", "sort": "price"},
+    ]
+    for args in searches:
+        job = partial(finder.find, args=FindItemsArgs(in_stock=True, **args))
+        small, large = (index.instructions(job) for index in indexes)
+        assert large < 1.5 * small + 500, args
 
 
 @pytest.mark.parametrize("stock", [4, 0])
