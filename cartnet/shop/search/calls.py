@@ -8,9 +8,9 @@ from msgspec import Meta
 
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.call import Call, by_name
-from cartnet.shop.api.field_types import Flag, ItemId, Label, Stock
+from cartnet.shop.api.field_types import Category, Flag, ItemId, Label, Stock
 from cartnet.shop.search import cursors
-from cartnet.shop.search.results import Categories, FoundItems, ItemIds, StockSummary
+from cartnet.shop.search.results import Categories, FoundItems, ItemIdPage, StockSummary
 from cartnet.shop.search.text import search_words
 
 SEARCH_CHARACTERS_MAX: Final = 200
@@ -27,13 +27,6 @@ SearchText = Annotated[
     Meta(
         pattern=rf"\A[^\x00-\x1f\x7f-\x9f]{{0,{SEARCH_CHARACTERS_MAX}}}\Z",
         description=f"one line of at most {SEARCH_CHARACTERS_MAX} characters",
-    ),
-]
-CategoryPath = Annotated[
-    str,
-    Meta(
-        pattern=r"\A[^\x00-\x1f\x7f-\x9f]{0,255}\Z",
-        description="a category of at most 255 characters, such as Garden > Chairs",
     ),
 ]
 Sort = Annotated[
@@ -80,7 +73,7 @@ class FindItemsArgs(Arguments, frozen=True):
     """
 
     text: SearchText | None = None
-    category: CategoryPath | None = None
+    category: Category | None = None
     group: Label | None = None
     in_stock: Flag = False
     sort: Sort | None = None
@@ -106,8 +99,8 @@ class FindItemsArgs(Arguments, frozen=True):
 
 
 class ListCategoriesArgs(Arguments, frozen=True):
-    parent: CategoryPath | None = None
-    after: CategoryPath | None = None
+    parent: Category | None = None
+    after: Category | None = None
     limit: CategoriesLimit = CATEGORIES_PER_PAGE_MAX
     all: Flag = False
 
@@ -162,7 +155,7 @@ CALLS: Final = by_name(
         "anyone",
         "List the ids of the items for sale, for a sitemap. They are split into parts"
         " of about 5,000, numbered from 0",
-        ItemIds,
+        ItemIdPage,
         is_read=True,
         is_large=True,
     ),

@@ -382,14 +382,17 @@ class _Finder:
         if self._exact and self._exact[1] in groups:
             groups[self._exact[1]].item = self._exact[0]
         included = "TRUE" if self._args.all else VISIBLE
-        same = "FROM search_items WHERE product = s.product AND standing = s.standing"
+        same = (
+            "FROM search_items WHERE product = s.product"
+            " AND availability = s.availability"
+        )
         rows = self._rows(
             "SELECT product, sum(items), sum(stock), max(price), min(pictured) FROM"
             f" (SELECT product, sum(items) AS items, sum(stock) AS stock,"
             f" (SELECT max(price) {same}) AS price,"
             f" (SELECT min(id) {same} AND pictured = 1) AS pictured"
             f" FROM search_sums s WHERE product IN :products AND {included}"
-            " GROUP BY product, standing) AS sums GROUP BY product",
+            " GROUP BY product, availability) AS sums GROUP BY product",
             products=list(groups),
         )
         small = []

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.shop.search.results import Categories, Category, ItemIds, StockSummary
+from cartnet.shop.search.results import Categories, Category, ItemIdPage, StockSummary
 from cartnet.shop.search.schema import STOCK_MATTERS, VISIBLE, read_state
 from cartnet.shop.search.text import CATEGORY_SEPARATOR, category_key, category_path
 from cartnet.shop.search.updates import id_hash
@@ -61,7 +61,7 @@ def stock_summary(sql: Sql, threshold: int) -> tuple[StockSummary, list[str]]:
     return summary, [item for (item,) in lowest]
 
 
-def item_ids(sql: Sql, args: ListItemIdsArgs) -> ItemIds:
+def item_ids(sql: Sql, args: ListItemIdsArgs) -> ItemIdPage:
     """Return a page of the ids whose hashes fall into one part of all hashes."""
     state = read_state(sql)
     parts = max(1, -((state.hidden - state.items) // IDS_PER_PART))
@@ -77,4 +77,4 @@ def item_ids(sql: Sql, args: ListItemIdsArgs) -> ItemIds:
         limit=IDS_PER_PAGE_MAX + 1,
     )
     ids = tuple(item for (item,) in rows[:IDS_PER_PAGE_MAX])
-    return ItemIds(parts, ids, ids[-1] if len(rows) > len(ids) else None)
+    return ItemIdPage(parts, ids, ids[-1] if len(rows) > len(ids) else None)

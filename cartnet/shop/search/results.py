@@ -86,7 +86,7 @@ class StockSummary(msgspec.Struct, frozen=True):
     lowest: tuple[Item, ...]
 
 
-class ItemIds(msgspec.Struct, frozen=True):
+class ItemIdPage(msgspec.Struct, frozen=True):
     """A page of the ids in one part of the catalogue.
 
     :ivar parts: The number of parts, which is at least 1.

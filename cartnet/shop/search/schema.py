@@ -21,21 +21,22 @@ TABLES: Final = {
     "search_state": "number {key}, state {text}",
     "search_items": (
         "number {key}, product {integer}, id {text}, id_hash {integer},"
-        " standing {integer}, price {integer}, stock {integer}, tracked {integer},"
+        " availability {integer}, price {integer}, stock {integer}, tracked {integer},"
         " pictured {integer}, category {text}, option_key {text}"
     ),
     # Texts have their own table, because many queries read many item rows.
     "search_texts": "number {key}, title {text}, words {text}",
     # A product has a row in the list of everything, which is list 0, and in the list of
-    # each category above it. Its standing, price and item are those of one variant.
+    # each category above it. Its availability, price and item are those of one variant.
     "search_products": (
         "list {integer}, number {integer}, product_key {text}, name_key {text},"
-        " standing {integer}, price {integer}, item {text}, PRIMARY KEY (list, number)"
+        " availability {integer}, price {integer}, item {text},"
+        " PRIMARY KEY (list, number)"
     ),
     # Sums over a product's variants, so that no request reads all of a large group.
     "search_sums": (
-        "product {integer}, standing {integer}, category {text}, items {integer},"
-        " stock {integer}, PRIMARY KEY (product, standing, category)"
+        "product {integer}, availability {integer}, category {text}, items {integer},"
+        " stock {integer}, PRIMARY KEY (product, availability, category)"
     ),
     "search_categories": (
         "path {text}, parent {text}, sort_key {text}, products {integer},"
@@ -45,8 +46,8 @@ TABLES: Final = {
 """The columns of each table. An engine fills in its types."""
 
 
-class Standing(IntEnum):
-    """An item's availability. The variant with the lowest stands for its product."""
+class Availability(IntEnum):
+    """Whether an item can be bought. A product takes its variants' lowest value."""
 
     IN_STOCK = 0
     SOLD_OUT = 1
@@ -54,27 +55,31 @@ class Standing(IntEnum):
     HIDDEN_SOLD_OUT = 3
 
 
-VISIBLE: Final = f"standing < {Standing.HIDDEN:d}"
-HIDDEN: Final = f"standing >= {Standing.HIDDEN:d}"
-IN_STOCK: Final = f"standing IN ({Standing.IN_STOCK:d}, {Standing.HIDDEN:d})"
+VISIBLE: Final = f"availability < {Availability.HIDDEN:d}"
+HIDDEN: Final = f"availability >= {Availability.HIDDEN:d}"
+IN_STOCK: Final = (
+    f"availability IN ({Availability.IN_STOCK:d}, {Availability.HIDDEN:d})"
+)
 STOCK_MATTERS: Final = f"{VISIBLE} AND tracked = 1"
 
 INDEXES: Final = (
     "UNIQUE INDEX search_by_id ON search_items (id)",
-    "INDEX search_by_product ON search_items (product, standing, price, id)",
+    "INDEX search_by_product ON search_items (product, availability, price, id)",
     "INDEX search_by_option ON search_items (product, option_key, id)",
-    "INDEX search_pictured ON search_items (product, standing, id) WHERE pictured = 1",
+    "INDEX search_pictured ON search_items"
+    " (product, availability, id) WHERE pictured = 1",
     f"INDEX search_by_hash ON search_items (id_hash, id) WHERE {VISIBLE}",
     f"INDEX search_by_stock ON search_items (stock, id) WHERE {STOCK_MATTERS}",
     f"INDEX search_hidden ON search_items (number) WHERE {HIDDEN}",
     "UNIQUE INDEX search_by_key ON search_products (product_key) WHERE list = 0",
-    "INDEX search_by_name ON search_products (list, name_key, product_key, standing)",
-    "INDEX search_by_price ON search_products (list, price, product_key, standing)",
+    "INDEX search_by_name ON search_products"
+    " (list, name_key, product_key, availability)",
+    "INDEX search_by_price ON search_products (list, price, product_key, availability)",
     # These two change only when a product moves, sells out or is restocked.
     "INDEX search_stocked_by_name ON search_products"
-    f" (list, name_key, product_key, standing) WHERE {IN_STOCK}",
+    f" (list, name_key, product_key, availability) WHERE {IN_STOCK}",
     "INDEX search_stocked_by_price ON search_products"
-    f" (list, price, product_key, standing) WHERE {IN_STOCK}",
+    f" (list, price, product_key, availability) WHERE {IN_STOCK}",
     "INDEX search_by_path ON search_categories (sort_key, path)",
     "INDEX search_by_parent ON search_categories (parent, sort_key, path)",
 )

@@ -6,7 +6,7 @@ from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Final, NamedTuple
 from zlib import crc32
 
-from cartnet.shop.search.schema import Standing, Text
+from cartnet.shop.search.schema import Availability, Text
 from cartnet.shop.search.text import (
     CATEGORY_SEPARATOR,
     category_key,
@@ -27,13 +27,13 @@ SEARCHED_DESCRIPTION_CHARACTERS_MAX: Final = 200
 """The length of the beginning of an item's description that a search covers."""
 
 _Sums = dict[tuple[int, int, str], tuple[int, int]]
-"""The number of items and their stock, by product, standing and category."""
+"""The number of items and their stock, by product, availability and category."""
 
 
 class _Entry(NamedTuple):
     """Everything that the index stores about an item."""
 
-    standing: int
+    availability: int
     price: int
     stock: int
     tracked: int
@@ -86,9 +86,9 @@ def _entry(item: Item, description: str) -> _Entry:
         category,
         description[:SEARCHED_DESCRIPTION_CHARACTERS_MAX],
     )
-    standing = Standing.HIDDEN if item.hidden else Standing.IN_STOCK
+    availability = Availability.HIDDEN if item.hidden else Availability.IN_STOCK
     return _Entry(
-        standing + (item.stock <= 0),
+        availability + (item.stock <= 0),
         item.price,
         item.stock,
         int(item.track_stock),
@@ -151,8 +151,8 @@ def _compare(
     sql: Sql, items: Mapping[str, Item | None], descriptions: Mapping[str, str]
 ) -> list[_Change]:
     rows = sql.rows(
-        "SELECT i.id, i.number, i.standing, i.price, i.stock, i.tracked, i.pictured,"
-        " i.category, i.option_key, p.product_key, t.title, t.words"
+        "SELECT i.id, i.number, i.availability, i.price, i.stock, i.tracked,"
+        " i.pictured, i.category, i.option_key, p.product_key, t.title, t.words"
         " FROM search_items i CROSS JOIN search_products p CROSS JOIN search_texts t"
         " WHERE i.id IN :ids AND p.list = 0 AND p.number = i.product"
         " AND t.number = i.number",
@@ -171,8 +171,8 @@ def _compare(
 def _count(state: State, entry: _Entry | None, sign: int) -> None:
     if entry is not None:
         state.items += sign
-        state.hidden += sign * (entry.standing >= Standing.HIDDEN)
-        state.sold_out += sign * (entry.standing == Standing.SOLD_OUT)
+        state.hidden += sign * (entry.availability >= Availability.HIDDEN)
+        state.sold_out += sign * (entry.availability == Availability.SOLD_OUT)
         state.units += sign * entry.stock * entry.tracked
 
 
@@ -232,8 +232,8 @@ def _replace_products(
     sql.write("DELETE FROM search_products WHERE list = ? AND number = ?", rows(before))
     sql.write(
         "INSERT INTO search_products SELECT CAST(? AS BIGINT), product,"
-        " CAST(? AS TEXT), CAST(? AS TEXT), standing, price, id"
-        " FROM search_items WHERE product = ? ORDER BY standing, price, id LIMIT 1",
+        " CAST(? AS TEXT), CAST(? AS TEXT), availability, price, id"
+        " FROM search_items WHERE product = ? ORDER BY availability, price, id LIMIT 1",
         [(number, *products[product], product) for number, product in rows(after)],
     )
 
@@ -243,7 +243,7 @@ def _update_sums(
 ) -> tuple[_Sums, _Sums]:
     """Update the sums over each product's variants; return the old and the new."""
     rows = sql.rows(
-        "SELECT product, standing, category, items, stock FROM search_sums"
+        "SELECT product, availability, category, items, stock FROM search_sums"
         " WHERE product IN :products",
         products=list(products.values()),
     )
@@ -252,17 +252,18 @@ def _update_sums(
     for change in changes:
         for entry, sign in ((change.old, -1), (change.new, 1)):
             if entry:
-                key = (products[entry.product_key], entry.standing, entry.category)
+                key = (products[entry.product_key], entry.availability, entry.category)
                 items, stock = sums.get(key, (0, 0))
                 sums[key] = (items + sign, stock + sign * entry.stock)
     after = {key: values for key, values in sums.items() if values[0]}
     sql.write(
-        "DELETE FROM search_sums WHERE product = ? AND standing = ? AND category = ?",
+        "DELETE FROM search_sums"
+        " WHERE product = ? AND availability = ? AND category = ?",
         [key for key in before if key not in after],
     )
     sql.write(
         "INSERT INTO search_sums VALUES (?, ?, ?, ?, ?)"
-        " ON CONFLICT (product, standing, category)"
+        " ON CONFLICT (product, availability, category)"
         " DO UPDATE SET items = excluded.items, stock = excluded.stock",
         [(*key, *values) for key, values in after.items() if before.get(key) != values],
     )
@@ -274,9 +275,9 @@ def _update_categories(sql: Sql, before: _Sums, after: _Sums) -> None:
     visible: Counter[str] = Counter()
     for sums, sign in ((before, -1), (after, 1)):
         is_visible: dict[tuple[int, str], bool] = defaultdict(bool)
-        for product, standing, category in sums:
+        for product, availability, category in sums:
             for path in path_and_ancestors(category):
-                is_visible[product, path] |= standing < Standing.HIDDEN
+                is_visible[product, path] |= availability < Availability.HIDDEN
         for (_, path), shown in is_visible.items():
             products[path] += sign
             visible[path] += sign * shown

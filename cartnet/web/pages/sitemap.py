@@ -7,7 +7,7 @@ from html import escape
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.search.results import Categories, ItemIds
+from cartnet.shop.search.results import Categories, ItemIdPage
 from cartnet.shop.search.text import category_levels
 from cartnet.web.http.requests import HttpCaller, header
 from cartnet.web.http.responses import respond
@@ -95,7 +95,7 @@ class Sitemap:
 
 
 async def _part_paths(reader: CatalogueReader) -> list[str]:
-    first = await reader.read(ItemIds, "list_item_ids", part=0)
+    first = await reader.read(ItemIdPage, "list_item_ids", part=0)
     # A sitemap must have at least one address, so an empty shop lists no item parts.
     parts = first.parts if first.ids or first.parts > 1 else 0
     names = ["categories", *(f"items-{part}" for part in range(parts))]
@@ -115,7 +115,7 @@ async def _category_paths(reader: CatalogueReader) -> list[str]:
 async def _item_paths(reader: CatalogueReader, part: int) -> list[str]:
     paths, after = [], None
     while True:
-        found = await reader.read(ItemIds, "list_item_ids", part=part, after=after)
+        found = await reader.read(ItemIdPage, "list_item_ids", part=part, after=after)
         if part >= found.parts:
             raise _no_such_part()
         paths += [item_url(each) for each in found.ids]

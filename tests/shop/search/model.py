@@ -62,7 +62,7 @@ def random_search(random: Random) -> dict[str, Any]:
     return args
 
 
-def _standing(item: Item) -> tuple[Any, ...]:
+def _availability(item: Item) -> tuple[Any, ...]:
     return item.get("hidden", False), not item["stock"], item["price"], item["id"]
 
 
@@ -111,7 +111,7 @@ def find(items: list[Item], args: dict[str, Any]) -> list[Item]:
     shown = [item for item in items if args.get("all") or not item.get("hidden")]
     for key, variants in _products(shown).items():
         found = [item for item in variants if matches(item)]
-        first = min(variants, key=_standing)
+        first = min(variants, key=_availability)
         if not found or (
             args.get("in_stock") and not (lists_variants or first["stock"])
         ):
