@@ -41,9 +41,16 @@ LEGACY_POLL_SECONDS: Final = 5.0
 LEGACY_PAUSE_FACTOR: Final = 20
 """After listing that folder, a console waits this many times as long as it took."""
 
+THUMBNAIL_RETRY_SECONDS: Final = 300.0
+"""A console waits this long before it tries again to make a thumbnail that failed."""
+
 THREADS_MAX: Final = 4
 
 T = TypeVar("T")
+
+
+class NoThumbnail(Exception):
+    """The picture exists, but its thumbnail cannot be made at present."""
 
 
 class Uploaded(msgspec.Struct, omit_defaults=True):
@@ -78,7 +85,10 @@ class PictureLibrary:
         self._threads = IterativeSemaphore(THREADS_MAX)
         self._fetches = IterativeSemaphore(PICTURE_FETCHES_MAX)
         self._misses: dict[str, list[Deferred[bytes | None]]] = {}
+        self._thumbnail_retry_at: dict[str, float] = {}
         self._adoption: Deferred[None] | None = None
+        self._unreadable_legacy: set[str] = set()
+        self._has_logged_adoption = False
 
     def start(self) -> None:
         """Start copying the pictures of earlier releases into the store."""
@@ -136,10 +146,13 @@ class PictureLibrary:
         The caller reads the file from its current position, and closes it.
 
         :raises ApiError: ``unavailable`` or ``overloaded``.
+        :raises NoThumbnail: if making the thumbnail failed, now or recently.
         """
         key = name if width is None else f"{width}-{name}"
         if file := await self._in_thread(self._cache.open, key):
             return file
+        if self._thumbnail_retry_at.get(key, 0) > self._environment.clock.seconds():
+            raise NoThumbnail
         if sum(map(len, self._misses.values())) >= PICTURE_MISSES_MAX:
             raise ApiError("overloaded", "too many pictures are being fetched")
         loaded: Deferred[bytes | None] = Deferred()
@@ -169,10 +182,19 @@ class PictureLibrary:
             if data is None:
                 return None
             if width is not None:
-                with suppress(RefusedPicture):  # The picture then stands in for it.
-                    data, _ = await self._thumbnail_process.convert(data, width)
+                data = await self._make_thumbnail(key, data, width)
             await self._in_thread(self._cache.put, key, data)
             return data
+
+    async def _make_thumbnail(self, key: str, data: bytes, width: int) -> bytes:
+        try:
+            return (await self._thumbnail_process.convert(data, width)).data
+        except RefusedPicture:
+            now = self._environment.clock.seconds()
+            self._thumbnail_retry_at = {
+                each: at for each, at in self._thumbnail_retry_at.items() if at > now
+            } | {key: now + THUMBNAIL_RETRY_SECONDS}
+            raise NoThumbnail from None
 
     # --- Pictures of earlier releases ------------------------------------------------
 
@@ -184,7 +206,9 @@ class PictureLibrary:
                 seconds = 0.0
                 modified_at = await self._in_thread(self._legacy.modified_at)
                 try:
-                    if modified_at not in (None, adopted_at):
+                    if modified_at is not None and (
+                        modified_at != adopted_at or self._unreadable_legacy
+                    ):
                         seconds = await self.adopt_legacy_pictures()
                         # Pass twice: two quick writes may leave the same time.
                         adopted_at, previous = previous, modified_at
@@ -205,9 +229,11 @@ class PictureLibrary:
         """
         clock, names = self._environment.clock, self._legacy.names()
         count, seconds, since = 0, 0.0, clock.seconds()
+        has_pictures, unreadable = False, set()
         while batch := await self._in_thread(
             lambda: [*islice(names, NAMES_PER_CALL_MAX)]
         ):
+            has_pictures = True
             lacking = await self._store.lacking(batch)
             seconds += clock.seconds() - since
             for name in lacking:
@@ -215,10 +241,19 @@ class PictureLibrary:
                     await self._store.put(name, data)
                     count += 1
                 else:
-                    path = str(self._legacy.path / name)
-                    self._logger.warn("{path} is damaged or unreadable", path=path)
+                    unreadable.add(name)
             since = clock.seconds()
-        if count:
+        for name in sorted(unreadable - self._unreadable_legacy):
+            self._logger.warn(
+                "{path} is damaged or unreadable, so it is not replicated: repair or "
+                "delete that file, and keep its folder until then",
+                path=str(self._legacy.path / name),
+            )
+        self._unreadable_legacy = unreadable
+        if unreadable:
+            self._has_logged_adoption = False
+        elif has_pictures and (count or not self._has_logged_adoption):
+            self._has_logged_adoption = True
             self._logger.info(
                 "all pictures in {path} are now replicated ({count} copied)",
                 path=str(self._legacy.path),

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import os
 import re
+from io import BytesIO
 from typing import TYPE_CHECKING, BinaryIO, Final, cast
 
 import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
-from cartnet.shop.pictures.library import Uploaded
+from cartnet.shop.pictures.library import NoThumbnail
 from cartnet.shop.pictures.names import (
     NAME,
     SIGNATURE_BYTES,
@@ -32,7 +33,15 @@ if TYPE_CHECKING:
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
-__all__ = ["TYPES", "PictureHandlers", "Uploaded"]
+PICTURE_DOWNLOADS_MAX: Final = 2_000
+"""The most picture downloads in flight at one console. Further ones get ``overloaded``.
+They do not count towards the limit on other HTTP requests.
+"""
+
+UNCACHED_DOWNLOAD_BYTES_MAX: Final = 128 * 1024**2
+"""The most memory that downloads hold if the picture cache cannot be written. Further
+large ones get ``overloaded``.
+"""
 
 WRITE_BYTES: Final = 128 * 1024
 """A picture is sent in pieces of this size, as fast as the client reads them."""
@@ -42,7 +51,10 @@ _WIDTHS: Final = {str(width).encode(): width for width in THUMBNAIL_WIDTHS}
 
 
 class PictureHandlers:
-    """Lets staff upload pictures, and anyone download them."""
+    """Lets staff upload pictures, and anyone download them.
+
+    :ivar download_count: the number of downloads in flight.
+    """
 
     def __init__(
         self, calls: CallDispatcher, environment: Environment, library: PictureLibrary
@@ -50,6 +62,8 @@ class PictureHandlers:
         self._calls = calls
         self._environment = environment
         self._library = library
+        self._bytes_in_memory = 0
+        self.download_count = 0
 
     async def upload(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Store the uploaded picture and respond with its name."""
@@ -73,8 +87,20 @@ class PictureHandlers:
     async def download(
         self, request: HttpRequest, path_params: Mapping[str, str]
     ) -> bytes:
-        """Serve a picture. The name is validated so that no other file can be read."""
+        """Serve a picture or its thumbnail."""
+        if self.download_count >= PICTURE_DOWNLOADS_MAX:
+            raise _overloaded()
         name = path_params["name"]
+        self.download_count += 1
+        try:
+            return await self._send(request, name)
+        except NoThumbnail:
+            return respond(request, b"", 307, headers={"Location": f"/pictures/{name}"})
+        finally:
+            self.download_count -= 1
+
+    async def _send(self, request: HttpRequest, name: str) -> bytes:
+        # The name is validated so that no other file can be read.
         found = NAME.fullmatch(name)
         file = await self._library.open(name, _width(request)) if found else None
         if found is None or file is None:
@@ -92,8 +118,15 @@ class PictureHandlers:
             }
             if size <= WRITE_BYTES:
                 return respond(request, file.read(), headers=headers)
+            held = size if isinstance(file, BytesIO) else 0
+            if self._bytes_in_memory + held > UNCACHED_DOWNLOAD_BYTES_MAX:
+                raise _overloaded()
             respond(request, b"", headers=headers)
-            await self._stream(request, file)
+            self._bytes_in_memory += held
+            try:
+                await self._stream(request, file)
+            finally:
+                self._bytes_in_memory -= held
             return b""
 
     async def _stream(self, request: HttpRequest, file: BinaryIO) -> None:
@@ -107,6 +140,10 @@ class PictureHandlers:
                 await stream.write(piece)
         finally:
             stream.close()
+
+
+def _overloaded() -> ApiError:
+    return ApiError("overloaded", "too many pictures are being sent; try again later")
 
 
 def _width(request: HttpRequest) -> int | None:

@@ -13,8 +13,9 @@ from cartnet.base.limits import (
 from cartnet.shop.catalogue.spreadsheets.column_names import FIELDS
 from cartnet.shop.catalogue.spreadsheets.report import Report
 from cartnet.shop.catalogue.spreadsheets.writer import DECIMALS, SEPARATORS
+from cartnet.shop.pictures.library import Uploaded
+from cartnet.shop.pictures.names import TYPES
 from cartnet.web.files import upload_limits as uploads
-from cartnet.web.files.pictures import TYPES, Uploaded
 
 _FLAG: Final = {"type": "boolean", "default": False}
 _WORKBOOK: Final = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"

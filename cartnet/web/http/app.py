@@ -114,8 +114,9 @@ class HttpApp:
         catalogue = CatalogueFileHandlers(calls, environment)
         self._add_route("POST", uploads.CATALOGUE, catalogue.import_file)
         self._add_route("GET", f"{uploads.CATALOGUE}.csv", catalogue.export_file)
+        self._pictures: PictureHandlers | None = None
         if pictures is not None:
-            handlers = PictureHandlers(calls, environment, pictures)
+            self._pictures = handlers = PictureHandlers(calls, environment, pictures)
             self._add_route("POST", uploads.PICTURES, handlers.upload)
             self._add_route("GET", "/pictures/{name}", handlers.download)
         self._add_route("GET", f"{PREFIX}/openapi.json", self._openapi_document)
@@ -164,7 +165,8 @@ class HttpApp:
 
     def _limit_in_flight(self, handle: _Handler) -> _Handler:
         async def limited(request: HttpRequest, params: Mapping[str, str]) -> bytes:
-            if len(self._in_flight) >= HTTP_REQUESTS_MAX:
+            downloads = self._pictures.download_count if self._pictures else 0
+            if len(self._in_flight) - downloads >= HTTP_REQUESTS_MAX:
                 message = (
                     "too many requests in flight (the limit is "
                     f"{HTTP_REQUESTS_MAX}); try again later"

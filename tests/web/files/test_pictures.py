@@ -3,10 +3,17 @@
 from __future__ import annotations
 
 from pathlib import Path
+from unittest.mock import patch
 
+from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import UPLOADED_PICTURE_BYTES_MAX
+from cartnet.shop.pictures import library
+from cartnet.shop.pictures.cache import DiskCache
+from cartnet.shop.pictures.image_process import ImageProcess, RefusedPicture
+from cartnet.web.files import pictures
+from cartnet.web.http import app
 from tests.shop.pictures.photos import decode, encode, name_of, noise, small
 from tests.shop.pictures.replicas import PictureGroup
 from tests.web.http_harness import ConsoleHarness, HttpResponse, asset_folder
@@ -61,3 +68,68 @@ class PictureTests(SynchronousTestCase):
             missing = self.get(name)
             self.assertEqual(missing.status, 404)
             self.assertEqual(missing.headers["cache-control"], "no-store")
+
+    def test_unreadable_old_picture(self) -> None:
+        """The log calls the old folder replicated only once every file is."""
+        group, names = self.group, [name_of(small(0)), name_of(small(1))]
+        group.legacy.write(names[0], small(0))
+        group.legacy.write(names[1], b"damaged")
+        group.start()
+        group.run()
+
+        self.assertEqual(len(group.holders(names[0])), 3)
+        self.assertEqual([names[1] in line for line in group.log], [True])
+
+        (group.legacy.path / names[1]).write_bytes(small(1))
+        group.run()
+
+        self.assertEqual(len(group.holders(names[1])), 3)
+        self.assertEqual(["now replicated" in x for x in group.log], [False, True])
+
+    def test_old_pictures_that_need_no_copy(self) -> None:
+        self.send(small(0))
+        self.group.legacy.write(name_of(small(0)), small(0))
+        self.group.start()
+        self.group.run()
+
+        self.assertEqual(["now replicated" in x for x in self.group.log], [True])
+
+    def test_failed_thumbnail_is_not_cached(self) -> None:
+        name = self.send(encode(noise(400, 300), "PNG")).json["picture"]
+        failure = RefusedPicture("too slow")
+        with patch.object(ImageProcess, "convert", side_effect=failure) as convert:
+            for _ in range(2):
+                failed = self.get(f"{name}?width=160")
+                self.assertEqual(failed.status, 307)
+                self.assertEqual(failed.headers["location"], f"/pictures/{name}")
+                self.assertEqual(failed.headers["cache-control"], "no-store")
+        self.assertEqual(convert.call_count, 1)
+
+        self.group.clock.advance(library.THUMBNAIL_RETRY_SECONDS)
+
+        self.assertEqual(decode(self.get(f"{name}?width=160").body).size, (160, 120))
+
+    def assert_one_download_at_a_time(self, data: bytes) -> None:
+        name = self.send(data).json["picture"]
+        stalled: Deferred[None] = Deferred()
+
+        async def stall(*_: object) -> None:
+            await stalled
+
+        with patch.object(pictures.PictureHandlers, "_stream", stall):
+            self.console.connect().send("GET", f"/pictures/{name}")
+        with patch.object(app, "HTTP_REQUESTS_MAX", 1):
+            self.assertEqual(self.console.api("GET", "/inventory").status, 200)
+        self.assertEqual(self.get(name).status_and_code, (503, "overloaded"))
+        stalled.callback(None)
+        self.assertEqual(self.get(name).body, data)
+
+    def test_slow_downloads_have_their_own_limit(self) -> None:
+        self.patch(pictures, "PICTURE_DOWNLOADS_MAX", 1)
+        self.assert_one_download_at_a_time(encode(noise(400, 300), "PNG"))
+
+    def test_downloads_from_memory_are_limited(self) -> None:
+        data = encode(noise(400, 300), "PNG")
+        self.patch(pictures, "UNCACHED_DOWNLOAD_BYTES_MAX", len(data))
+        self.patch(DiskCache, "put", lambda *_: None)
+        self.assert_one_download_at_a_time(data)
