@@ -11,6 +11,7 @@ from typing import Any, Final
 
 from msgspec.structs import astuple
 
+from cartnet.base.limits import STOCK_MAX
 from cartnet.config.shop import parse_tax_rate
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem
@@ -40,6 +41,16 @@ def changed_fields(old: DescribedItem | None, new: StagedItem) -> dict[str, Any]
     elif new.stock is not None and (old is None or not old.track_stock):
         changes["stock"] = new.stock
     return changes
+
+
+def is_stock_ignored(old: DescribedItem | None, new: StagedItem) -> bool:
+    """Return whether the file gives a stock for an item that is left untracked."""
+    if new.stock in (None, STOCK_MAX):  # Untracked items are listed with the maximum.
+        return False
+    if new.track_stock is None:
+        return not (old or _BLANK).track_stock
+    # Other platforms export 0 as the stock of an untracked item.
+    return not new.track_stock and new.stock != 0
 
 
 def _differs(name: str, wanted: Any, item: DescribedItem) -> bool:

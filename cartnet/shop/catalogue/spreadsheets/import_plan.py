@@ -24,7 +24,7 @@ from cartnet.base.limits import (
 from cartnet.shop.catalogue.commands import ITEM_V7_FIELDS, StagedItem, needs_version_7
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Imported
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
-from cartnet.shop.catalogue.spreadsheets.changes import changed_fields
+from cartnet.shop.catalogue.spreadsheets.changes import changed_fields, is_stock_ignored
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.reader import (
     TOO_MANY_ITEMS,
@@ -40,6 +40,7 @@ from cartnet.shop.catalogue.spreadsheets.report import (
     Sample,
     abbreviate,
 )
+from cartnet.shop.catalogue.spreadsheets.values import infers_tracking
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -267,6 +268,8 @@ class Comparison:
         self._compared = self._listed = self._lookups_left = 0
         self._added = self._changed = self._unchanged = 0
         self._unstocked = Sample[str]()
+        self._untracked = Sample[str]()
+        self._infers_tracking = infers_tracking(parsed.header)
         self._picture_hosts: set[str] = set()
         self._execute("CREATE TABLE IF NOT EXISTS changes (item BLOB, is_change)")
         self._execute("DELETE FROM changes")
@@ -337,12 +340,20 @@ class Comparison:
                 reason = f"{item.item} is a new item, so it needs a {missing}"
                 self.errors.add(row, Remark(row, self._parsed.title_of("item"), reason))
                 continue
-            changes = changed_fields(old, item)
+            if is_stock_ignored(old, item):
+                self._untracked.add(row, item.item)
+            changes = changed_fields(old, self._keep_tracking(old, item))
             if old is None and "stock" not in changes:
                 changes["stock"] = self._stock or 0
                 if self._stock is None and item.track_stock is not False:
                     self._unstocked.add(row, item.item)
             self._record(row, item.item, old, changes)
+
+    def _keep_tracking(self, old: DescribedItem | None, item: StagedItem) -> StagedItem:
+        """Prevent another platform's export from making a tracked item unlimited."""
+        if self._infers_tracking and old and old.track_stock and not item.track_stock:
+            return msgspec.structs.replace(item, track_stock=None)
+        return item
 
     def _record(
         self, row: int, item: str, old: DescribedItem | None, changes: dict[str, Any]
@@ -403,6 +414,11 @@ class Comparison:
                 "The file gives no stock for these new items, so they start with 0: "
                 f"{abbreviate(self._unstocked)}",
                 {"stock": "N"},
+            )
+        if self._untracked.count:
+            yield Notice(
+                "The stock was left out for these items, which never sell out: "
+                f"{abbreviate(self._untracked)}. To track it, set track_stock to yes."
             )
         if self._picture_hosts and not has_errors:
             hosts = ", ".join(sorted(self._picture_hosts))

@@ -17,6 +17,7 @@ from cartnet.shop.catalogue.spreadsheets.text import quoted
 if TYPE_CHECKING:
     from cartnet.base.currencies import Currency
     from cartnet.shop.catalogue.spreadsheets.file_types import Cell
+    from cartnet.shop.catalogue.spreadsheets.money import ParsedNumber
     from cartnet.shop.catalogue.spreadsheets.products import ProductRow
     from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions, ParsedFile
 
@@ -44,6 +45,7 @@ class PriceReader:
         self._are_cents = options.prices == "cents" or (
             options.prices is None and is_plain_list
         )
+        self._has_money_compare_at = False
         self._are_unambiguous = False
         self._decimal_points: set[str] = set()
         self._first_row_of_currency: dict[str, int] = {}
@@ -56,25 +58,31 @@ class PriceReader:
 
     def survey(self, product: ProductRow) -> None:
         """Note what a row's price says about the notation of the whole column."""
+        self._survey_compare_at(product.compare_at_price)
         if product.price == "":
             return
         for text in (product.texts.get("currency", ""), str(product.price)):
             if text.strip(_DIGITS_AND_SEPARATORS) and (label := currency_in(text)):
                 self._first_row_of_currency.setdefault(label, product.row)
-        self._survey_cell(product.price)
-        if product.compare_at_price != "":
-            self._survey_cell(product.compare_at_price)
+        if (number := self._survey_cell(product.price)) is not None:
+            if number.is_money and self._options.prices is None:
+                self._are_cents = False
+            self._are_unambiguous |= number.is_unambiguous
 
-    def _survey_cell(self, cell: Cell) -> None:
+    def _survey_compare_at(self, cell: Cell) -> None:
+        """Note the unit of compare-at prices, which never changes that of prices."""
+        number = None if cell == "" else self._survey_cell(cell)
+        if number is not None and number.is_money and self._options.prices is None:
+            self._has_money_compare_at = True
+
+    def _survey_cell(self, cell: Cell) -> ParsedNumber | None:
         try:
             number = parse_number(cell, self._currency.decimals)
         except ValueError:
-            return  # The conversion reports it.
-        if number.is_money and self._options.prices is None:
-            self._are_cents = False
-        self._are_unambiguous |= number.is_unambiguous
+            return None  # The conversion reports it.
         if number.decimal:
             self._decimal_points.add(number.decimal)
+        return number
 
     def convert(self, product: ProductRow) -> tuple[int | None, int | None]:
         """Return a row's price and its compare-at price; None leaves one unchanged."""
@@ -117,10 +125,11 @@ class PriceReader:
         if cell == "":
             return None
         decimals = self._currency.decimals
+        is_money = role == "compare_at_price" and self._has_money_compare_at
         try:
             number = parse_number(cell, decimals)
             amount, is_rounded = to_minor_units(
-                cell, number.value, decimals, is_cents=self._are_cents
+                cell, number.value, decimals, is_cents=self._are_cents and not is_money
             )
         except ValueError as error:
             self._parsed.add_error(row, role, str(error))

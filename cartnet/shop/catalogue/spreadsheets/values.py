@@ -54,6 +54,11 @@ _ValidItem: Final = msgspec.defstruct(
 """Validates all fields of an item at once, which is much faster than one by one."""
 
 
+def infers_tracking(header: Header) -> bool:
+    """Return whether ``track_stock`` is inferred from another platform's columns."""
+    return "tracker" in header.positions or "in stock" in header.positions
+
+
 class InvalidCell(ValueError):
     """A cell has an invalid value. The message explains why to the user.
 
@@ -179,7 +184,8 @@ class FieldParser:
         if self._has_default_stock:
             return None
         self._note_adjustment(
-            f"Items whose stock {self._header.source} does not track never sell out",
+            f"New items whose stock {self._header.source} does not track "
+            "never sell out",
             product,
         )
         return False

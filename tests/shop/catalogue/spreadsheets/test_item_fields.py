@@ -17,7 +17,14 @@ from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
 from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions
 from cartnet.shop.catalogue.spreadsheets.writer import CsvExport
 from cartnet.shop.catalogue.tables import ItemRow
-from tests.shop.catalogue.spreadsheets.files import changes, export_csv, items, parse
+from tests.shop.catalogue.spreadsheets.files import (
+    changes,
+    compare,
+    export_csv,
+    items,
+    parse,
+    read,
+)
 
 TEXT = st.text(" \\|:;,\"'=>aé1\u3000", min_size=1, max_size=6)
 PICTURE = st.sampled_from(["a.jpg", "-b.png", "https://x.example/a,b|c", "http://y/'"])
@@ -66,7 +73,9 @@ def test_price_list() -> None:
     header = (
         "id,name,price,compare_at_price,track_stock,options,picture,more_pictures\n"
     )
-    row = "a,A,5,7.50,no,Size:M| Colour: Blue ,https://x/1,https://x/2  https://x/3\n"
+    row = (
+        "a,A,5.00,7.50,no,Size:M| Colour: Blue ,https://x/1,https://x/2  https://x/3\n"
+    )
 
     assert items(f"{header}{row}b,B,5,,,,,") == [
         StagedItem(
@@ -128,3 +137,40 @@ def test_cut_off_export_cannot_be_imported() -> None:
     for count in (1, 2):
         with pytest.raises(UnreadableFile, match="never closed"):
             parse(b"".join(parts[:count]))
+
+
+@pytest.mark.parametrize(
+    "data",
+    [
+        WOOCOMMERCE,
+        "Handle,Title,Variant SKU,Variant Price,Variant Inventory Tracker\n"
+        "cap,Cap,red,16.00,\n",
+    ],
+)
+def test_only_new_items_are_inferred_to_be_unlimited(data: str) -> None:
+    new = changes(data)[-1]
+    existing = changes(data, [DescribedItem("red", "Cap", 1600, 7)])[-1]
+
+    assert (new.item, new.track_stock) == ("red", False)
+    assert (existing.item, existing.track_stock, existing.stock) == ("red", None, None)
+
+
+def test_stock_of_untracked_item_gets_a_notice() -> None:
+    known = [DescribedItem("a", "A", 1, STOCK_MAX, track_stock=False)]
+
+    def notices(data: bytes | str) -> list[str]:
+        return [each.text for each in compare(read(data), known).report("").notices]
+
+    for data in ("id,stock\na,0\n", "id,stock,track_stock\na,5,no\n"):
+        (notice,) = notices(data)
+        assert "stock was left out" in notice
+    assert notices("id,stock,track_stock\na,5,yes\n") == []
+    assert notices(export_csv(known, 2)) == []
+
+
+@pytest.mark.parametrize("former", ["7.00", "700"])
+def test_compare_at_price_leaves_the_unit_of_prices(former: str) -> None:
+    data = f"id,name,price,compare_at_price\na,A,500,{former}\n"
+
+    assert items(data) == [StagedItem("a", "A", 500, compare_at_price=700)]
+    assert parse(data).notices[0].text == "a will cost 5.00. Did you mean 500.00?"
