@@ -8,6 +8,7 @@ Read in this order::
     environment.py  interfaces to the clock, randomness, network, disk and threads
     resources.py    finds the files that ship with the package
     timeouts.py     timeouts, sleeps and backoff on an injected clock
+    child_process.py  starts child processes with limited memory
     escapes.py      makes untrusted text safe for messages and logs
     currencies.py   the decimals of each currency, and amount formatting
     i18n.py         marks text for translation

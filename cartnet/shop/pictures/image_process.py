@@ -6,20 +6,20 @@ replicas that share the console's process.
 
 from __future__ import annotations
 
-import os
 import pickle
-import resource
 import signal
-import subprocess
 import sys
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from twisted.internet.defer import DeferredLock
 
+from cartnet.base.child_process import limit_memory, start_child
 from cartnet.base.errors import ApiError
 
 if TYPE_CHECKING:
+    import subprocess
+
     from twisted.internet.interfaces import IDelayedCall
 
     from cartnet.base.environment import Environment
@@ -35,8 +35,6 @@ PICTURE_MEMORY_BYTES_MAX: Final = 1024**3
 
 IDLE_SECONDS: Final = 20.0
 """The child process ends after this long without work, to free its memory."""
-
-_IMPORT_PATH: Final = os.pathsep.join(map(os.path.abspath, sys.path))
 
 
 class RefusedPicture(Exception):
@@ -108,7 +106,7 @@ class ImageProcess:
         if self._child is not None and self._child.poll() is not None:
             self._end_child()
         try:
-            child = self._child = self._child or _start_child()
+            child = self._child = self._child or start_child(__name__)
             assert child.stdin is not None
             assert child.stdout is not None
             pickle.dump((data, width), child.stdin)
@@ -130,25 +128,12 @@ class ImageProcess:
         return result
 
 
-def _start_child() -> subprocess.Popen[bytes]:
-    return subprocess.Popen(
-        # Import what this process imports, not files in the current folder.
-        [sys.executable, "-P", "-c", f"from {__name__} import serve; serve()"],
-        env={**os.environ, "PYTHONPATH": _IMPORT_PATH},
-        stdin=subprocess.PIPE,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.DEVNULL,
-    )
-
-
 def serve() -> None:
     """Convert pictures until the parent closes standard input. The child runs this."""
     from cartnet.shop.pictures import images
 
     images.configure()
-    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    with suppress(ValueError):  # The limit is already lower, or this is macOS.
-        resource.setrlimit(resource.RLIMIT_AS, (PICTURE_MEMORY_BYTES_MAX,) * 2)
+    limit_memory(PICTURE_MEMORY_BYTES_MAX)
     while True:
         data, width = pickle.load(sys.stdin.buffer)  # noqa: S301 (our own parent)
         signal.alarm(PICTURE_SECONDS_MAX)  # The signal ends the process.

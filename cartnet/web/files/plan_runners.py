@@ -11,20 +11,20 @@ from __future__ import annotations
 import io
 import os
 import pickle
-import resource
 import select
 import sqlite3
-import subprocess
 import sys
 import tempfile
 from contextlib import suppress
 from typing import IO, TYPE_CHECKING, Any, Concatenate, Final, ParamSpec, TypeVar
 
+from cartnet.base.child_process import limit_memory, start_child
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan
 from cartnet.shop.catalogue.spreadsheets.workbooks import is_workbook
 
 if TYPE_CHECKING:
+    import subprocess
     from collections.abc import Awaitable, Callable
 
     from cartnet.base.currencies import Currency
@@ -47,8 +47,6 @@ _CHILD_NICENESS: Final = 5
 
 _OUT_OF_MEMORY: Final = (b"memory allocation of", b"MemoryError")
 """What Rust and Python write to standard error when an allocation fails."""
-
-_IMPORT_PATH: Final = os.pathsep.join(map(os.path.abspath, sys.path))
 
 
 def needs_child(file: IO[bytes]) -> bool:
@@ -131,7 +129,9 @@ class _ChildPlan:
     def call(self, step: Callable[..., Any], args: Any, kwargs: Any) -> Any:
         message = pickle.dumps((step, args, kwargs))
         if self._child is None:
-            self._child = self._start()
+            self._child = start_child(
+                __name__, stderr=self._errors, pass_fds=self._arguments[:1]
+            )
             message = pickle.dumps(self._arguments) + message
         requests, replies = self._child.stdin, self._child.stdout
         assert requests is not None
@@ -153,18 +153,6 @@ class _ChildPlan:
             with suppress(BrokenPipeError), self._child:
                 self._child.kill()
         self._errors.close()
-
-    def _start(self) -> subprocess.Popen[bytes]:
-        return subprocess.Popen(
-            # Import what this process imports, not files in the current folder.
-            [sys.executable, "-P", "-m", __name__],
-            env={**os.environ, "PYTHONPATH": _IMPORT_PATH},
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            stderr=self._errors,
-            pass_fds=self._arguments[:1],
-            start_new_session=True,  # Ctrl-C is for the parent.
-        )
 
     def _explain_exit(self, status: int) -> str:
         self._errors.seek(0)
@@ -189,19 +177,10 @@ def _await_reply(replies: IO[bytes]) -> None:
         raise UnreadableFile("the workbook takes too long to read: save it as CSV")
 
 
-def _limit_resources() -> None:
+def serve() -> None:
+    """Answer calls until the parent closes the pipe or dies. The child runs this."""
     os.nice(_CHILD_NICENESS)
-    # Rust aborts when an allocation fails, which would leave a large core file.
-    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    if sys.platform == "linux":  # macOS rejects or ignores such a limit.
-        current, _ = resource.getrlimit(resource.RLIMIT_AS)
-        if current == resource.RLIM_INFINITY or current > WORKBOOK_MEMORY_BYTES_MAX:
-            resource.setrlimit(resource.RLIMIT_AS, (WORKBOOK_MEMORY_BYTES_MAX,) * 2)
-
-
-def _child_main() -> None:
-    """Answer calls until the parent closes the pipe or dies."""
-    _limit_resources()
+    limit_memory(WORKBOOK_MEMORY_BYTES_MAX)
     requests, replies = sys.stdin.buffer, sys.stdout.buffer
     descriptor, options, currency = pickle.load(requests)  # noqa: S301 (our own parent)
     plan = _LocalPlan(os.fdopen(descriptor, "rb"), options, currency)
@@ -214,7 +193,3 @@ def _child_main() -> None:
             result = error
         pickle.dump(result, replies)
         replies.flush()
-
-
-if __name__ == "__main__":
-    _child_main()
