@@ -17,6 +17,7 @@ from tests.shop.pictures.photos import decode, name_of, phone_photo, small
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.picture_client import download, request, upload
+from tests.tools.backup.test_pictures import add_pictured_items
 
 
 def test_console_loses_its_disk(tmp_path: Path, engine: str) -> None:
@@ -60,3 +61,11 @@ def test_copy_and_restore(shop: CopiedShop, server: Server, tmp_path: Path) -> N
 
     for folder in replica_folders(shop.target):
         assert {name: folder.read(name) for name in folder.names()} == pictures
+
+
+def test_copy_reports_missing_pictures(shop: CopiedShop) -> None:
+    _, lost = add_pictured_items(shop.files, shop.source)
+    shop.files.close()
+
+    for report in (shop.copy(), shop.copy_back()):
+        assert f"lacks pictures that items use, 1 in all: {lost} (item b)" in report

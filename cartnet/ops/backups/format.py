@@ -11,7 +11,12 @@ import msgspec
 from cartnet.replication.cluster.topology import Kind
 from cartnet.shop.machines.tables import TABLES
 
-FORMAT: Final = 1
+FORMAT: Final = 2
+"""The newest format. It adds shared pictures, which release 0.5.0 would ignore."""
+
+SELF_CONTAINED_FORMAT: Final = 1
+"""The format of a backup without shared pictures."""
+
 CONTENTS: Final = "contents.json"
 PICTURES: Final = "pictures"
 """The folder of pictures, inside a backup or beside those that share their pictures."""
@@ -58,7 +63,10 @@ class Contents(msgspec.Struct, frozen=True):
     :ivar pictures: the file names of the uploaded pictures in the archive.
     :ivar credentials: whether password hashes and API tokens are included.
     :ivar epoch: the greatest epoch of any group (see ``cartnet recover``), or 0.
-    :ivar shared_pictures: the names of those in the folder beside the archive.
+    :ivar shared_pictures: the names of the pictures that are kept in the folder beside
+        the archive.
+    :ivar missing_pictures: the picture names that occur in the inventory's rows, but
+        had no picture. Items may no longer use them. None in older releases' backups.
     """
 
     format: int
@@ -70,6 +78,7 @@ class Contents(msgspec.Struct, frozen=True):
     pictures: tuple[str, ...] = ()
     epoch: int = 0
     shared_pictures: tuple[str, ...] = ()
+    missing_pictures: tuple[str, ...] | None = None
 
     @property
     def picture_count(self) -> int:

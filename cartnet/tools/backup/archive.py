@@ -21,6 +21,7 @@ from cartnet.ops.backups.format import (
     CONTENTS,
     FORMAT,
     PICTURES,
+    SELF_CONTAINED_FORMAT,
     UNREADABLE,
     Contents,
     GroupPart,
@@ -136,9 +137,12 @@ class BackupWriter:
         self.begin()
 
     def reuse_shared_pictures(self, now: int) -> None:
-        """Count the pictures that earlier backups have left in the shared folder.
+        """Include the pictures that are already in the shared folder.
 
-        Some are checked, so that a damaged one is eventually copied again.
+        A different share of them is read each day. A damaged picture is left out, so
+        that the backup copies it again.
+
+        :param now: the current time in Unix seconds.
         """
         if self._shared is None:
             return
@@ -160,10 +164,6 @@ class BackupWriter:
             self._shared.write(name, data)
         self._pictures.add(name)
 
-    def unresolved_pictures(self) -> set[str]:
-        """Return the picture names in the inventory's rows that have no picture."""
-        return self._mentioned_pictures - self._pictures
-
     def _redact(self, table: str, row: list[Any], kind: Kind) -> list[Any] | None:
         """Return the row with its secrets removed, or None to omit the whole row."""
         if table in EXCLUDED_TABLES:
@@ -178,7 +178,7 @@ class BackupWriter:
         """Write the table of contents, without which the backup is invalid."""
         pictures = tuple(sorted(self._pictures))
         contents = Contents(
-            FORMAT,
+            FORMAT if self._shared and pictures else SELF_CONTAINED_FORMAT,
             __version__,
             cluster,
             made_at,
@@ -187,6 +187,7 @@ class BackupWriter:
             () if self._shared else pictures,
             self.epoch,
             pictures if self._shared else (),
+            tuple(sorted(self._mentioned_pictures - self._pictures)),
         )
         self._archive.writestr(CONTENTS, msgspec.json.encode(contents))
         return contents

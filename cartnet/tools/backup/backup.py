@@ -30,11 +30,19 @@ from cartnet.server.clients import group_clients
 from cartnet.server.pictures import connect_to_replicas
 from cartnet.shop.api.missing_shards import describe_missing, shards_with_files
 from cartnet.shop.pictures.names import BUCKETS
-from cartnet.tools.backup.archive import BackupWriter, create_archive, shared_folder
+from cartnet.tools.backup.archive import (
+    BackupWriter,
+    create_archive,
+    open_backup,
+    shared_folder,
+)
 from cartnet.tools.backup.file_reader import open_group
-from cartnet.tools.backup.picture_references import describe_missing_pictures
+from cartnet.tools.backup.file_writer import writing_to
+from cartnet.tools.backup.picture_references import describe_missing_from_backup
 from cartnet.tools.backup.picture_sources import read_pictures, replica_folders
+from cartnet.tools.backup.restore import load_group
 from cartnet.tools.backup.working_copy import (
+    ShopCopy,
     TableStore,
     groups_in_copy_order,
     tables_of,
@@ -48,7 +56,7 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
     from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.cluster.topology import Group
+    from cartnet.replication.cluster.topology import Group, Topology
     from cartnet.replication.objects.layout import Table
     from cartnet.shop.pictures.replicated_store import ReplicatedStore
     from cartnet.tools.backup.picture_sources import PictureSource
@@ -112,15 +120,26 @@ def run(
         for warning in writer.coverage.check():
             warn(warning)
         contents = writer.finish(topology.cluster, made_at)
-    if missing := describe_missing_pictures(
-        path, topology, writer.unresolved_pictures()
-    ):
-        warn(missing)
+    if contents.missing_pictures:
+        _warn_of_missing_pictures(path, topology, warn)
     rows = sum(each.rows for each in contents.groups)
     return (
         f"{count(len(contents.groups), 'group')}, {count(rows, 'row')},"
         f" {count(contents.picture_count, 'uploaded picture')}"
     )
+
+
+def _warn_of_missing_pictures(path: Path, topology: Topology, warn: Progress) -> None:
+    """Read the finished backup, to find out which missing pictures are still in use."""
+    with (
+        open_backup(path) as backup,
+        writing_to("the temporary folder"),
+        TemporaryDirectory(prefix="cartnet-backup-") as folder,
+        ShopCopy(topology, Path(folder)) as shop,
+    ):
+        inventory = load_group(backup, shop, topology.inventory)
+        if warning := describe_missing_from_backup(backup.contents, inventory):
+            warn(warning)
 
 
 def _require_configured(shards: set[str], configuration: Configuration) -> None:

@@ -12,6 +12,7 @@ from cartnet.tools.backup.database import database_destination, open_shop, read_
 from cartnet.tools.backup.file_reader import read_files
 from cartnet.tools.backup.file_writer import file_destination
 from cartnet.tools.backup.pending_orders import rebuild_counters, settle_orders
+from cartnet.tools.backup.picture_references import describe_users, pictures_in_use
 from cartnet.tools.backup.picture_sources import read_pictures, replica_folders
 from cartnet.tools.backup.pipeline import transfer_shop
 
@@ -29,24 +30,54 @@ _STILL_RUNNING: Final = (
 )
 
 
+class _PictureCheck:
+    """Compares the pictures that items use with the pictures that were copied."""
+
+    def __init__(self) -> None:
+        self._users: dict[str, str] = {}
+        self._copied: set[str] = set()
+
+    def record_used(self, shop: ShopCopy) -> None:
+        self._users = pictures_in_use(shop.inventory)
+
+    def record_copied(
+        self, pictures: Iterable[tuple[str, bytes]]
+    ) -> Iterator[tuple[str, bytes]]:
+        """Yield the pictures, and remember their names."""
+        for name, data in pictures:
+            self._copied.add(name)
+            yield name, data
+
+    def warning(self) -> str:
+        """Return a line to append to the summary, or an empty string."""
+        missing = {
+            name: item for name, item in self._users.items() if name not in self._copied
+        }
+        if not missing:
+            return ""
+        return f"\nWarning: the copy lacks pictures {describe_users(missing)}"
+
+
 def into_database(configuration: Configuration, url: str, progress: Progress) -> str:
     """Copy the replicas' files into an empty PostgreSQL database; return a summary.
 
     :raises ToolError: if the copy fails. The database is then unchanged.
     """
+    check = _PictureCheck()
 
     def settle(shop: ShopCopy) -> list[str]:
+        check.record_used(shop)
         progress("resolving pending orders")
         return settle_orders(shop, configuration.shop.terms)
 
     topology = _replica_topology(configuration)
     pictures = read_pictures(configuration, replica_folders(configuration))
     with database_destination(
-        url, topology, progress, "cartnet-copy-", pictures
+        url, topology, progress, "cartnet-copy-", check.record_copied(pictures)
     ) as destination:
         files = find_replica_files(configuration)
         read = partial(read_files, configuration, files, progress)
-        summary = transfer_shop(topology, read, settle, destination)
+        summary = transfer_shop(topology, read, settle, destination) + check.warning()
         return summary + (_STILL_RUNNING if _is_any_locked(files.values()) else "")
 
 
@@ -66,15 +97,23 @@ def into_files(
     with open_shop(url, topology) as database:
         now, is_running = database.now(), database.is_in_use()
 
+    check = _PictureCheck()
+
+    def rebuild(shop: ShopCopy) -> None:
+        check.record_used(shop)
+        rebuild_counters(shop)
+
     def pictures() -> Iterator[tuple[str, bytes]]:
         with open_shop(url, topology) as database:
-            yield from read_pictures(configuration, [database.pictures])
+            yield from check.record_copied(
+                read_pictures(configuration, [database.pictures])
+            )
 
     with file_destination(
         configuration, progress, token_bytes, "copying-", now=now, pictures=pictures()
     ) as destination:
         read = partial(read_database, url, progress)
-        summary = transfer_shop(topology, read, rebuild_counters, destination)
+        summary = transfer_shop(topology, read, rebuild, destination) + check.warning()
     return summary + (_STILL_RUNNING if is_running else "")
 
 

@@ -22,6 +22,7 @@ from cartnet.tools.backup.file_writer import (
     add_empty_group,
     file_destination,
 )
+from cartnet.tools.backup.picture_references import describe_missing_from_backup
 from cartnet.tools.backup.pipeline import Destination, transfer_shop
 from cartnet.tools.backup.reconcile import after_restore
 from cartnet.tools.backup.working_copy import tables_of
@@ -83,13 +84,15 @@ def restore(
 
         def reconcile(shop: ShopCopy) -> list[str]:
             progress("resolving pending orders")
-            return after_restore(
+            notes = after_restore(
                 shop,
                 configuration.shop.terms,
                 now=now,
                 made_at=contents.made_at,
                 feed_name=token_bytes(8).hex(),
             )
+            missing = describe_missing_from_backup(contents, shop.inventory)
+            return [*notes, f"Warning: {missing}"] if missing else notes
 
         read = partial(_read_backup, backup, now, progress)
         pictures = backup.pictures() if with_pictures else ()

@@ -8,6 +8,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
 from cartnet.config.configuration import Configuration
+from cartnet.ops.backups.format import MISSING_PICTURES
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
 from cartnet.tools.backup.archive import open_backup
@@ -53,7 +54,10 @@ def verify(
     with TemporaryDirectory(prefix="cartnet-verify-") as folder:
         trial = Configuration(_topology(contents), data=Path(folder))
         report = restore(trial, path, progress, token_bytes, now, with_pictures=False)
-    summary = report.partition("\n")[0]
+    summary, *notes = report.splitlines()
+    for note in notes:
+        if note.startswith(f"Warning: {MISSING_PICTURES}"):
+            warn(note.removeprefix("Warning: "))
     made_at = datetime.fromtimestamp(contents.made_at, UTC)
     return [
         f"{path} can be restored: {summary},"

@@ -1,4 +1,4 @@
-"""Backups that share a folder of pictures."""
+"""Pictures in backups: shared ones, and missing ones."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ import pytest
 
 from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
+from cartnet.shop.catalogue.commands import ImportItems, StagedItem, StageItems
 from cartnet.tools.backup import archive, backup
 from cartnet.tools.backup.picture_sources import replica_folders
 from cartnet.tools.backup.restore import restore
@@ -49,6 +50,8 @@ def test_shared_pictures(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Non
 
     assert shared.file(names[0]).stat().st_ino == first_copy
     assert "3 uploaded pictures" in verify(file, quiet, quiet, os.urandom, NOW)[0]
+    with archive.open_backup(file) as opened:
+        assert opened.contents.format == 2, "release 0.5.0 must refuse it"
     assert restore_into("all")[1] == set(names)
 
     shared.file(names[2]).unlink()
@@ -60,3 +63,42 @@ def test_shared_pictures(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Non
     shutil.rmtree(shared.path)
     with pytest.raises(ToolError, match="copy that folder too"):
         restore_into("none")
+
+
+def test_missing_picture_is_reported(tmp_path: Path) -> None:
+    shop = Configuration(topology(), data=tmp_path / "here")
+    shop.data.mkdir()
+    files = ClusterFiles(shop.data)
+    kept, lost = add_pictured_items(files, shop)
+    files.close()
+    file, warnings = tmp_path / "shop.backup", list[str]()
+
+    backup.run(shop, file, quiet, warnings.append, credentials=True, files=True)
+    verify(file, quiet, warnings.append, os.urandom, NOW)
+    target = Configuration(topology(), data=tmp_path / "there")
+    report = restore(target, file, quiet, os.urandom, NOW)
+
+    expected = f"the backup lacks pictures that items use, 1 in all: {lost} (item b)"
+    assert warnings == [expected, expected]
+    assert f"Warning: {expected}\n" in report
+    with archive.open_backup(file) as opened:
+        contents = opened.contents
+    assert (contents.pictures, contents.missing_pictures) == ((kept,), (lost,))
+    assert contents.format == 1, "release 0.5.0 can read it"
+
+
+def add_pictured_items(files: ClusterFiles, shop: Configuration) -> tuple[str, str]:
+    """Add the items a and b, and return their pictures. Only a's is stored."""
+    kept, lost = name_of(small(0)), name_of(small(1))
+    items = (
+        StagedItem("a", "A", 1, 1, picture=kept),
+        StagedItem("b", "B", 1, 1, picture=lost),
+    )
+    files.shut_out_older_releases()
+    inventory = files.groups["it"]
+    inventory.propose(StageItems(None, None, "pictured", 0, items))
+    inventory.propose(
+        ImportItems(None, None, "pictured", parts=1, replace=False, check=False)
+    )
+    replica_folders(shop)[0].write(kept, small(0))
+    return kept, lost
