@@ -47,7 +47,7 @@ def test_page_asks_before_using_another_currency(
         expect(page.get_by_role("row", name="Wax")).to_contain_text("Hidden")
         expect(page.get_by_role("row", name="Ink")).not_to_contain_text("Hidden")
         assert violations(page) == []
-        page.get_by_role("button", name="Import 2 products").click()
+        page.get_by_role("button", name="Import 2 items").click()
         expect(page.get_by_role("link", name="View products")).to_be_visible()
     assert euro_shop.price("page-ink") == 900
 
@@ -90,6 +90,6 @@ def test_page_asks_whether_prices_are_in_cents(
         answer.click()
 
         expect(page.get_by_role("row", name="Thing")).to_contain_text("50.00")
-        page.get_by_role("button", name="Import 2 products").click()
+        page.get_by_role("button", name="Import 2 items").click()
         expect(page.get_by_role("link", name="View products")).to_be_visible()
     assert (euro_shop.price("x1"), euro_shop.price("x2")) == (5000, 7000)

@@ -107,12 +107,12 @@ def test_stock_of_an_import(browsers: Browsers, shop: ShopHelper) -> None:
     )
     field = page.get_by_label("Stock for new products")
     enter(field, "2,5")
-    page.get_by_role("button", name="Import 1 product").click()
+    page.get_by_role("button", name="Import 1 item").click()
     expect(field).to_be_focused()
     expect(field).to_have_accessible_description(re.compile("whole number"))
     enter(field, "1.000")
     expect(field).to_have_value("1000")
-    page.get_by_role("button", name="Import 1 product").click()
+    page.get_by_role("button", name="Import 1 item").click()
     expect(page.get_by_role("link", name="View products")).to_be_visible()
     assert shop.stock("pin") == 1000
 

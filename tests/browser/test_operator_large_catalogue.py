@@ -59,8 +59,8 @@ def large_shop(
             with open_browsers(chromium, cluster) as browsers:
                 page = open_page(browsers, shop, "import")
                 choose_files(page, {"products.csv": sheet()})
-                page.get_by_role("button", name="Import 4,210 products").click()
-                expect(page.get_by_text("4,210 products imported.")).to_be_visible()
+                page.get_by_role("button", name="Import 4,210 items").click()
+                expect(page.get_by_text("4,210 items imported.")).to_be_visible()
             eventually(
                 lambda: operator.call("get_stock_summary")["items"] == COUNT,
                 "the search index has the imported items",
@@ -182,7 +182,7 @@ def test_import_shows_progress_and_survives_a_broken_connection(
     """A response that ends without a result is no success, and a retry is safe."""
     page = open_page(large_browsers, large_shop, "import")
     choose_files(page, {"one.csv": b"id,stock\np4200,49"})
-    button = page.get_by_role("button", name="Import 1 product")
+    button = page.get_by_role("button", name="Import 1 item")
     expect(button).to_be_visible()
     # The progress is on the page only briefly, so record every state of it.
     shown = page.evaluate_handle("""() => {
@@ -205,7 +205,7 @@ def test_import_shows_progress_and_survives_a_broken_connection(
     expect(button).to_be_focused()
     assert violations(page) == []
     button.click()
-    expect(page.get_by_text("1 product imported.")).to_be_visible()
+    expect(page.get_by_text("1 item imported.")).to_be_visible()
     first, second = (each for each in requests if each.method == "POST")
     assert first.headers["idempotency-key"] == second.headers["idempotency-key"]
     assert stored(large_shop, "p4200")["stock"] == 49

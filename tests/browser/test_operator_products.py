@@ -297,7 +297,7 @@ def test_import_export_and_reset(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.get_by_text("Used if the file gives no stock.")).to_be_visible()
     assert violations(page) == []
     assert shop.price("A")
-    page.get_by_role("button", name="Import 3 products").click()
+    page.get_by_role("button", name="Import 3 items").click()
     page.get_by_role("link", name="View products").click()
     expect(page.get_by_text("2 variants, 7 in stock")).to_be_visible()
     expect(page.get_by_text("3 products", exact=True)).to_be_visible()
@@ -338,7 +338,7 @@ def test_repeated_import(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.get_by_text("Pictures will be loaded from")).to_contain_text(
         "cdn.old.example"
     )
-    page.get_by_role("button", name="Import 2 products").click()
+    page.get_by_role("button", name="Import 2 items").click()
     expect(page.get_by_role("link", name="View products")).to_be_visible()
     shop.operator.call("update_inventory", {"item": "BOWL", "quantity_change": -2})
 
@@ -353,7 +353,7 @@ def test_repeated_import(browsers: Browsers, shop: ShopHelper) -> None:
     page.get_by_label("Keep current stock").check()
     expect(page.get_by_text("Your products already match this file.")).to_be_visible()
     page.get_by_label("Keep current stock").uncheck()
-    page.get_by_role("button", name="Import 1 product").click()
+    page.get_by_role("button", name="Import 1 item").click()
     expect(page.get_by_role("link", name="View products")).to_be_visible()
     assert shop.stock("BOWL") == 7
 

@@ -187,9 +187,7 @@ export class ImportPage {
         class: "button primary block",
         onclick: () => this.#import(),
       },
-      count || !removed
-        ? `Import ${plural(count, "product")}`
-        : `Remove ${plural(removed, "product")}`,
+      count || !removed ? `Import ${plural(count, "item")}` : `Remove ${plural(removed, "item")}`,
     );
     setChildren(
       this.report,
@@ -265,7 +263,7 @@ export class ImportPage {
       h("label", { class: "check" }, replace, "Remove products that are not in the file"),
       removed > 0 &&
         (replace.checked
-          ? h("p", { class: "field-error" }, `${plural(removed, "product")} will be removed.`)
+          ? h("p", { class: "field-error" }, `${plural(removed, "item")} will be removed.`)
           : h(
               "p",
               { class: "hint" },
@@ -330,7 +328,7 @@ export class ImportPage {
         "section",
         { class: "card empty", "aria-label": "Imported" },
         icon("check"),
-        h("h2", {}, `${plural(added + changed, "product")} imported.`),
+        h("h2", {}, `${plural(added + changed, "item")} imported.`),
         h("p", {}, parts.filter(Boolean).join(", ")),
         added + changed + removed >= LARGE_IMPORT &&
           h(
@@ -352,6 +350,6 @@ export class ImportPage {
       ),
     );
     if (this.element.isConnected) viewLink.focus();
-    else toast(`${plural(added + changed, "product")} imported.`);
+    else toast(`${plural(added + changed, "item")} imported.`);
   }
 }

@@ -185,7 +185,7 @@ export function itemsTable({ items, added, changed }) {
         }),
       ),
     ),
-    more > 0 && h("p", { class: "card-pad muted small" }, `and ${plural(more, "more product")}`),
+    more > 0 && h("p", { class: "card-pad muted small" }, `and ${plural(more, "more item")}`),
   );
 }
 
