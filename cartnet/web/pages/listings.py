@@ -46,7 +46,7 @@ async def category_page(visit: Visit, levels: Sequence[str]) -> Page:
         raise _no_such_category()
     filters = _filters(visit.query, "name")
     found = await _find(visit, filters, category=category)
-    if category and not found.items:
+    if category and found is not None and not found.items:
         # The filters may be what hides the products.
         everything = await visit.catalogue.read(
             DisplayItems, "find_items", category=category, limit=1
@@ -145,26 +145,34 @@ def _filters(query: Mapping[str, str], default_sort: str) -> dict[str, str]:
 
 async def _find(
     visit: Visit, filters: Mapping[str, str], **selection: str | None
-) -> DisplayItems:
-    return await visit.catalogue.read(
-        DisplayItems,
-        "find_items",
-        **selection,
-        sort=filters.get("sort"),
-        in_stock="in_stock" in filters or None,
-        after=visit.query.get("after") or None,
-        limit=PRODUCTS_PER_PAGE,
-    )
+) -> DisplayItems | None:
+    """Return a page of products, or None if the search takes too much work."""
+    try:
+        return await visit.catalogue.read(
+            DisplayItems,
+            "find_items",
+            **selection,
+            sort=filters.get("sort"),
+            in_stock="in_stock" in filters or None,
+            after=visit.query.get("after") or None,
+            limit=PRODUCTS_PER_PAGE,
+        )
+    except ApiError as error:
+        if error.code != "too_large":
+            raise
+        return None
 
 
 def _listing_values(
     visit: Visit,
     path: str,
     filters: Mapping[str, str],
-    found: DisplayItems,
+    found: DisplayItems | None,
     text: str = "",
 ) -> dict[str, object]:
+    is_refused, found = found is None, found or DisplayItems([])
     return {
+        "is_refused": is_refused,
         "path": path,
         "text": text,
         "text_length_max": SEARCH_CHARACTERS_MAX,

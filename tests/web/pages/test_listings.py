@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from cartnet.shop.search import finder
+from cartnet.shop.search.schema import too_much_work
 from cartnet.web.pages.listings import CATEGORY_LINKS_MAX, PRODUCTS_PER_PAGE
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import ORIGIN, PICTURES, PagesTestCase
@@ -87,6 +89,19 @@ class ListingTests(PagesTestCase):
         self.assertEqual((page.meta["robots"], page.canonical), ("noindex", None))
         self.assertEqual(self.page("/search?q=zz").texts("h2"), ["No products found"])
         self.assertNotIn("robots", self.page("/").meta)
+
+    def test_search_that_takes_too_long(self) -> None:
+        """The page reports neither an outage nor that there are no such products."""
+
+        def refuse(*_: object, **__: object) -> None:
+            raise too_much_work()
+
+        self.patch(finder, "find", refuse)
+
+        page = self.page("/search?q=cottonic")
+
+        self.assertEqual(page.texts("h2"), ["This search takes too long"])
+        self.assertNotIn("0 products", page.texts("p"))
 
     def test_nested_categories(self) -> None:
         """A category links to its children, or else to its siblings, and upwards."""
