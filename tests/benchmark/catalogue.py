@@ -27,7 +27,15 @@ from tests.benchmark import load, processes
 from tests.benchmark.events import status
 from tests.benchmark.figures import Figure, Table
 from tests.benchmark.load import Connection, Timing, quantile
-from tests.benchmark.shop import HERE, Shop, pids, port, requests, start_console
+from tests.benchmark.shop import (
+    HERE,
+    Shop,
+    pids,
+    port,
+    requests,
+    start_console,
+    wait_until_settled,
+)
 from tests.benchmark.work import Sizes, Work
 from tests.system.clusters import ProcessCluster
 from tests.system.line_clients import ErrorResponse
@@ -83,6 +91,17 @@ def is_searchable(operator: Any, count: int) -> bool:
     with suppress(ErrorResponse):
         return bool(operator.call("get_stock_summary")["items"] == count)
     return False
+
+
+def wait_until_calm(cluster: ProcessCluster) -> None:
+    wait_for(lambda: processes.cores(pids(cluster), 1) < processes.CALM_CORES)
+
+
+def start_and_settle(cluster: ProcessCluster) -> None:
+    """Start the replicas, and wait until they have checked their tables and indexes."""
+    cluster.start_each()
+    wait_until_settled(cluster)
+    wait_until_calm(cluster)
 
 
 def peak_memory(cluster: ProcessCluster) -> Iterator[Figure]:
@@ -193,17 +212,15 @@ def main() -> None:
             shop.sizes = replace(SIZES, items=count)
             cluster = stack.enter_context(shop.copied())
             shops.append((shop, cluster))
-            shop.start()
+            start_and_settle(cluster)
             start_console(cluster)
             table.add("import", shop.name, measure_import(shop, cluster))
+            wait_until_calm(cluster)
             table.add("import", shop.name, peak_memory(cluster))
             cluster.stop()
         for turn, (shop, cluster) in itertools.product(range(options.repeats), shops):
-            shop.start()
+            start_and_settle(cluster)
             console = start_console(cluster)
-            with cluster.operator() as operator:
-                wait_for(lambda: is_searchable(operator, shop.sizes.items))  # noqa: B023
-            processes.wait_until_calm(pids(cluster))
             table.add("use", shop.name, measure_pages(console, turn))
             table.add("use", shop.name, measure_loads(shop, cluster, timing))
             table.add("use", shop.name, peak_memory(cluster))
