@@ -190,7 +190,12 @@ class ItemTracker:
     def _start_workers(self) -> None:
         self._timer = None
         for _ in range(FETCHES_IN_FLIGHT_MAX):
-            if self._workers == FETCHES_IN_FLIGHT_MAX or not self._next_batch():
+            # A request costs more than its items, so only a full batch gets another.
+            needed = ITEMS_PER_MESSAGE if self._workers else 1
+            if (
+                self._workers == FETCHES_IN_FLIGHT_MAX
+                or len(self._next_batch()) < needed
+            ):
                 return
             Deferred.fromCoroutine(self._work())
 
