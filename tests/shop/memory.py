@@ -287,7 +287,9 @@ class MemoryLog:
                 return fail(ApiError("unavailable", "no majority"))
             if not self.is_leader:
                 return fail(self.memory.not_leader_error())
-        return execute(query, Tables(self.cursor))
+        tables = Tables(self.cursor)
+        tables.notes = dict(self._tables.notes)  # A read from the cache sees them too.
+        return execute(query, tables)
 
     def catch_up(self) -> CommandResult | None:
         """Apply all committed entries, and return the last one's result."""

@@ -87,6 +87,8 @@ class Tables:
         """
         layout, known = LAYOUTS[kind], self._cache[kind]
         missing = [key for key in keys if key not in known]
+        if not missing:
+            return
         *shared, last = layout.table.key
         for start in range(0, len(missing), _LOAD_KEYS_MAX):
             chunk = missing[start : start + _LOAD_KEYS_MAX]

@@ -308,16 +308,16 @@ def write(tables: Tables, old: ItemRow | None, new: ItemRow) -> None:
     :param old: The row that :func:`cartnet.shop.catalogue.view.get` returned.
     """
     size.record_change(tables, old, new)
-    _write(tables, new)
+    _write(tables, new, only_stock=False)
 
 
-def _write(tables: Tables, item: ItemRow) -> None:
+def _write(tables: Tables, item: ItemRow, *, only_stock: bool = True) -> None:
     if (catalogue := view.merge_pending(tables, item.item)) is not None:
         # The new row includes the import's changes, so the merge must skip it.
         set_description(tables, item.item, view.description(tables, item.item))
         tables.put(ImportedItemRow(catalogue.number, item.item))
     tables.put(item)
-    view.note_change(tables, item)
+    view.note_change(tables, item, only_stock=only_stock)
 
 
 def _existing_row(tables: Tables, item: str) -> ItemRow:

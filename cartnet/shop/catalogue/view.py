@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
     from cartnet.replication.objects.tables import Tables
 
-RECENT_CHANGES_MAX: Final = 512
+RECENT_CHANGES_MAX: Final = 8_192
 """The most changed items that a replica remembers for its feeds. Older changes are read
 from the table.
 """
@@ -36,6 +36,9 @@ _RECENT: Final = "recent items"
 """The key under which recent changes are cached: a revision, and the items changed
 since that revision, by id.
 """
+
+_EDITED_AT: Final = "items edited at"
+"""The key under which a revision is cached, after which only stock has changed."""
 
 decode_change = msgspec.json.Decoder(StagedItem).decode
 
@@ -177,8 +180,16 @@ def changed_since(tables: Tables, after: int, limit: int) -> list[ItemRow] | Non
     return None if len(changed) > limit else changed
 
 
-def note_change(tables: Tables, item: ItemRow) -> None:
+def has_only_stock_changed(tables: Tables, after: int) -> bool:
+    """Return whether only stock is known to have changed after a revision."""
+    edited_at: int | None = tables.notes.get(_EDITED_AT)
+    return edited_at is not None and max(edited_at, reloaded_at(tables)) <= after
+
+
+def note_change(tables: Tables, item: ItemRow, *, only_stock: bool) -> None:
     """Remember a stored change, so that feeds need not read the table."""
+    if not only_stock or _EDITED_AT not in tables.notes:
+        tables.note(_EDITED_AT, item.revision)
     if tables.notes.get(ItemRow) != item.revision:
         tables.note(ItemRow, item.revision)
     recent = tables.notes.get(_RECENT)

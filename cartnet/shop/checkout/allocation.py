@@ -190,9 +190,11 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
     """Decide a new order without changing anything. Stock is checked first."""
     found: list[tuple[ItemRow, int]] = []
     shortages: list[Shortage] = []
+    present = view.get_many(tables, [line.item for line in command.lines])
+    items = {item.item: item for item in present}
     for line in command.lines:
-        item = view.get(tables, line.item)
-        stock = 0 if item is None or item.removed or item.hidden else item.stock
+        item = items.get(line.item)
+        stock = 0 if item is None or item.hidden else item.stock
         if item is None or stock < line.quantity:
             shortages.append(Shortage(line.item, line.quantity, stock))
         else:

@@ -61,12 +61,13 @@ class _Step(msgspec.Struct):
     :ivar state: The index's state after the step, apart from its totals.
     :ivar changed: The changed items, by id; None for a removed one.
     :ivar page: During a pass, the next items after ``state.pass_after``.
+    :ivar descriptions: Those of all these items; None if only their stock has changed.
     """
 
     state: State
     changed: dict[str, Item | None]
     page: list[Item]
-    descriptions: dict[str, str]
+    descriptions: dict[str, str] | None
 
 
 class Indexer:
@@ -276,11 +277,15 @@ def _read_step(before: State, needs_pass: bool, tables: Tables) -> _Step:
     changed, page = changed or [], []
     if state.pass_after is not None:
         page = view.page(tables, state.pass_after, INDEX_PAGE_ITEMS_MAX)
+    descriptions = None
+    is_in_pass = state.pass_after is not None
+    if is_in_pass or not view.has_only_stock_changed(tables, before.revision):
+        descriptions = view.descriptions(tables, [r.item for r in (*changed, *page)])
     return _Step(
         state,
         {row.item: None if row.removed else to_response(row) for row in changed},
         [to_response(row) for row in page],
-        view.descriptions(tables, [row.item for row in (*changed, *page)]),
+        descriptions,
     )
 
 

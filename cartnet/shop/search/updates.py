@@ -76,6 +76,11 @@ def group_key(group: str) -> str:
     return f"g{group}"
 
 
+def _availability(item: Item) -> int:
+    in_stock = Availability.HIDDEN if item.hidden else Availability.IN_STOCK
+    return in_stock + (item.stock <= 0)
+
+
 def _entry(item: Item, description: str) -> _Entry:
     title = fold(f"{item.name} {item.group or ''}")
     category = category_path(item.category or "")
@@ -86,9 +91,8 @@ def _entry(item: Item, description: str) -> _Entry:
         category,
         description[:SEARCHED_DESCRIPTION_CHARACTERS_MAX],
     )
-    availability = Availability.HIDDEN if item.hidden else Availability.IN_STOCK
     return _Entry(
-        availability + (item.stock <= 0),
+        _availability(item),
         item.price,
         item.stock,
         int(item.track_stock),
@@ -105,9 +109,12 @@ def update(
     sql: Sql,
     state: State,
     items: Mapping[str, Item | None],
-    descriptions: Mapping[str, str],
+    descriptions: Mapping[str, str] | None,
 ) -> None:
-    """Store items, delete those that map to None, and update ``state``'s totals."""
+    """Store items, delete those that map to None, and update ``state``'s totals.
+
+    :param descriptions: None if only the items' stock has changed.
+    """
     changes = _compare(sql, items, descriptions)
     if not changes:
         return
@@ -148,7 +155,7 @@ def _product_keys(changes: Iterable[_Change]) -> list[str]:
 
 
 def _compare(
-    sql: Sql, items: Mapping[str, Item | None], descriptions: Mapping[str, str]
+    sql: Sql, items: Mapping[str, Item | None], descriptions: Mapping[str, str] | None
 ) -> list[_Change]:
     rows = sql.rows(
         "SELECT i.id, i.number, i.availability, i.price, i.stock, i.tracked,"
@@ -162,7 +169,14 @@ def _compare(
     changes = []
     for item_id, item in items.items():
         number, old = stored.get(item_id, (0, None))
-        new = None if item is None else _entry(item, descriptions.get(item_id, ""))
+        if item is None:
+            new = None
+        elif descriptions is not None:
+            new = _entry(item, descriptions.get(item_id, ""))
+        else:
+            new = old and old._replace(
+                availability=_availability(item), stock=item.stock
+            )
         if new != old:
             changes.append(_Change(item_id, number, old, new))
     return changes

@@ -14,9 +14,9 @@ from tests.simulator.mutants.mutant import Replace, mutant
 
 @mutant("M150", "a write during a merge leaves no marker, so the merge undoes it")
 def _(replace: Replace) -> None:
-    def write(tables: Any, item: ItemRow) -> None:
+    def write(tables: Any, item: ItemRow, *, only_stock: bool = True) -> None:
         tables.put(item)
-        view.note_change(tables, item)
+        view.note_change(tables, item, only_stock=only_stock)
 
     replace(rules, "_write", write)
 
