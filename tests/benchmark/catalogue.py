@@ -1,8 +1,8 @@
 """Compare catalogues of several sizes: ``python -m tests.benchmark.catalogue``.
 
 Each catalogue is imported into a running shop while a customer places orders. The shops
-are then started and measured in turn. Customers choose among all items with equal
-probability, which is the worst case for every cache.
+are then started and measured in turn. Customers first buy 1,000 popular items. Then
+they choose among all items with equal probability, which is the worst case for caches.
 """
 
 from __future__ import annotations
@@ -43,8 +43,8 @@ from tests.system.line_clients import ErrorResponse
 SIZES: Final = Sizes(users=10_000, items=1_000, lines=5, rows=0)
 SEARCHES: Final = 300
 LOADS: Final = {
-    "adds, 64 connections": Work("add", 64, balancer=True),
-    "whole orders, 32 connections": Work("order", 32, balancer=True),
+    "adds": Work("add", 64, balancer=True),
+    "orders": Work("order", 32, balancer=True),
 }
 
 _SYLLABLES: Final = [c + v for c in "bdfgklmnprstvz" for v in "aeiou"]
@@ -183,11 +183,13 @@ def measure_pages(console: int, seed: int) -> Iterator[Figure]:
 def measure_loads(
     shop: Shop, cluster: ProcessCluster, timing: Timing
 ) -> Iterator[Figure]:
-    for title, work in LOADS.items():
-        with shop.clients(port(cluster, "lb0"), work, timing) as clients:
-            yield Figure(
-                f"{title}, a second", clients.run(timing.seconds).rate, "0.8 x"
-            )
+    all_items = shop.sizes
+    for choice, sizes in (("popular", SIZES), ("any", all_items)):
+        shop.sizes = sizes
+        for name, work in LOADS.items():
+            with shop.clients(port(cluster, "lb0"), work, timing) as clients:
+                rate = clients.run(timing.seconds).rate
+            yield Figure(f"{name} a second, {choice} items", rate, "0.8 x")
 
 
 def main() -> None:
