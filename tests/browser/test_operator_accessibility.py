@@ -71,6 +71,8 @@ def test_every_view_is_accessible(
     for view in PAGES[place]:
         page.goto(f"/operator#{view}")
         wait_until_loaded(page)
+        if view == "charts":  # The stock is only fetched once this view is open.
+            expect(page.get_by_role("slider", name="Stock:")).to_be_visible()
         page.evaluate(CLEAR_MARKS)
         page.locator(".skip").focus()
         while page.evaluate(MARK_FOCUSED):
