@@ -294,7 +294,7 @@ def _parameter(
     return {
         "name": name,
         "in": place,
-        "required": place == "path",
+        "required": place == "path" or argument in fields.get("required", ()),
         "schema": {"type": "string", **schema},
     }
 
