@@ -174,9 +174,13 @@ class CardClient(ClientThread):
         assert charged, "no order was paid"
         for order in paid:
             refunded = sum(each["amount"] for each in order.get("refunds", ()))
-            assert refunded == self._account.refunded(order["payment"]["reference"]), (
-                order
-            )
+            sent = self._account.refunded(order["payment"]["reference"])
+            steps = [change["what"] for change in order["changes"]]
+            if steps[:2] == ["cancelled", "paid"]:
+                # Stripe was down during the cancellation, so staff must refund this.
+                assert (order["payment"]["refund"], sent) == ("due", 0), order
+            else:
+                assert refunded == sent, order
             assert order["status"] == "placed" or refunded == order["total"], order
 
     def _verify_stock_and_code(self, orders: Sequence[dict[str, Any]]) -> None:
