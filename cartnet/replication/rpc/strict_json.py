@@ -1,8 +1,7 @@
 """A strict JSON parser (RFC 8259) that limits size and depth and names each fault.
 
-This is the slow path, for the few lines that typed decoding rejects or cannot vouch
-for. After a fault the rest stays readable, so the error reply can carry the request's
-id.
+It reads HTTP bodies, and the few lines that typed decoding rejects or cannot vouch for.
+After a fault the rest stays readable, so the error reply can carry the request's id.
 """
 
 from __future__ import annotations
@@ -10,9 +9,10 @@ from __future__ import annotations
 import json
 import re
 from collections import Counter
+from contextlib import suppress
 from dataclasses import dataclass, field
 from math import isfinite
-from typing import Any, Final, NoReturn
+from typing import Annotated, Any, Final, NoReturn
 
 import msgspec
 
@@ -38,6 +38,10 @@ class _IdOnly(msgspec.Struct):
 
 
 _decode_id = msgspec.json.Decoder(_IdOnly).decode
+
+_FLAT_BYTES_MAX: Final = 512
+_Integer = Annotated[int, msgspec.Meta(ge=-INTEGER_MAX, le=INTEGER_MAX)]
+_decode_flat = msgspec.json.Decoder(dict[str, str | _Integer | bool | None]).decode
 
 
 class NotJson(ValueError):
@@ -96,6 +100,12 @@ def parse_strictly(line: bytes) -> ParsedJson:
 
     :raises NotJson: the bytes are not JSON. The message gives the reason.
     """
+    if len(line) <= _FLAT_BYTES_MAX and BACKSLASH not in line:
+        # Most HTTP bodies are small, flat objects. If such an object has one colon per
+        # key, then no key is repeated.
+        with suppress(msgspec.MsgspecError, UnicodeDecodeError):
+            if len(flat := _decode_flat(line)) == line.count(COLON):
+                return ParsedJson(flat)
     try:
         text = line.decode()
     except UnicodeDecodeError as error:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import tempfile
+from functools import cached_property, lru_cache
 from http import HTTPStatus
 from io import BytesIO
 from typing import TYPE_CHECKING, Any, Final, Protocol
@@ -18,11 +19,12 @@ from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import HTTP_BODY_BYTES_MAX
 from cartnet.web.http.errors import body_of, status_of
-from cartnet.web.http.responses import SECURITY_HEADERS, headers_for, raw_error_response
+from cartnet.web.http.responses import encode_headers, headers_for, raw_error_response
 from cartnet.web.monitoring.metrics import OTHER
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IAddress, IDelayedCall
+    from twisted.web.http_headers import Headers
     from twisted.web.resource import IResource
 
     from cartnet.web.http.proxies import TrustedProxies
@@ -222,10 +224,7 @@ class HttpRequest(server.Request):
         hosts = self.requestHeaders.getRawHeaders(b"Host") or []
         if len(hosts) > 1 or (not hosts and self.clientproto == b"HTTP/1.1"):
             return "a request must have exactly one Host header"
-        try:
-            for host in hosts:
-                host.decode("ascii").encode("idna")
-        except UnicodeError:
+        if hosts and not _is_host_name(hosts[0]):
             return "the Host header is not a valid host name"
         if not _METHOD.fullmatch(self.method):
             return "the request method is invalid"
@@ -235,8 +234,7 @@ class HttpRequest(server.Request):
 
     @override
     def render(self, resrc: IResource) -> None:
-        # Twisted has overwritten the Server header by now.
-        self.setHeader("Server", SECURITY_HEADERS["Server"])
+        self.responseHeaders.removeHeader(b"Server")  # It names Twisted's version.
         super().render(resrc)
 
     @override
@@ -249,6 +247,15 @@ class HttpRequest(server.Request):
         self.write(body)
         self.finish()
         return reason
+
+
+@lru_cache(16)
+def _is_host_name(host: bytes) -> bool:
+    try:
+        host.decode("ascii").encode("idna")
+    except UnicodeError:
+        return False
+    return True
 
 
 def _cannot_store(error: OSError) -> ApiError:
@@ -272,6 +279,29 @@ class HttpChannel(http.HTTPChannel):
         self._body_paused = False
         self._line = b""
         self._timer: IDelayedCall | None = None
+        self._received_count = 0
+
+    # --- The transport's properties, which every request asks for several times ---
+
+    @cached_property
+    def _addresses(self) -> tuple[IAddress, IAddress]:
+        return super().getHost(), super().getPeer()
+
+    @cached_property
+    def _is_encrypted(self) -> bool:
+        return bool(super().isSecure())
+
+    @override
+    def getHost(self) -> IAddress:
+        return self._addresses[0]
+
+    @override
+    def getPeer(self) -> IAddress:
+        return self._addresses[1]
+
+    @override
+    def isSecure(self) -> bool:
+        return self._is_encrypted
 
     # --- Input ---
 
@@ -299,15 +329,16 @@ class HttpChannel(http.HTTPChannel):
     def dataReceived(self, data: bytes) -> None:
         if self._rejected:
             return
-        if self._timer is None and not self._handlingRequest:
-            if data.startswith(_TLS):
-                problem = (
-                    "this port does not use TLS: connect with http://, not https://"
-                )
-                self.reject(ApiError("bad_request", problem))
-                return
-            self._set_timer(HTTP_REQUEST_SECONDS_MAX)
+        is_new_request = self._timer is None and not self._handlingRequest
+        if is_new_request and data.startswith(_TLS):
+            problem = "this port does not use TLS: connect with http://, not https://"
+            self.reject(ApiError("bad_request", problem))
+            return
+        count = self._received_count
         super().dataReceived(data)
+        # Most requests arrive in one piece, and need no timer.
+        if is_new_request and count == self._received_count and self._timer is None:
+            self._set_timer(HTTP_REQUEST_SECONDS_MAX)
 
     @override
     def lineReceived(self, line: bytes) -> None:
@@ -323,8 +354,19 @@ class HttpChannel(http.HTTPChannel):
     @override
     def allContentReceived(self) -> None:
         if not self._rejected:
+            self._received_count += 1
             self._set_timer(None)
             super().allContentReceived()
+
+    # --- Output ---
+
+    @override
+    def writeHeaders(
+        self, version: bytes, code: bytes, reason: bytes, headers: Headers
+    ) -> None:
+        self.write(
+            b"%s %s %s\r\n%s\r\n" % (version, code, reason, encode_headers(headers))
+        )
 
     # --- Invalid requests ---
 

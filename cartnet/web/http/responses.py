@@ -12,6 +12,8 @@ from cartnet.web.http.errors import body_of, headers_of, status_of
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
+    from twisted.web.http_headers import Headers
+
     from cartnet.base.errors import ApiError
 
 SECURITY_HEADERS: Final = {
@@ -30,6 +32,10 @@ SECURITY_HEADERS: Final = {
     "Cross-Origin-Resource-Policy": "same-origin",
     "Permissions-Policy": "camera=(), geolocation=(), microphone=(), payment=()",
 }
+_SECURITY_LINES: Final = {
+    name.encode(): f"{name}: {value}\r\n".encode()
+    for name, value in SECURITY_HEADERS.items()
+}
 REQUEST_ID_BYTES: Final = 8
 STRICT_TRANSPORT: Final = "max-age=31536000"
 
@@ -40,11 +46,19 @@ def new_request_id(token_bytes: Callable[[int], bytes]) -> str:
 
 
 def headers_for(request_id: str, *, secure: bool) -> dict[str, str]:
-    """Return the headers that every response carries."""
-    headers = {**SECURITY_HEADERS, "X-Request-Id": request_id}
+    """Return the headers that depend on the request, but not on its handler."""
+    headers = {"X-Request-Id": request_id}
     if secure:
         headers["Strict-Transport-Security"] = STRICT_TRANSPORT
     return headers
+
+
+def encode_headers(headers: Headers) -> bytes:
+    """Serialise a response's headers, and each security header that they lack."""
+    lines = _SECURITY_LINES.copy()
+    for name, values in headers.getAllRawHeaders():
+        lines[name] = b"".join([b"%s: %s\r\n" % (name, value) for value in values])
+    return b"".join(lines.values())
 
 
 def raw_error_response(error: ApiError, request_id: str, *, secure: bool) -> bytes:
@@ -52,6 +66,7 @@ def raw_error_response(error: ApiError, request_id: str, *, secure: bool) -> byt
     body = body_of(error, request_id)
     status = HTTPStatus(status_of(error))
     headers = {
+        **SECURITY_HEADERS,
         **headers_for(request_id, secure=secure),
         **headers_of(error),
         "Date": http.datetimeToString().decode(),

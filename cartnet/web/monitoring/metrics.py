@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
-from typing import TYPE_CHECKING, Final, get_args
+from collections.abc import Callable, Collection, Iterable
+from functools import cache
+from typing import TYPE_CHECKING, Any, Final, get_args
 
 from prometheus_client import (
     CollectorRegistry,
@@ -79,20 +80,24 @@ class ConsoleMetrics:
             registry=registry,
         )
         self._counted_elections: Collection[int] = ()
+        # Looking up a metric's labels takes longer than recording a value.
+        self._labelled: Callable[..., Any] = cache(
+            lambda metric, *labels: metric.labels(*labels)
+        )
 
     def record_request(
         self, route: str, method: str, status: int, seconds: float
     ) -> None:
         """Record a finished HTTP request. ``route`` is its path pattern."""
         method = method if method in _METHODS else OTHER
-        self._requests.labels(route, method, str(status)).inc()
-        self._request_seconds.labels(route, method).observe(seconds)
+        self._labelled(self._requests, route, method, status).inc()
+        self._labelled(self._request_seconds, route, method).observe(seconds)
 
     def record_call(self, call: str, seconds: float, code: Code | None) -> None:
         """Record a finished call. ``code`` is None if it succeeded."""
         label = call if call in CALLS or call in CONSOLE_CALLS else OTHER
-        self._calls.labels(label, code or "ok").inc()
-        self._call_seconds.labels(label).observe(seconds)
+        self._labelled(self._calls, label, code or "ok").inc()
+        self._labelled(self._call_seconds, label).observe(seconds)
 
     def exposition(self, report: ClusterReport) -> bytes:
         """Render all metrics in Prometheus' text format."""
