@@ -5,12 +5,15 @@ from __future__ import annotations
 import re
 from collections.abc import Awaitable, Callable, Mapping
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
-from urllib.parse import unquote
+from urllib.parse import quote, unquote, unquote_to_bytes
 
 import msgspec
 from klein import Klein
 from twisted.internet.defer import Deferred, succeed
 from twisted.python.failure import Failure
+from twisted.web.resource import Resource
+from twisted.web.server import NOT_DONE_YET
+from typing_extensions import override
 from werkzeug.exceptions import HTTPException, MethodNotAllowed
 
 from cartnet.base.errors import ApiError
@@ -76,11 +79,29 @@ _LITERAL_PATH_METHODS: Final = {b"/api/v1/inventory/reset": ("POST",)}
 _Handler: TypeAlias = "Callable[[HttpRequest, Mapping[str, str]], Awaitable[bytes]]"
 
 
-class HttpApp:
-    """Routes HTTP requests to their handlers.
+class _LiteralRoute(Resource):
+    """Serves a route without placeholders, which needs none of Klein's matching."""
 
-    :ivar resource: the resource for Twisted's site to render.
-    """
+    isLeaf = True  # noqa: N815 (Twisted's name)
+
+    def __init__(self, handler: Callable[[HttpRequest], Deferred[bytes]]) -> None:
+        super().__init__()
+        self._handler = handler
+
+    @override
+    def render(self, request: Any) -> int:
+        self._handler(request).addCallback(_finish, request)
+        return NOT_DONE_YET
+
+
+def _finish(body: bytes, request: HttpRequest) -> None:
+    if request.is_connected:
+        request.write(body)
+        request.finish()
+
+
+class HttpApp:
+    """Routes HTTP requests to their handlers."""
 
     def __init__(
         self,
@@ -103,6 +124,7 @@ class HttpApp:
             secure: msgspec.json.encode(document(secure=secure))
             for secure in (False, True)
         }
+        self._literal_routes: dict[tuple[bytes, bytes], IResource] = {}
         self._app = app = Klein()
         app.url_map.merge_slashes = False
         for route in ROUTES:
@@ -142,7 +164,24 @@ class HttpApp:
         self._add_route("GET", "/readyz", monitors.readyz)
         self._add_route("GET", "/metrics", monitors.metrics)
         app.handle_errors(HTTPException)(self._no_route)
-        self.resource: IResource = app.resource()
+        self._klein_resource: IResource = app.resource()
+
+    def resource_for(self, request: HttpRequest) -> IResource:
+        """Return the resource that serves a request."""
+        literal = self._literal_routes.get((request.method, request.path))
+        if literal is not None:
+            return literal
+        # Re-encode the segments, so that Klein does not treat an encoded slash as a
+        # separator or ignore an extra leading slash.
+        path = request.path[1:]
+        if path.startswith(b"/"):
+            path = b"%2F" + path[1:]
+        request.prepath = []
+        request.postpath = [
+            quote(unquote_to_bytes(segment), safe="").encode()
+            for segment in path.split(b"/")
+        ]
+        return self._klein_resource
 
     def when_idle(self) -> Deferred[None]:
         """Return a Deferred that fires when no request is in flight."""
@@ -162,6 +201,9 @@ class HttpApp:
             return self._run_uncancellable(request, handle(request, path_params))
 
         self._app.route(rule, methods=[method], endpoint=f"{method} {path}")(handler)
+        if rule == path:
+            key = method.encode(), path.encode()
+            self._literal_routes[key] = _LiteralRoute(handler)
 
     def _limit_in_flight(self, handle: _Handler) -> _Handler:
         async def limited(request: HttpRequest, params: Mapping[str, str]) -> bytes:

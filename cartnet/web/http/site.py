@@ -6,7 +6,6 @@ import contextlib
 from collections import Counter
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
-from urllib.parse import quote, unquote_to_bytes
 
 from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import IProtocolNegotiationFactory
@@ -107,26 +106,16 @@ class _TwistedSite(server.Site):
 
 
 class _Root(Resource):
-    """Routes ``/ws`` to the WebSocket resource and all other paths to Klein."""
+    """Routes ``/ws`` to the WebSocket resource and all other paths to the app."""
 
-    def __init__(self, sockets: IResource, rest: IResource) -> None:
+    def __init__(self, sockets: IResource, app: HttpApp) -> None:
         super().__init__()
         self.putChild(b"ws", sockets)
-        self._rest = rest
+        self._app = app
 
     @override
     def getChild(self, path: bytes, request: Any) -> IResource:
-        # Re-encode the segments, so that Klein does not treat an encoded slash as a
-        # separator or ignore an extra leading slash.
-        path = request.path[1:]
-        if path.startswith(b"/"):
-            path = b"%2F" + path[1:]
-        request.prepath = []
-        request.postpath = [
-            quote(unquote_to_bytes(segment), safe="").encode()
-            for segment in path.split(b"/")
-        ]
-        return self._rest
+        return self._app.resource_for(request)
 
 
 class _TrackedConnection(ProtocolWrapper):
@@ -194,7 +183,7 @@ class ConsoleSite(WrappingFactory):
         )
         self._by_address: Counter[str] = Counter()
         self._all_closed: Deferred[None] | None = None
-        root = _Root(sockets, self._api.resource)
+        root = _Root(sockets, self._api)
         uploads = UploadLimiter(calls, environment.clock)
         super().__init__(
             _TwistedSite(root, environment, metrics, logger, proxies, uploads)
