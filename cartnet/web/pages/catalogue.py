@@ -109,6 +109,7 @@ class CatalogueReader:
     The calls carry no session, so a page is the same for every visitor.
 
     :ivar is_stale: whether the page uses a recent result in place of a current one.
+    :ivar responses: the response to each call so far, or b"" if the call failed.
     """
 
     def __init__(
@@ -119,6 +120,7 @@ class CatalogueReader:
         recent: RecentResults | None = None,
     ) -> None:
         self.is_stale = False
+        self.responses: list[bytes] = []
         self._calls = calls
         self._caller = caller
         self._clock = clock
@@ -159,9 +161,12 @@ class CatalogueReader:
         try:
             response = await outcome
         except ApiError as error:
+            self.responses.append(b"")
             if not recent or not is_outage(error):
                 raise
             self.is_stale, response = True, recent
+        else:
+            self.responses.append(response)
         return msgspec.json.decode(response, type=kind)
 
     async def _fetch(self, call: str, args: bytes, key: bytes) -> bytes:

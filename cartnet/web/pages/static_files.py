@@ -54,7 +54,7 @@ class StaticFile:
 
     @classmethod
     def rendered(cls, body: bytes, name: str = "page.html") -> StaticFile:
-        """Wrap a body that is sent only once, and so is compressed only lightly."""
+        """Wrap a body that a request is waiting for, and so compress it lightly."""
         return cls.build(name, body, _REVALIDATE, compression=1)
 
     @classmethod

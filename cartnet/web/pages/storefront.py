@@ -16,6 +16,7 @@ from cartnet.web.pages import urls
 from cartnet.web.pages.catalogue import CatalogueReader, RecentResults
 from cartnet.web.pages.item_page import item_page
 from cartnet.web.pages.listings import category_index, category_page, search_page
+from cartnet.web.pages.rendered import PageInputs, RenderedPages
 from cartnet.web.pages.static_files import StaticFile
 from cartnet.web.pages.templates import Page
 
@@ -85,6 +86,7 @@ class Storefront:
         self._settings = settings
         self._clock = clock
         self._recent = RecentResults(clock)
+        self._rendered = RenderedPages()
 
     async def home(self, request: HttpRequest, _params: Mapping[str, str]) -> bytes:
         return await self._serve(request, lambda visit: category_page(visit, ()))
@@ -149,20 +151,38 @@ class Storefront:
                 page = Page("unavailable.html", _("Temporarily unavailable"))
         if isinstance(page, str):
             return respond(request, b"", 302, {"Location": page})
-        body = self._templates.render(
-            page,
-            visit.shop,
-            base_url=visit.base_url,
-            knows_decimals=visit.knows_decimals,
-            is_stale=status == 200 and visit.catalogue.is_stale,
-        )
+        if status == 200 and not visit.catalogue.is_stale:
+            file = self._render_cached(request, page, visit)
+        else:
+            file = self._render(page, visit, is_stale=status == 200)
         cached_tags = header(request, "If-None-Match") if status == 200 else None
-        found, file_headers, body = StaticFile.rendered(body).render(
+        found, file_headers, body = file.render(
             header(request, "Accept-Encoding") or "", cached_tags or ""
         )
         if status != 200:
             found, headers = status, {**headers, "Cache-Control": "no-store"}
         return respond(request, body, found, file_headers | headers)
+
+    def _render_cached(
+        self, request: HttpRequest, page: Page, visit: Visit
+    ) -> StaticFile:
+        address = b"%s %s" % (visit.base_url.encode(), request.uri)
+        inputs = PageInputs(visit.shop, tuple(visit.catalogue.responses))
+        file = self._rendered.get(address, inputs)
+        if file is None:
+            file = self._render(page, visit, is_stale=False)
+            self._rendered.put(address, inputs, file)
+        return file
+
+    def _render(self, page: Page, visit: Visit, *, is_stale: bool) -> StaticFile:
+        body = self._templates.render(
+            page,
+            visit.shop,
+            base_url=visit.base_url,
+            knows_decimals=visit.knows_decimals,
+            is_stale=is_stale,
+        )
+        return StaticFile.rendered(body)
 
 
 def outage_response(error: ApiError) -> tuple[int, dict[str, str]]:
