@@ -77,7 +77,9 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     pictures: Annotated[str | None, Since(7)] = None
 
 
-@stored("descriptions", "item", cached_max=_ROWS_CACHED_MAX)
+@stored(
+    "descriptions", "item", kept=True, caches_absence=True, cached_max=_ROWS_CACHED_MAX
+)
 class DescriptionRow(msgspec.Struct, frozen=True, gc=False):
     """An item's description. It has its own table because item rows change often."""
 

@@ -37,6 +37,11 @@ if TYPE_CHECKING:
 INDEX_DELAY_SECONDS: Final = 1.0
 """The time for which the search index collects changes, unless a search is waiting."""
 
+SMALL_INDEX_DELAY_SECONDS: Final = 10.0
+"""The same for a catalogue of at most ``INDEX_CHANGES_MAX`` items, which can never
+collect too many changes. An item that sells many times is then indexed only once.
+"""
+
 INDEX_WAIT_SECONDS_MAX: Final = 0.5
 """The longest that a search waits for the index to catch up with the catalogue."""
 
@@ -188,7 +193,9 @@ class Indexer:
             self._start_step()
             return
         if not self._waiters and self._state and self._state.pass_after is None:
-            delay = max(delay, INDEX_DELAY_SECONDS)
+            is_small = self._state.items <= INDEX_CHANGES_MAX
+            collect = SMALL_INDEX_DELAY_SECONDS if is_small else INDEX_DELAY_SECONDS
+            delay = max(delay, collect)
         self._timer = self._clock.callLater(delay, self._start_step)
 
     def _start_step(self) -> None:

@@ -134,8 +134,8 @@ def update(
             restocked.append((new.stock, change.number))
         else:
             moved.append(change)
-        if new and (item := items[change.id]):
-            names[new.product_key] = name_key(item.group or item.name)
+            if new and (item := items[change.id]):
+                names[new.product_key] = name_key(item.group or item.name)
         _count(state, old, -1)
         _count(state, new, 1)
     sql.write("UPDATE search_items SET stock = ? WHERE number = ?", restocked)
