@@ -39,8 +39,12 @@ class Ticker:
         self._timer: IDelayedCall | None = None
 
     def start(self) -> None:
-        """Start ticking. The first call comes after one interval."""
-        self._started_at = self._clock.seconds()
+        """Start ticking at the clock's multiples of the interval.
+
+        All replicas of a process then tick together, so that it wakes up less often.
+        """
+        now = self._clock.seconds()
+        self._started_at = now - now % self._seconds
         self._running = True
         self._schedule()
 
