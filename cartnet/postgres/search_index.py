@@ -47,18 +47,18 @@ _TYPES: Final = {
 }
 
 _SETTINGS: Final = (
-    # Compiling or parallelising these short queries costs more than it saves, and a
-    # commit that is lost is simply made again.
-    "SELECT set_config('jit', 'off', true),"
-    " set_config('max_parallel_workers_per_gather', '0', true),"
+    # Parallelising these short queries costs more than it saves, and a commit that is
+    # lost is simply made again.
+    "SELECT set_config('max_parallel_workers_per_gather', '0', true),"
     " set_config('enable_mergejoin', 'off', true),"
     " set_config('random_page_cost', '1.1', true),"
     " set_config('synchronous_commit', 'off', true)"
 )
-_SETTINGS_FOR_WRITES: Final = "SELECT set_config('enable_seqscan', 'off', true)"
-"""Updates only look up rows by their keys. The planner would scan a table that was
-small when it was last analysed, however far it has grown since.
-"""
+_SETTINGS_FOR_READS: Final = (
+    # A search for a common word is faster if it scans a table.
+    "SELECT set_config('enable_seqscan', 'on', true),"
+    " set_config('statement_timeout', ?, true)"
+)
 
 _TABLE: Final = re.compile(rf"\b(?:{'|'.join(TABLES)})\b")
 _NAMED: Final = re.compile(r"(\bIN )?(?<!:):(\w+)")
@@ -120,14 +120,13 @@ class DatabaseIndex:
     async def read(self, job: Callable[[Sql], T]) -> T:
         def limited(sql: Sql) -> T:
             timeout = f"{SEARCH_STATEMENT_SECONDS_MAX * 1_000:.0f}ms"
-            sql.write("SELECT set_config('statement_timeout', ?, true)", [(timeout,)])
+            sql.write(_SETTINGS_FOR_READS, [(timeout,)])
             return job(sql)
 
         return await self._run(BEGIN_READ, limited)
 
     async def write(self, job: Callable[[Sql], T]) -> T:
         def locked(sql: Sql) -> T:
-            sql.write(_SETTINGS_FOR_WRITES, [()])
             sql.write("SELECT pg_advisory_xact_lock(?)", [(_LOCK_ID,)])
             return job(sql)
 

@@ -46,9 +46,12 @@ _ROLLBACK: Final = (b"ROLLBACK", ())
 
 
 def configure(*, local: bool) -> bytes:
-    """Return SQL that sets timeouts, and declares this release's format version.
+    """Return SQL that sets up a connection, and declares this release's format version.
 
-    The timeouts keep a dead process from holding locks forever.
+    The timeouts keep a dead process from holding locks forever. Sequential scans are
+    discouraged because a prepared statement keeps its plan: one that was made for a
+    small table would read all of it, long after it has grown. That raises the estimated
+    cost of unavoidable scans, which must not trigger compilation (JIT).
 
     :param local: whether the settings apply to the current transaction only, instead of
         the whole session.
@@ -56,6 +59,8 @@ def configure(*, local: bool) -> bytes:
     settings = (
         ("idle_in_transaction_session_timeout", f"{DATABASE_SILENCE_SECONDS_MAX}s"),
         ("lock_timeout", f"{DATABASE_LOCK_SECONDS_MAX}s"),
+        ("enable_seqscan", "off"),
+        ("jit", "off"),
         (VERSION_SETTING, versions.NEWEST),
     )
     calls = [f"set_config('{name}', '{each}', {local})" for name, each in settings]

@@ -337,6 +337,9 @@ class ShopOnPostgreSQL:
             self._engine = primary.database("shop")
             copied = cluster.tool("copy", "--to", self._engine)
             assert not copied.returncode, copied.stderr
+            if "minimum_version" in primary.sql(r"\d it.machine", "shop"):
+                # Like a new shop, shut out older releases, so that checkouts overlap.
+                primary.sql("UPDATE it.machine SET minimum_version = version", "shop")
             primary.sql("VACUUM ANALYZE", "shop")
 
     def describe(self) -> str:
