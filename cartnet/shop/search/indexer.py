@@ -37,9 +37,9 @@ if TYPE_CHECKING:
 INDEX_DELAY_SECONDS: Final = 1.0
 """The time for which the search index collects changes, unless a search is waiting."""
 
-SMALL_INDEX_DELAY_SECONDS: Final = 10.0
-"""The same for a catalogue of at most ``INDEX_CHANGES_MAX`` items, which can never
-collect too many changes. An item that sells many times is then indexed only once.
+INDEX_STOCK_DELAY_SECONDS: Final = 10.0
+"""The time for which the search index collects mere changes of stock, in a catalogue of
+at most ``INDEX_CHANGES_MAX`` items. An item that sells many times is indexed only once.
 """
 
 INDEX_WAIT_SECONDS_MAX: Final = 0.5
@@ -95,7 +95,7 @@ class Indexer:
         self._is_due = self._is_stepping = self._is_stopped = False
         self._running: Deferred[None] | None = None
         self._timer: IDelayedCall | None = None
-        self._rests_until = 0.0
+        self._rests_until = self._collects_until = 0.0
         # The revision that each waiting query needs.
         self._waiters: dict[Deferred[None], int] = {}
 
@@ -193,9 +193,7 @@ class Indexer:
             self._start_step()
             return
         if not self._waiters and self._state and self._state.pass_after is None:
-            is_small = self._state.items <= INDEX_CHANGES_MAX
-            collect = SMALL_INDEX_DELAY_SECONDS if is_small else INDEX_DELAY_SECONDS
-            delay = max(delay, collect)
+            delay = max(delay, INDEX_DELAY_SECONDS)
         self._timer = self._clock.callLater(delay, self._start_step)
 
     def _start_step(self) -> None:
@@ -252,6 +250,10 @@ class Indexer:
             self._damage = None
         if self._state is None:
             self._needs_pass = await self._index.open()
+        elif await self._can_collect_more(self._state):
+            self._is_due = True
+            return self._state
+        self._collects_until = self._clock.seconds() + INDEX_STOCK_DELAY_SECONDS
         before = await self._index.read(read_state)
         query = require_initialised(partial(_read_step, before, self._needs_pass))
         step = await self._store.read(query, stale=True)
@@ -263,6 +265,15 @@ class Indexer:
             if self._state.is_ready and not before.is_ready:
                 self._logger.info("the search index is ready")
         return self._state
+
+    async def _can_collect_more(self, state: State) -> bool:
+        """Return whether the step can wait, because it would only update some stock."""
+        if self._waiters or self._clock.seconds() >= self._collects_until:
+            return False
+        if state.pass_after is not None or state.items > INDEX_CHANGES_MAX:
+            return False
+        query = partial(view.has_only_stock_changed, after=state.revision)
+        return await self._store.read(query, stale=True)
 
 
 def _read_step(before: State, needs_pass: bool, tables: Tables) -> _Step:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from cartnet.shop.catalogue import view
+from cartnet.shop.search import indexer
 from tests.shop.market import Market
 
 
@@ -27,4 +28,29 @@ def test_sales_skip_the_texts_and_edits_do_not(monkeypatch):
     market.ask("change_item", market.operator, item="B", description="oak")
     market.order(session, "C")
     assert found(text="oak") == ["A", "B"]
+    market.stop()
+
+
+def test_sales_are_collected_for_longer_than_edits(monkeypatch):
+    market = Market()
+    session = market.log_in("s1", "ann")
+    market.ask("change_item", market.operator, item="A", stock=50)
+    market.run(2)
+    steps = []
+
+    def update(sql, state, items, descriptions, original=indexer.update):
+        steps.append(sorted(items))
+        original(sql, state, items, descriptions)
+
+    monkeypatch.setattr(indexer, "update", update)
+    for _ in range(3):
+        market.order(session)
+        market.run(2)
+    assert steps == []
+    market.run(indexer.INDEX_STOCK_DELAY_SECONDS)
+    assert steps[-1] == ["A"]
+
+    market.ask("change_item", market.operator, item="B", description="oak")
+    market.run(2)
+    assert steps[-1] == ["B"]
     market.stop()
