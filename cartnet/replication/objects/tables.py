@@ -222,10 +222,10 @@ class Tables:
         return changes
 
     def _evict(self) -> None:
-        """Drop the oldest objects of each type that has exceeded its own limit."""
+        """Drop the oldest objects of each type that has reached its own limit."""
         for kind, known in self._cache.items():
             limit = LAYOUTS[kind].cached_max
-            if limit is not None and len(known) > limit:
+            if limit is not None and len(known) >= limit:
                 self.generation += 1
                 for key in list(islice(known, len(known) - limit * 7 // 8)):
                     del known[key]
