@@ -7,6 +7,7 @@ first, and only then can :meth:`RowStructure.parents` be asked about them.
 from __future__ import annotations
 
 import re
+from abc import ABC, abstractmethod
 from collections import defaultdict
 from itertools import takewhile
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -76,7 +77,7 @@ class Product(msgspec.Struct):
     has_choices: bool = False
 
 
-class RowStructure:
+class RowStructure(ABC):
     """The base class for linking rows to products.
 
     :cvar own_roles: the roles of the cells that a variant does not inherit.
@@ -90,9 +91,9 @@ class RowStructure:
         self._first_rows = DiskMap[ProductRow](scratch, "first_rows")
         self._products = DiskMap[Product](scratch, "products")
 
+    @abstractmethod
     def add(self, row: ProductRow) -> None:
         """Decide a row's kind and product, and remember what others need of it."""
-        raise NotImplementedError
 
     def parents(self, row: ProductRow) -> list[ProductRow]:
         """Return the rows that a row depends on. It inherits from the first of them."""
