@@ -143,9 +143,10 @@ def test_page_works_until_the_decimals_are_known(browsers, shop):
         });"""
     )
     page.route("**/api/v1/shop", lambda route: route.fulfill(status=503))
+    shop.operator.call("put_item", {"item": "D", "name": "D", "price": 250, "stock": 9})
     page.goto("/")
-    card = page.locator('.item[data-item="B"]')
-    shop.operator.call("change_item", {"item": "B", "price": 300, "stock": 3})
+    card = page.locator('.item[data-item="D"]')
+    shop.operator.call("change_item", {"item": "D", "price": 300, "stock": 3})
     expect(card).to_contain_text("Only 3 left")
     expect(card).to_contain_text(re.compile(r"RWF\s250"))
 
