@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from cartnet.shop.shards.follower import ShardMap
 
 OPENING_SECONDS_MAX: Final = 10.0
-"""How long ``add-shard`` waits for the new shard to open before it replies."""
+"""The longest that ``add-shard`` waits for the new shard to open before it replies."""
 
 _OPENING_POLL_SECONDS: Final = 0.1
 _RECOUNT_SECONDS_MIN: Final = 2.0

@@ -47,6 +47,18 @@ class TransactionTests(TestCase):
 
         return await self.run_in(pool, body, BEGIN_READ)
 
+    async def test_small_table_gets_a_plan_that_scales(self) -> None:
+        """A prepared plan outlives the table's size, so it must use the index."""
+        pool = await self.open_pool()
+
+        def body(transaction: Transaction) -> list[Any]:
+            transaction.queue(ADD, (1, "only"))
+            transaction.queue(b"ANALYZE things")
+            explain = b"EXPLAIN SELECT name FROM things WHERE id = 1"
+            return transaction.rows(transaction.queue(explain))
+
+        self.assertIn("things_pkey", str(await self.run_in(pool, body)))
+
     async def test_writes_can_depend_on_reads(self) -> None:
         """Reads and writes can alternate, and each read sees the earlier writes."""
         pool = await self.open_pool()

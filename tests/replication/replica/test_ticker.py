@@ -49,3 +49,10 @@ class TickerTests(SynchronousTestCase):
         self.clock.advance(0.25)
         self.assertEqual([each.type for each in self.failures], [ValueError])
         self.assertEqual(self.clock.getDelayedCalls(), [])
+
+    def test_tickers_share_their_times(self) -> None:
+        """A ticker that starts later ticks together with the first."""
+        self.clock.advance(0.125)
+        Ticker(self.clock, 0.25, self.tick, self.failures.append).start()
+        self.clock.advance(0.125)
+        self.assertEqual(self.ticks, [1, 1])

@@ -16,7 +16,7 @@ from cartnet.replication.rpc.requests import (
     decode_request,
     encode_request,
 )
-from cartnet.replication.rpc.strict_json import JSON_DEPTH_MAX, parse_strictly
+from cartnet.replication.rpc.strict_json import JSON_DEPTH_MAX, NotJson, parse_strictly
 from cartnet.shop.api.definitions import CALL_TABLE, decode_arguments
 from tests.replication.rpc.garbage import lines_like
 
@@ -260,6 +260,33 @@ class StrictParserTests(SynchronousTestCase):
         result = parse_strictly(json.dumps(value).encode())
 
         self.assertEqual((result.value, result.fault), (value, None))
+
+    @given(
+        st.lists(
+            st.tuples(
+                st.sampled_from([b'"a"', b'"b"', b'"a:"', b'"\xc3\xa4"', b'"\xff"']),
+                st.sampled_from(
+                    [
+                        *(b"1", b"-0", b"01", b"2.0", b"1e2", b"true", b"null", b"NaN"),
+                        *(b'"x"', b'":"', b'"\0"', b'"\xed\xa0\x80"', b"[]", b"{}"),
+                        *(b"%d" % n for n in (INTEGER_MAX, -INTEGER_MAX - 1, 2**64)),
+                    ]
+                ),
+            ),
+            max_size=3,
+        )
+    )
+    def test_short_and_long_objects_agree(self, pairs: Any) -> None:
+        """The fast path for short, flat objects gives the result of the full parser."""
+
+        def outcome(line: bytes) -> str:
+            try:
+                return repr(parse_strictly(line))
+            except NotJson as error:
+                return str(error)
+
+        line = b"{%s}" % b",".join(map(b":".join, pairs))
+        self.assertEqual(outcome(line), outcome(line + b" " * 1_000))
 
     def test_too_many_values(self) -> None:
         """A line with too many values is rejected, and only its id is parsed."""
