@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from cartnet.shop.shards.follower import ShardMap
 
 OPENING_SECONDS_MAX: Final = 10.0
-"""The longest that ``add-shard`` waits for the new shard to open before it replies."""
+"""The longest that ``add-shard`` or ``open-shard`` waits for the shard to open."""
 
 _OPENING_POLL_SECONDS: Final = 0.1
 _RECOUNT_SECONDS_MIN: Final = 2.0
@@ -184,7 +184,11 @@ class ShardAdmin:
             if address != VACANT:
                 require_usable_address(self._plan.configuration, address)
         await self._call_directory("add_shard", name=name, addresses=addresses)
-        deadline = self._clock.seconds() + (OPENING_SECONDS_MAX if wait else 0)
+        return await self.wait_until_open(name) if wait else self._find(name)
+
+    async def wait_until_open(self, name: str) -> ShardSummary:
+        """Give a joining shard some time to open, and return it in any state."""
+        deadline = self._clock.seconds() + OPENING_SECONDS_MAX
         while self._find(name).state == "joining" and self._clock.seconds() < deadline:
             await deferLater(self._clock, _OPENING_POLL_SECONDS)
             with suppress(ApiError):

@@ -43,7 +43,11 @@ def test_added_shard_runs_here(tmp_path: Path, options: tuple[str, ...]) -> None
     with temporary_cluster(tmp_path / "cluster", SMALL) as cluster:
         cluster.start_all(*options)
         cluster.wait_until_upgraded()
-        cluster.admin_command(f"add-shard s2 {new_addresses(cluster, 's2r0', 's2r1')}")
+        addresses = new_addresses(cluster, "s2r0", "s2r1")
+        twice = cluster.admin_command(f"add-shard s2 {addresses} {addresses}")
+        assert "is given twice" in twice
+        added = cluster.admin_command(f"add-shard s2 {addresses}")
+        assert "fewer than three replicas" in added
         wait_until_open(cluster, "s2")
         assert cluster.admin_command("close-shard s1") == "s1 is closed\n"
         assert "last open shard" in cluster.admin_command("close-shard s2")
@@ -94,3 +98,7 @@ def test_console_serves_without_a_lost_shard(tmp_path: Path) -> None:
 
         cluster.start("console", "--role", "console")
         cluster.wait_for_output("console", "lb0 s1r0 it0 lead")
+
+        cluster.admin_command("start s2r0")
+        cluster.wait_for_leader("s2")
+        assert cluster.admin_command("open-shard s2") == "s2 is open\n"

@@ -141,10 +141,12 @@ class AdminCommandRunner:
                 shards = await self._cluster.shards.fetch()
                 return AdminReply(tuple(format_shards(shards)), shards)
             case ["add-shard", name, *addresses] if addresses:
-                return _shard_reply(await self._cluster.shards.add(name, addresses))
+                added = await self._cluster.shards.add(name, addresses)
+                return _shard_reply(added, *_replica_count_warning(added))
             case ["close-shard" | "open-shard" | "lose-shard" as command, name]:
                 verb = command.removesuffix("-shard")
-                return _shard_reply(await self._cluster.shards.change(verb, name))
+                await self._cluster.shards.change(verb, name)
+                return _shard_reply(await self._cluster.shards.wait_until_open(name))
             case ["status"]:
                 return await self._status(None)
             case ["status", what]:
@@ -310,8 +312,17 @@ def _membership_reply(
     return AdminReply(lines, changed)
 
 
-def _shard_reply(shard: ShardSummary) -> AdminReply:
-    lines = [f"{shard.name} is {shard.state}"]
+def _replica_count_warning(shard: ShardSummary) -> list[str]:
+    if len(shard.addresses) >= 3:
+        return []
+    return [
+        "warning: with fewer than three replicas, it stops if one of them fails; "
+        "use add-replica to add more"
+    ]
+
+
+def _shard_reply(shard: ShardSummary, *warnings: str) -> AdminReply:
+    lines = [f"{shard.name} is {shard.state}", *warnings]
     if shard.state == "joining":
         lines += [
             "it opens once all its replicas run; to start one that `list` shows as "
@@ -319,6 +330,7 @@ def _shard_reply(shard: ShardSummary) -> AdminReply:
             f"[shard:{shard.name}]",
             f"replicas = {' '.join(shard.addresses)}",
             f"then run there: {RUN_REPLICA} NAME",
+            "to correct an address, run add-shard again",
         ]
     return AdminReply(tuple(lines), shard)
 

@@ -18,7 +18,7 @@ from cartnet.shop.shards.tables import ShardRow
 ShardName = Annotated[
     str,
     Meta(
-        pattern=rf"\A{SHARD_NAME.pattern}\Z", description="a shard's name, such as s3"
+        pattern=rf"\A{SHARD_NAME.pattern}\Z", description="s and a number, such as s3"
     ),
 ]
 Addresses = Annotated[

@@ -113,10 +113,14 @@ def _require_free_addresses(shard: Group, shard_map: ShardMap) -> None:
         if group.name != shard.name and shard_map.state(group.name) != "lost"
         for member in group.members
     }
+    given = set()
     for member in shard.members:
         address = normalise_address(*split(member.address))
-        if (holder := holders.setdefault(address, member.name)) != member.name:
+        if holder := holders.get(address):
             raise ApiError("conflict", f"{member.address} is the address of {holder}")
+        if address in given:
+            raise ApiError("conflict", f"{member.address} is given twice")
+        given.add(address)
 
 
 def _require_configured_addresses(shard: Group, shard_map: ShardMap) -> None:
