@@ -194,7 +194,7 @@ def test_followers_restarts_and_snapshots(tmp_path: Path) -> None:
             path.unlink()
         start_replicas(cluster, "other", "it2")
         wait_until_refused(cluster, "it2")
-        assert "installed a snapshot" in cluster.logs()
+        eventually(lambda: "installed a snapshot" in cluster.logs(), "it2 logs it")
 
         cluster.wait_until_caught_up("it")
         cluster.kill("main", "other")

@@ -178,7 +178,7 @@ class SearchTests(SynchronousTestCase):
         statements = self.record_statements()
         for _ in range(10):
             self.market.order(customer)
-        self.market.run(3)
+        self.market.run(indexer.INDEX_STOCK_DELAY_SECONDS + 1)
         writes = [s for s in statements if s.startswith(("INSERT", "UPDATE", "DELETE"))]
         self.assertEqual(len(writes), 3, writes)  # The item, its sums and the state.
         self.assertRegex(writes[0], "UPDATE search_items SET stock = 90 ")

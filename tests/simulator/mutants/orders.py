@@ -12,6 +12,7 @@ from cartnet.shop.accounts.rights import RightsChecker
 from cartnet.shop.checkout import allocation, restocks
 from cartnet.shop.checkout.commands import Restock
 from cartnet.shop.checkout.coordinator import Coordinator
+from cartnet.shop.checkout.messages import call_arguments
 from cartnet.shop.checkout.tables import RestockRow, ShardProgressRow
 from cartnet.shop.orders import feed_offsets, fulfilment
 from cartnet.shop.orders import rules as orders
@@ -112,7 +113,8 @@ def _(replace: Replace) -> None:
         if not isinstance(command, Restock):
             await original(self, saga)
             return
-        self._call_inventory(command).addErrback(lambda failure: failure.trap(ApiError))
+        sent = self._call_inventory("take_back", call_arguments(command))
+        sent.addErrback(lambda failure: failure.trap(ApiError))
         saga.on_restocked()
 
     original = replace(Coordinator, "_restock_step", restock_step)

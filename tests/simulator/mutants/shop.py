@@ -65,9 +65,9 @@ def _(replace: Replace) -> None:
 
 @mutant("M12", "a second request for a username reassigns its shard")
 def _(replace: Replace) -> None:
-    def assign(tables: Any, command: Any) -> Any:
+    def assign(tables: Any, index: int, command: Any) -> Any:
         tables.remove(ShardAssignmentRow(command.username, ""))
-        return original(tables, command)
+        return original(tables, index, command)
 
     original = replace(directory, "_assign", assign)
 
