@@ -32,6 +32,9 @@ class ShopInfo(msgspec.Struct, frozen=True):
     :ivar country: The shop's own country, or else that of its first tax rate.
     :ivar low_stock: The stock at or below which the operator's page marks an item.
     :ivar ships_to: The countries of all shipping methods; ``*`` stands for all others.
+    :ivar language: The language of the storefront, such as ``de`` or ``de-CH``.
+    :ivar logo: The name of an uploaded picture, as is ``home_picture``.
+    :ivar accent: The colour of buttons and links, as ``#rrggbb``.
     """
 
     name: str
@@ -60,6 +63,12 @@ class ShopInfo(msgspec.Struct, frozen=True):
     shipping_methods: tuple[ShippingMethod, ...]
     ships_to: tuple[str, ...]
     payment_methods: tuple[PaymentMethod, ...]
+    language: str
+    logo: str | None
+    accent: str | None
+    headline: str | None
+    home_picture: str | None
+    footer: str | None
 
 
 class Done(msgspec.Struct):

@@ -57,4 +57,10 @@ def shop_info(settings: Settings, mail: bool) -> ShopInfo:
         shipping_methods=settings.shipping_methods,
         ships_to=tuple(sorted(destinations)),
         payment_methods=methods,
+        language=settings.language,
+        logo=settings.logo,
+        accent=settings.accent,
+        headline=settings.headline,
+        home_picture=settings.home_picture,
+        footer=settings.footer,
     )

@@ -14,6 +14,7 @@ from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call, by_name
 from cartnet.shop.api.field_types import Flag, Price, Quantity, SingleLine, Stock, Total
 from cartnet.shop.discounts.calls import Positive
+from cartnet.shop.pictures.calls import PictureName
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.model import STANDARD_CLASS, PaymentMethodId, Settings
 
@@ -102,6 +103,16 @@ TimeZone = Annotated[
         pattern=r"\A[A-Za-z0-9/_+-]{1,64}\Z",
         description="a time zone, such as Europe/Berlin",
     ),
+]
+LanguageTag = Annotated[
+    str,
+    Meta(
+        pattern=r"\A[a-z]{2,3}(-[A-Z][a-z]{3})?(-[A-Z]{2}|-[0-9]{3})?\Z",
+        description="a language tag, such as de or de-CH",
+    ),
+]
+Colour = Annotated[
+    str, Meta(pattern=r"\A#[0-9A-Fa-f]{6}\Z", description="a colour, such as #1a7f5a")
 ]
 CheckoutField = Annotated[
     str,
@@ -198,6 +209,12 @@ class ChangeSettings(Arguments, frozen=True):
     payment_url: Url | UnsetType | None = UNSET
     payment_text: Text | UnsetType | None = UNSET
     payment_methods: PaymentMethods | UnsetType | None = UNSET
+    language: LanguageTag | UnsetType | None = UNSET
+    logo: PictureName | UnsetType | None = UNSET
+    accent: Colour | UnsetType | None = UNSET
+    headline: SingleLine | UnsetType | None = UNSET
+    home_picture: PictureName | UnsetType | None = UNSET
+    footer: Text | UnsetType | None = UNSET
     by: SingleLine | None = None
 
 

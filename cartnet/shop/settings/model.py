@@ -112,6 +112,12 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar payment_minutes: The time to pay through Stripe or an outside provider.
     :ivar payment_url: The outside provider's page. The order's id is appended to it.
     :ivar payment_text: The instructions for paying the outside provider.
+    :ivar language: A tag such as ``de`` or ``de-CH``. Its first part chooses the texts
+        that customers see, and the whole tag the formats of numbers and dates.
+    :ivar logo: The name of an uploaded picture, as is ``home_picture``.
+    :ivar accent: The colour of buttons and links, as ``#rrggbb``.
+    :ivar headline: The heading of the home page.
+    :ivar footer: Plain text at the bottom of every page, which may span lines.
     """
 
     version: int = 0
@@ -141,6 +147,12 @@ class Settings(msgspec.Struct, frozen=True):
     payment_url: str | None = None
     payment_text: str | None = None
     payment_methods: tuple[PaymentMethod, ...] = ()
+    language: str = "en"
+    logo: str | None = None
+    accent: str | None = None
+    headline: str | None = None
+    home_picture: str | None = None
+    footer: str | None = None
 
     @property
     def seller(self) -> Seller:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn
 from zoneinfo import ZoneInfo
 
 import msgspec
+from babel import Locale, UnknownLocaleError
 from msgspec.structs import replace
 
 from cartnet.base.currencies import Currency, iso_decimals
@@ -51,10 +52,12 @@ def apply_changes(
     """
     settings = _merge(current, changes)
     _check_timezone(settings.timezone)
+    _check_language(settings.language)
     _check_pages(settings)
     _reject_duplicates("ask.{}", settings.ask, "is listed twice")
     settings = replace(
         settings,
+        accent=settings.accent and settings.accent.lower(),
         tax=settings.tax and _flat_rate(settings.tax),
         tax_rates=_tax_rates(settings),
         shipping_methods=_shipping_methods(settings),
@@ -98,6 +101,16 @@ def _check_timezone(name: str) -> None:
         _reject(
             "timezone",
             f"must be a time zone, such as Europe/Berlin, not {quote_value(name)}",
+        )
+
+
+def _check_language(tag: str) -> None:
+    try:
+        Locale.parse(tag, sep="-")
+    except (UnknownLocaleError, ValueError):
+        _reject(
+            "language",
+            f"must be a known language, such as de or de-CH, not {quote_value(tag)}",
         )
 
 

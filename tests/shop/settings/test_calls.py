@@ -78,6 +78,8 @@ def test_values_are_stored_in_their_standard_form(market):
         name=" Hudson ",
         country="us",
         region="new york",
+        accent="#1A7F5A",
+        language="de-CH",
         tax="7,5",
         tax_rates=[{"country": "us", "region": "New York", "rate": "08,8750"}],
         shipping_methods=[{**PARCEL, "countries": ["de", "*", "DE"]}],
@@ -85,6 +87,7 @@ def test_values_are_stored_in_their_standard_form(market):
     )
 
     assert (saved["name"], saved["country"], saved["region"]) == ("Hudson", "US", "NY")
+    assert (saved["accent"], saved["language"]) == ("#1a7f5a", "de-CH")
     assert (saved["tax"], saved["tax_rates"]) == ("7.50", [SALES_TAX])
     assert saved["shipping_methods"][0]["countries"] == ["DE", "*"]
     assert saved["payment_methods"] == [{"id": "bank_transfer", "days": 14}]
@@ -117,6 +120,10 @@ def unchanged_market():
         ({"timezone": "Europe/Atlantis"}, "timezone", "time zone"),
         ({"timezone": "Europe"}, "timezone", "time zone"),
         ({"timezone": "/etc/passwd"}, "timezone", "time zone"),
+        ({"language": "de_CH"}, "language", "language tag"),
+        ({"language": "xx"}, "language", "known language"),
+        ({"accent": "red"}, "accent", "a colour"),
+        ({"logo": "https://shop.example/logo.png"}, "logo", "name of a picture"),
         ({"currency": "euro"}, "currency", "currency code"),
         ({"country": "XX"}, "country", "country code"),
         ({"region": "NY"}, "country", "needs its country"),
