@@ -1,14 +1,141 @@
-"""Marks text for translation. There are no catalogues yet, so it stays in English.
+"""Translates texts, and formats money, numbers and dates, in the current language.
 
 Babel's extractor finds a message only where it is a string literal passed directly to
-``_``. Put values in afterwards, by name::
+``_``, ``ngettext`` or ``pgettext``. Put values in afterwards, by name::
 
-    _("Order %(number)s") % {"number": number}
+    with use_language(settings.language):
+        _("Order %(number)s") % {"number": number}
 """
 
 from __future__ import annotations
 
+import html
+import re
+import unicodedata
+from contextlib import contextmanager
+from contextvars import ContextVar
+from decimal import Decimal
+from functools import lru_cache
+from typing import TYPE_CHECKING, Any, Final
+
+from babel import Locale, UnknownLocaleError, dates, numbers
+
+from cartnet.base.translations import CONTEXT_SEPARATOR, catalogue_for
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from datetime import date, datetime
+
+    from cartnet.base.currencies import Currency
+
+_language: Final = ContextVar("language", default="en")
+
+
+@contextmanager
+def use_language(tag: str) -> Iterator[None]:
+    """Use a language such as ``de-CH`` within a block, which may await."""
+    token = _language.set(tag)
+    try:
+        yield
+    finally:
+        _language.reset(token)
+
+
+def current_language() -> str:
+    return _language.get()
+
+
+def current_locale() -> Locale:
+    return _locale(_language.get())
+
+
+@lru_cache(32)
+def _locale(tag: str) -> Locale:
+    try:
+        return Locale.parse(tag, sep="-")
+    except (ValueError, UnknownLocaleError):  # Another version of Babel accepted it.
+        return Locale("en")
+
 
 def _(message: str) -> str:
     """Return the translation of a message."""
-    return message
+    return catalogue_for(_language.get()).messages.get(message, (message,))[0]
+
+
+def pgettext(context: str, message: str) -> str:
+    """Return the translation of a message that has several meanings."""
+    key = context + CONTEXT_SEPARATOR + message
+    return catalogue_for(_language.get()).messages.get(key, (message,))[0]
+
+
+def ngettext(singular: str, plural: str, count: int) -> str:
+    """Return the form of a message that ``count`` requires."""
+    catalogue = catalogue_for(_language.get())
+    try:
+        return catalogue.messages[singular][catalogue.plural(count)]
+    except (LookupError, ZeroDivisionError):
+        return singular if count == 1 else plural
+
+
+def install_in_templates(environment: Any) -> None:
+    """Give an autoescaping Jinja2 environment ``_``, ``ngettext`` and ``pgettext``.
+
+    Jinja2 trusts translations, so they are escaped here. Pass markup as a value.
+    """
+    environment.add_extension("jinja2.ext.i18n")
+    environment.install_gettext_callables(
+        gettext=lambda *args: html.escape(_(*args)),
+        ngettext=lambda *args: html.escape(ngettext(*args)),
+        pgettext=lambda *args: html.escape(pgettext(*args)),
+        newstyle=True,
+    )
+
+
+def format_money(amount: int, currency: Currency) -> str:
+    """Format an amount in minor units as browsers do: ``€1,234.50``, ``1.234,50 €``."""
+    number = Decimal(f"{abs(amount)}e-{currency.decimals}")
+    pattern = _money_pattern(_language.get(), currency)
+    text = pattern.apply(number, current_locale(), currency.code, currency_digits=False)
+    return f"\N{MINUS SIGN}{text}" if amount < 0 else text
+
+
+@lru_cache(32)
+def _money_pattern(tag: str, currency: Currency) -> numbers.NumberPattern:
+    locale = _locale(tag)
+    if currency.code is None:
+        text = locale.decimal_formats[None].pattern
+    else:
+        text = locale.currency_formats["standard"].pattern
+        # Babel omits CLDR's space between a digit and a symbol such as "CHF".
+        symbol = numbers.get_currency_symbol(currency.code, locale)
+        if not unicodedata.category(symbol[-1]).startswith("S"):
+            text = re.sub("¤(?=[#0])", "¤\u00a0", text)
+        if not unicodedata.category(symbol[0]).startswith("S"):
+            text = text.replace("0¤", "0\u00a0¤")
+    pattern = numbers.parse_pattern(text)
+    pattern.frac_prec = (currency.decimals, currency.decimals)
+    return pattern
+
+
+def format_number(number: int | str) -> str:
+    """Format an integer, or a decimal number such as ``"8.875"``."""
+    return numbers.format_decimal(
+        number, locale=current_locale(), decimal_quantization=False
+    )
+
+
+def format_percent(rate: str) -> str:
+    """Format a percentage such as ``"8.1"``."""
+    return _("%(rate)s\u00a0%%") % {"rate": format_number(rate)}
+
+
+def format_date(day: date) -> str:
+    """Format a date, as in ``26. Dezember 2026``."""
+    return dates.format_date(day, "long", current_locale())
+
+
+def format_datetime(moment: datetime) -> str:
+    """Format a date and a time of day, with the name of the moment's time zone."""
+    day = format_date(moment)
+    time = dates.format_time(moment, "short", locale=current_locale())
+    return f"{day}, {time} {moment.tzname() or ''}".rstrip()

@@ -5,7 +5,7 @@ Read in this order::
     static_files.py     assets and static pages, kept in memory
     urls.py             the addresses of pages and pictures
     catalogue.py        reads the catalogue, or recent results during an outage
-    prices.py           prices, and the note on tax and shipping
+    prices.py           the note on tax and shipping below a price
     placeholders.py     patterns for products without a picture
     templates.py        the Jinja2 environment
     listings.py         the home, category and search pages

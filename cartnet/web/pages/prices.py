@@ -1,50 +1,15 @@
-"""Formats prices as ``js/lib/format.js`` does, and says what a price includes."""
+"""Says what a price includes."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
-from cartnet.base.i18n import _
+from cartnet.base.currencies import Currency
+from cartnet.base.i18n import _, format_money, format_percent
 
 if TYPE_CHECKING:
     from cartnet.shop.settings.model import Settings
     from cartnet.web.pages.catalogue import DisplayItem
-
-# The prefixes that browsers use in the locale en-US. Other currencies show their code.
-_PREFIXES: Final = {
-    None: "",
-    "AUD": "A$",
-    "BRL": "R$",
-    "CAD": "CA$",
-    "CNY": "CN¥",
-    "EUR": "€",
-    "GBP": "£",
-    "HKD": "HK$",
-    "ILS": "₪",
-    "INR": "₹",
-    "JPY": "¥",
-    "KRW": "₩",
-    "MXN": "MX$",
-    "NZD": "NZ$",
-    "PHP": "₱",
-    "TWD": "NT$",
-    "USD": "$",
-    "VND": "₫",
-    "XAF": "FCFA\u00a0",
-    "XCD": "EC$",
-    "XCG": "Cg.\u00a0",
-    "XOF": "F\u202fCFA\u00a0",
-    "XPF": "CFPF\u00a0",
-}
-
-
-def format_money(settings: Settings, amount: int) -> str:
-    """Format an amount in minor units, as in ``€1,234.50``."""
-    prefix = _PREFIXES.get(settings.currency, f"{settings.currency}\u00a0")
-    whole, fraction = divmod(amount, 10**settings.decimals)
-    if not settings.decimals:
-        return f"{prefix}{whole:,}"
-    return f"{prefix}{whole:,}.{fraction:0{settings.decimals}}"
 
 
 def price_note(settings: Settings, item: DisplayItem) -> str:
@@ -61,7 +26,7 @@ def price_note(settings: Settings, item: DisplayItem) -> str:
     elif settings.tax_rates:  # The rate depends on the customer's country.
         tax = _("Tax included.")
     else:
-        tax = _("Includes %(rate)s\u00a0%% tax.") % {"rate": rate}
+        tax = _("Includes %(rate)s tax.") % {"rate": format_percent(rate)}
     return f"{tax} {shipping}".rstrip()
 
 
@@ -74,10 +39,11 @@ def _shipping_note(settings: Settings) -> str:
         return ""
     if settings.shipping == 0:
         return _("Free shipping.")
-    price = format_money(settings, settings.shipping)
+    currency = Currency(settings.currency, settings.decimals)
+    price = format_money(settings.shipping, currency)
     if settings.shipping_free_from is None:
         return _("Shipping %(price)s.") % {"price": price}
     return _("Shipping %(price)s, free from %(from)s.") % {
         "price": price,
-        "from": format_money(settings, settings.shipping_free_from),
+        "from": format_money(settings.shipping_free_from, currency),
     }

@@ -7,13 +7,16 @@ never mix two releases. Pages refer to that hash and are revalidated on every re
 from __future__ import annotations
 
 import gzip
+import json
 import re
 from dataclasses import dataclass
+from functools import lru_cache
 from hashlib import sha256
 from html import escape
 from pathlib import Path
 from typing import Final
 
+from cartnet.base.translations import catalogue_files, catalogue_for
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.settings.cache import SettingsCache
 
@@ -35,6 +38,7 @@ TYPES: Final = {
 }
 
 _TITLE: Final = re.compile(rb"<title>.*</title>")
+_CATALOGUE: Final = re.compile(r"locales/([A-Za-z0-9-]{2,35})\.js")
 _CACHE_FOREVER: Final = "public, max-age=31536000, immutable"
 _REVALIDATE: Final = "no-cache"
 _GZIP_REFUSED: Final = re.compile(r";\s*q=0(\.0*)?$")
@@ -103,12 +107,16 @@ class StaticFiles:
             if path.is_file()
             and not path.name.startswith(".")
             and not path.is_relative_to(self.templates)
+            and path.suffix not in (".po", ".pot")
         }
         pages = [name for name in found if name.endswith(".html")]
         assets = [name for name in found if name not in pages]
         digest = sha256()
         for name in assets:
             digest.update(sha256(name.encode()).digest() + sha256(found[name]).digest())
+        for path in catalogue_files():
+            digest.update(sha256(path.name.encode() + path.read_bytes()).digest())
+        self._catalogue = lru_cache(8)(_catalogue_module)
         self.version = digest.hexdigest()[:16]
         self._assets = {
             name: StaticFile.build(name, found[name], _CACHE_FOREVER) for name in assets
@@ -136,7 +144,21 @@ class StaticFiles:
 
     def asset(self, version: str, name: str) -> StaticFile | None:
         """Return an asset such as ``css/base.css``, if ``version`` is current."""
-        return self._assets.get(name) if version == self.version else None
+        if version != self.version:
+            return None
+        language = _CATALOGUE.fullmatch(name)
+        return self._catalogue(language[1]) if language else self._assets.get(name)
+
+
+def _catalogue_module(tag: str) -> StaticFile:
+    """Return a language's translations as the module that ``js/lib/i18n.js`` loads."""
+    catalogue = catalogue_for(tag)
+    messages = json.dumps(list(catalogue.messages.items()), ensure_ascii=False)
+    source = (
+        f"export const messages = new Map({messages});\n"
+        f"export const plural = (n) => Number({catalogue.plural_rule});\n"
+    )
+    return StaticFile.build("catalogue.js", source.encode(), _CACHE_FOREVER)
 
 
 def _insert_shop_settings(page: bytes, settings: SettingsCache) -> bytes:

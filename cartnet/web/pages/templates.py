@@ -9,17 +9,19 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 import jinja2
 import msgspec
 
+from cartnet.base import i18n
+from cartnet.base.currencies import Currency
 from cartnet.base.limits import STOCK_MAX
-from cartnet.shop.settings.model import Settings
+from cartnet.base.translations import catalogue_for
 from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.placeholders import placeholder
-from cartnet.web.pages.prices import format_money
 from cartnet.web.pages.static_files import STATIC
 from cartnet.web.pages.urls import is_uploaded, item_url, picture_url
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
+    from cartnet.shop.settings.model import Settings
     from cartnet.web.pages.static_files import StaticFiles
 
 CARDS_CACHED_MAX: Final = 1_024
@@ -62,46 +64,53 @@ class Templates:
             path.name: path.read_text("utf-8")
             for path in files.templates.glob("*.html")
         }
-        # The i18n extension adds methods that the type does not declare.
-        environment: Any = jinja2.Environment(
+        environment = jinja2.Environment(
             loader=jinja2.DictLoader(sources),
             autoescape=True,
             auto_reload=False,
             undefined=jinja2.StrictUndefined,
             trim_blocks=True,
             lstrip_blocks=True,
-            extensions=["jinja2.ext.i18n"],
         )
-        environment.install_null_translations(newstyle=True)
+        i18n.install_in_templates(environment)
         environment.policies["json.dumps_kwargs"] = {"separators": (",", ":")}
         environment.globals |= {
             "static": f"{STATIC}{files.version}",
             "UNTRACKED_STOCK": STOCK_MAX,
         }
         environment.filters |= {
-            "integer": "{:,}".format,
+            "integer": i18n.format_number,
             "item_url": item_url,
             "picture_url": picture_url,
             "placeholder": placeholder,
         }
         environment.tests["uploaded"] = is_uploaded
-        self._environment: jinja2.Environment = environment
+        self._environment = environment
         self._card = lru_cache(CARDS_CACHED_MAX)(self._render_card)
 
     def render(self, page: Page, shop: Settings, **values: Any) -> bytes:
+        """Render a page in the current language."""
+        language = i18n.current_language()
+        currency = Currency(shop.currency, shop.decimals)
+
         def card(item: DisplayItem, lazy: bool) -> str:
-            encoded = msgspec.json.encode(item)
-            return self._card(encoded, shop.currency, shop.decimals, lazy)
+            return self._card(msgspec.json.encode(item), currency, language, lazy)
 
         template = self._environment.get_template(page.template)
-        values |= {"card": card, "money": partial(format_money, shop)}
+        values |= {
+            "card": card,
+            "money": partial(i18n.format_money, currency=currency),
+            "language": language,
+            "is_translated": bool(catalogue_for(language).messages),
+        }
         return template.render(page.values, page=page, shop=shop, **values).encode()
 
     def _render_card(
-        self, item: bytes, currency: str | None, decimals: int, lazy: bool
+        self, item: bytes, currency: Currency, _language: str, lazy: bool
     ) -> str:
+        """:param _language: the current language, as a part of the cache's key."""
         components: Any = self._environment.get_template("components.html").module
-        money = partial(format_money, Settings(currency=currency, decimals=decimals))
+        money = partial(i18n.format_money, currency=currency)
         markup: str = components.card(
             msgspec.json.decode(item, type=DisplayItem), money, lazy
         )

@@ -1,13 +1,14 @@
-// Formatting of prices, numbers, dates and times.
+// Formatting of prices, numbers, dates and times. Shoppers see the formats of the shop's language.
+// The operator sees American numbers, and the dates of the browser's language.
 
 import { api } from "./api.js";
+import { gettext, interpolate, locale } from "./i18n.js";
 import { sleep } from "./store.js";
 
 const RETRY_MS = 1000;
 
-const thousands = new Intl.NumberFormat("en-US");
-const dateTime = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
-const zoned = new Intl.DateTimeFormat(undefined, {
+const dateTime = new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeStyle: "short" });
+const zoned = new Intl.DateTimeFormat(locale, {
   year: "numeric",
   month: "short",
   day: "numeric",
@@ -15,7 +16,7 @@ const zoned = new Intl.DateTimeFormat(undefined, {
   minute: "2-digit",
   timeZoneName: "short",
 });
-const hourMinute = new Intl.DateTimeFormat(undefined, {
+const hourMinute = new Intl.DateTimeFormat(locale, {
   hour: "2-digit",
   minute: "2-digit",
   hourCycle: "h23",
@@ -58,25 +59,16 @@ async function reloadOnceKnown() {
   location.reload();
 }
 
-const prefixes = new Map([[null, ""]]);
+const numberFormats = new Map();
 
-/** Return the prefix of an amount in a currency: a code and a space ("CHF "), or a symbol. */
-function currencyPrefix(code) {
-  if (!prefixes.has(code)) {
-    const parts = new Intl.NumberFormat("en-US", {
-      style: "currency",
-      currency: code,
-    }).formatToParts(0);
-    const first = parts.findIndex(({ type }) => type === "integer");
-    prefixes.set(
-      code,
-      parts
-        .slice(0, first)
-        .map(({ value }) => value)
-        .join(""),
-    );
+/** Format a number, or a string of digits, with the same digits and groups as the server. */
+function formatNumber(number, options = {}) {
+  const key = JSON.stringify([locale, options]);
+  if (!numberFormats.has(key)) {
+    const all = { numberingSystem: "latn", useGrouping: "always", ...options };
+    numberFormats.set(key, new Intl.NumberFormat(locale ?? "en-US", all));
   }
-  return prefixes.get(code);
+  return numberFormats.get(key).format(number);
 }
 
 /**
@@ -88,16 +80,21 @@ export function formatMoney(amount, order = {}) {
   const [code, digits] =
     order.decimals === undefined ? [currency, decimals] : [order.currency ?? null, order.decimals];
   if (amount === null || amount === undefined || digits === null) return "–";
-  return `${amount < 0 ? "−" : ""}${currencyPrefix(code)}${formatDecimal(Math.abs(amount), digits, true)}`;
+  const text = formatNumber(formatDecimal(Math.abs(amount), digits), {
+    ...(code && { style: "currency", currency: code }),
+    minimumFractionDigits: digits,
+    maximumFractionDigits: digits,
+  });
+  return amount < 0 ? `−${text}` : text;
 }
 
 /** Format an amount in minor units for an input field, for example as "1234.50". */
 export function formatAmount(amount) {
-  return `${amount < 0 ? "-" : ""}${formatDecimal(Math.abs(amount), decimals, false)}`;
+  return `${amount < 0 ? "-" : ""}${formatDecimal(Math.abs(amount), decimals)}`;
 }
 
 // Insert the decimal point into an integer amount, without floating-point rounding.
-function formatDecimal(amount, places, grouped) {
+function formatDecimal(amount, places) {
   // String() would write a very large number with an exponent.
   const digits = String(amount > Number.MAX_SAFE_INTEGER ? BigInt(amount) : amount).padStart(
     places + 1,
@@ -105,12 +102,18 @@ function formatDecimal(amount, places, grouped) {
   );
   const whole = digits.slice(0, digits.length - places);
   const fraction = places === 0 ? "" : `.${digits.slice(-places)}`;
-  return `${grouped ? thousands.format(BigInt(whole)) : whole}${fraction}`;
+  return `${whole}${fraction}`;
 }
 
 /** Format an integer with thousands separators. Null becomes a dash. */
 export function formatInteger(value) {
-  return value === null || value === undefined ? "–" : thousands.format(value);
+  return value === null || value === undefined ? "–" : formatNumber(value);
+}
+
+/** Format a percentage such as "8.875". */
+export function formatPercent(rate) {
+  const number = formatNumber(rate, { maximumFractionDigits: 4 });
+  return interpolate(gettext("%(rate)s\u00a0%%"), { rate: number });
 }
 
 /** Format a count with its noun: "1 item", "2 items". */

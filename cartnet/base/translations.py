@@ -1,0 +1,130 @@
+"""Reads and checks the gettext catalogues (``.po`` files) of the shop's languages.
+
+A file is named after its language, as in ``de.po`` or ``pt-BR.po``. The owner's files
+override the built-in ones message by message, as a region's file does its language's.
+"""
+
+from __future__ import annotations
+
+import gettext
+import re
+from collections.abc import Callable, Sequence
+from functools import lru_cache
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from cartnet.base.resources import resource
+
+BUILT_IN: Final = resource("web_console") / "locales"
+CONTEXT_SEPARATOR: Final = "\x04"
+
+_PLACEHOLDER: Final = re.compile(r"%\(\w+\)s|%%?")
+_own_files: dict[str, Path] = {}
+
+
+class Catalogue(NamedTuple):
+    """Translations, which are plain text and never markup.
+
+    :ivar messages: the plural forms by English singular, after its context if any.
+    :ivar plural_rule: the C expression that chooses a form for the count ``n``.
+    :ivar plural: that rule as a function.
+    :ivar problems: a sentence on each translation that was left out as unusable.
+    """
+
+    messages: dict[str, tuple[str, ...]]
+    plural_rule: str = "n != 1"
+    plural: Callable[[int], int] = lambda n: int(n != 1)
+    problems: tuple[str, ...] = ()
+
+
+def install_translations(folder: Path | None) -> list[str]:
+    """Make this process use the owner's ``.po`` files, and return their problems."""
+    _own_files.clear()
+    read_catalogue.cache_clear()
+    catalogue_for.cache_clear()
+    if folder is None:
+        return []
+    if not folder.is_dir():
+        return [f"{folder} is not a folder"]
+    problems: list[str] = []
+    for path in sorted(folder.glob("*.po")):
+        catalogue = read_catalogue(path)
+        problems += catalogue.problems
+        if catalogue.messages:
+            _own_files[_tag_of(path)] = path
+    return problems
+
+
+def catalogue_files() -> list[Path]:
+    return [*sorted(BUILT_IN.glob("*.po")), *_own_files.values()]
+
+
+def translated_languages() -> list[str]:
+    """Return the tags of English and of every language that has a catalogue."""
+    return sorted({"en", *map(_tag_of, catalogue_files())})
+
+
+@lru_cache(32)
+def catalogue_for(tag: str) -> Catalogue:
+    """Return the translations for a tag such as ``de-CH``, which may be none."""
+    paths = [p for p in catalogue_files() if f"{tag}-".startswith(f"{_tag_of(p)}-")]
+    merged = Catalogue({})
+    for path in sorted(paths, key=lambda path: len(path.stem)):
+        layer = read_catalogue(path)
+        merged = layer._replace(messages=merged.messages | layer.messages)
+    return merged
+
+
+@lru_cache(32)
+def read_catalogue(path: Path) -> Catalogue:
+    """Read the usable translations of a file. A broken file has none."""
+    # Most processes translate nothing, and should not pay for these imports.
+    from babel import Locale
+    from babel.messages.pofile import read_po
+
+    try:
+        locale = Locale.parse(_tag_of(path), sep="-")
+        with path.open("rb") as file:
+            po = read_po(file, locale, ignore_obsolete=True, abort_invalid=True)
+        # This accepts only arithmetic on n, so the rule is also safe in a script.
+        plural = gettext.c2py(po.plural_expr)
+        if any(not 0 <= plural(n) < po.num_plurals for n in range(200)):
+            raise ValueError("the plural rule chooses a form beyond nplurals")
+    except Exception as error:  # Babel raises many types for a malformed file.
+        return Catalogue({}, problems=(f"{path} is ignored: {error}",))
+    messages, problems = {}, []
+    for message in po:
+        sources, forms = _as_tuple(message.id), _as_tuple(message.string or "")
+        if not message.id or message.fuzzy or not all(forms):
+            continue
+        if problem := _placeholder_problem(sources, forms):
+            problems.append(f"{path}, line {message.lineno}, is ignored: {problem}")
+        else:
+            context = message.context + CONTEXT_SEPARATOR if message.context else ""
+            messages[context + sources[0]] = forms
+    return Catalogue(messages, po.plural_expr, plural, tuple(problems))
+
+
+def _placeholder_problem(sources: Sequence[str], forms: Sequence[str]) -> str | None:
+    def placeholders(text: str) -> set[str]:
+        return set(_PLACEHOLDER.findall(text)) - {"%%"}
+
+    allowed = placeholders(" ".join(sources))
+    # A plural form may spell out its number, as in "one item".
+    required = allowed - {"%(count)s", "%(num)s"} if len(sources) > 1 else allowed
+    for found in map(placeholders, forms):
+        if "%" in found - allowed:
+            return "write a placeholder as %(name)s, and a percent sign as %%"
+        if unknown := found - allowed:
+            return f"the English text has no {min(unknown)}"
+        if missing := required - found:
+            return f"the translation lacks {min(missing)}"
+    return None
+
+
+def _as_tuple(texts: str | Sequence[str]) -> tuple[str, ...]:
+    return (texts,) if isinstance(texts, str) else tuple(texts)
+
+
+def _tag_of(path: Path) -> str:
+    return path.stem.replace("_", "-")
