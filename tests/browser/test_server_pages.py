@@ -10,9 +10,9 @@ import string
 from PIL import Image
 from playwright.sync_api import Page, expect
 
-from cartnet.shop.settings.model import Settings
+from cartnet.base.currencies import Currency
+from cartnet.base.i18n import format_money
 from cartnet.web.pages.placeholders import placeholder
-from cartnet.web.pages.prices import format_money
 from tests.browser.browsers import Browsers, ShopHelper, log_in, violations
 
 IMPORT = (
@@ -109,7 +109,7 @@ def test_server_and_scripts_agree(browsers: Browsers, shop: ShopHelper) -> None:
     )
 
     assert formatted == [
-        format_money(Settings(currency=code, decimals=decimals), amount)
+        format_money(amount, Currency(code, decimals))
         for code, decimals, amount in prices
     ]
     for name, shapes in zip(names, drawn, strict=True):

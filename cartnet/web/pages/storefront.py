@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.base.i18n import _
+from cartnet.base.i18n import _, use_language
 from cartnet.web.http.errors import headers_of
 from cartnet.web.http.requests import HttpCaller, header
 from cartnet.web.http.responses import respond
@@ -121,7 +121,18 @@ class Storefront:
 
         :param missing: what the address names, if that may not exist.
         """
-        shop, config = await self._settings.get(), self._settings.config
+        shop = await self._settings.get()
+        with use_language(shop.language):
+            return await self._serve_shop(request, shop, build, missing)
+
+    async def _serve_shop(
+        self,
+        request: HttpRequest,
+        shop: Settings,
+        build: Callable[[Visit], Awaitable[Page | str]],
+        missing: str | None,
+    ) -> bytes:
+        config = self._settings.config
         visit = Visit(
             CatalogueReader(
                 self._calls, HttpCaller(request), self._clock, self._recent
