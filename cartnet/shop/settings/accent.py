@@ -1,0 +1,100 @@
+"""Derives readable colours for the light and the dark theme from the shop's accent.
+
+Each colour is the accent itself if that has enough contrast. Otherwise it is the
+nearest darker shade in the light theme, and the nearest lighter one in the dark theme.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+_BLACK: Final = "#000000"
+_WHITE: Final = "#ffffff"
+_TEXT_CONTRAST: Final = 4.5
+"""The contrast that level AA of WCAG 2 requires of text."""
+
+
+class Palette(NamedTuple):
+    """The colours of one theme, each as ``#rrggbb``.
+
+    :ivar text: Links, icons and focus rings. It is readable on every surface.
+    :ivar soft: A tinted surface, which marks a selection.
+    :ivar fill: The background of buttons, with text in ``on_fill``.
+    """
+
+    text: str
+    text_hover: str
+    soft: str
+    fill: str
+    fill_hover: str
+    on_fill: str
+
+
+def palettes(accent: str) -> tuple[Palette, Palette]:
+    """Return the palettes of the light and the dark theme."""
+    # The surfaces are --surface and --surface-3 in css/base.css.
+    return (
+        _palette(accent, _darken, _WHITE, "#e7eaf0", fill_contrast=1.25),
+        _palette(accent, _lighten, "#151920", "#262c37", fill_contrast=3),
+    )
+
+
+def _palette(
+    accent: str,
+    shade: Callable[[str, int], str],
+    surface: str,
+    greyest_surface: str,
+    fill_contrast: float,
+) -> Palette:
+    def nearest(background: str, contrast: float) -> str:
+        steps = bisect_left(
+            range(256), contrast, key=lambda n: _contrast(shade(accent, n), background)
+        )
+        return shade(accent, steps)
+
+    text = nearest(greyest_surface, _TEXT_CONTRAST)
+    fill = nearest(surface, fill_contrast)
+    on_fill = _WHITE if _contrast(_WHITE, fill) >= _TEXT_CONTRAST else _BLACK
+    return Palette(
+        text=text,
+        text_hover=shade(text, 40),
+        soft=_mix(surface, fill, 0.08),
+        fill=fill,
+        fill_hover=(_darken if on_fill == _WHITE else _lighten)(fill, 32),
+        on_fill=on_fill,
+    )
+
+
+def _darken(colour: str, steps: int) -> str:
+    return _mix(colour, _BLACK, steps / 255)
+
+
+def _lighten(colour: str, steps: int) -> str:
+    """Raise all channels alike. Mixing with white would make the colour greyer."""
+    return "#" + bytes(min(each + steps, 255) for each in _channels(colour)).hex()
+
+
+def _mix(colour: str, other: str, share: float) -> str:
+    pairs = zip(_channels(colour), _channels(other), strict=True)
+    return "#" + bytes(round(a + (b - a) * share) for a, b in pairs).hex()
+
+
+def _channels(colour: str) -> bytes:
+    return bytes.fromhex(colour[1:])
+
+
+def _contrast(first: str, second: str) -> float:
+    darker, lighter = sorted((_luminance(first), _luminance(second)))
+    return (lighter + 0.05) / (darker + 0.05)
+
+
+def _luminance(colour: str) -> float:
+    red, green, blue = (
+        value / 12.92 if value <= 0.04045 else ((value + 0.055) / 1.055) ** 2.4
+        for value in (each / 255 for each in _channels(colour))
+    )
+    return float(0.2126 * red + 0.7152 * green + 0.0722 * blue)
