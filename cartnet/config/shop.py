@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass, replace
+from pathlib import Path
 from typing import Annotated, Final
 from zoneinfo import ZoneInfo
 
@@ -13,6 +14,7 @@ from cartnet.config.sections import Section, is_url
 from cartnet.config.settings import (
     FLAG,
     INLINE,
+    PATH,
     TEXT,
     URL,
     Setting,
@@ -189,6 +191,7 @@ class ShopConfig:
     :ivar idle_minutes: the idle timeout of sessions, or None.
     :ivar address_limit: the rate limits per client address.
     :ivar account_limit: the rate limits per account.
+    :ivar translations: the folder of the owner's ``.po`` files, or None.
     """
 
     name: Annotated[str, TEXT] = "cartnet"
@@ -208,6 +211,7 @@ class ShopConfig:
     idle_minutes: Annotated[int | None, integer(1, SESSION_SECONDS_MAX // 60)] = None
     address_limit: Annotated[PerMinute, _RATE_LIMITS] = ()
     account_limit: Annotated[PerMinute, _RATE_LIMITS] = ()
+    translations: Annotated[Path | None, PATH] = None
 
 
 def parse_shop(section: Section) -> ShopConfig:

@@ -9,6 +9,7 @@ Read in this order::
     talk.py                cartnet talk
     databases.py           cartnet databases
     certificates.py        cartnet certs
+    translations.py        cartnet translations
     simulate.py            cartnet simulate
     simulate_options.py    the options of simulate
     catalogue.py           cartnet import-catalog and export-catalog

@@ -297,6 +297,17 @@ def _parser() -> argparse.ArgumentParser:
     tool.set_defaults(run=_export_catalog)
 
     tool = tools.add_parser(
+        "translations",
+        help="create, update and check the .po file of a language",
+        description="Add the shop's current texts to each FILE, remove the texts that "
+        "are no longer used, and check the translations.",
+    )
+    tool.add_argument(
+        "files", nargs="+", type=Path, metavar="FILE", help="such as locales/it.po"
+    )
+    tool.set_defaults(run=_translations)
+
+    tool = tools.add_parser(
         "simulate",
         help="simulate a whole cluster under injected faults",
         description=simulate_options.DESCRIPTION,
@@ -585,6 +596,16 @@ def _config(parsed: argparse.Namespace, configuration: Configuration) -> int:
         # The output is a configuration file, and those are UTF-8 in every locale.
         sys.stdout.reconfigure(encoding="utf-8", errors="surrogateescape")
     sys.stdout.write(f"# {configuration.source}\n{to_ini(configuration)}")
+    return 0
+
+
+def _translations(parsed: argparse.Namespace) -> int:
+    from cartnet.tools import translations
+
+    summaries, problems = translations.update(parsed.files)
+    sys.stdout.write("".join(f"{line}\n" for line in summaries))
+    if problems:
+        raise ToolError("\n".join(problems))
     return 0
 
 

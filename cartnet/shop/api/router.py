@@ -41,6 +41,7 @@ from cartnet.shop.pricing.routes import QuoteRoutes
 from cartnet.shop.pricing.shop_currency import ShopCurrency, first_version_from
 from cartnet.shop.search.routes import SearchRoutes
 from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.languages import list_languages
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
@@ -153,6 +154,7 @@ class Router:
             "merge_cart": self._add_items,
             "checkout": self._checkout,
             "get_shop": self._get_shop,
+            "list_languages": list_languages,
             **dict.fromkeys(
                 ("get_settings", "change_settings"),
                 partial(self._share_settings, staff.forward),

@@ -5,6 +5,7 @@ Read in this order::
     model.py         the settings, with tax rates, shipping methods and payment methods
     accent.py        derives readable colours from the accent colour
     calls.py         the API calls and their arguments
+    languages.py     the languages that the owner can choose from
     validation.py    merges changes into the settings, and validates the result
     tables.py        the row that stores the settings
     commands.py      the command that saves them

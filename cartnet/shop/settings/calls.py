@@ -16,6 +16,7 @@ from cartnet.shop.api.field_types import Flag, Price, Quantity, SingleLine, Stoc
 from cartnet.shop.discounts.calls import Positive
 from cartnet.shop.pictures.calls import PictureName
 from cartnet.shop.settings.commands import SaveSettings
+from cartnet.shop.settings.languages import Languages
 from cartnet.shop.settings.model import STANDARD_CLASS, PaymentMethodId, Settings
 
 TAX_RATES_MAX: Final = 250
@@ -242,6 +243,14 @@ CALLS: Final = by_name(
         via="inventory",
         right="settings",
         public_fields=("address",),
+    ),
+    Call(
+        "list_languages",
+        NoArguments,
+        "anyone",
+        "List the languages that the shop has translations for",
+        Languages,
+        http="GET /languages",
     ),
 )
 

@@ -2,8 +2,8 @@
 // never change with the shop's settings. The page must include css/invoice.css.
 
 import { h } from "./dom.js";
-import { formatInteger, formatMoney } from "./format.js";
-import { gettext, interpolate } from "./i18n.js";
+import { formatInteger, formatMoney, formatPercent } from "./format.js";
+import { gettext, interpolate, locale } from "./i18n.js";
 
 /** Return whether an order has an invoice. One that was cancelled before any payment has none. */
 export function hasInvoice({ status, payment, refunds = [] }) {
@@ -78,22 +78,19 @@ export function totalParts(order) {
   if (Number.isInteger(shipping)) parts.push([gettext("Shipping"), shipping]);
   if (order.prices_include_tax === false) {
     for (const { rate, tax } of taxes) {
-      parts.push([interpolate(gettext("Tax %(rate)s"), { rate: formatRate(rate) }), tax]);
+      parts.push([interpolate(gettext("Tax %(rate)s"), { rate: formatPercent(rate) }), tax]);
     }
   }
   const subtotal = sum(lines.map(({ price, quantity }) => price * quantity));
   return parts.length > 0 ? [[gettext("Subtotal"), subtotal], ...parts] : [];
 }
 
-/** Format a tax rate, such as "8.875", as a percentage. */
-export function formatRate(rate) {
-  return interpolate(gettext("%(rate)s\u00a0%"), { rate });
-}
+export { formatPercent as formatRate };
 
 // --- Parts of a document -------------------------------------------------------------------------
 
 function sheet(title, content) {
-  return h("article", { class: "invoice" }, h("h2", {}, title), content);
+  return h("article", { class: "invoice", lang: locale }, h("h2", {}, title), content);
 }
 
 function parties(order, shop, facts) {
@@ -180,7 +177,7 @@ function creditLines(order, refund) {
 /** Create the table of net amounts and taxes of an order or a refund, which adds up to `gross`. */
 function taxTable({ tax = null, taxes = [] }, gross, order) {
   if (tax === null) return null;
-  const rows = taxes.map((each) => [formatRate(each.rate), each.net, each.tax]);
+  const rows = taxes.map((each) => [formatPercent(each.rate), each.net, each.tax]);
   const rest = gross - sum(taxes.map((each) => each.net + each.tax));
   // An order from before release 0.6.0 has the amount of its tax, but no rates.
   if (!order.taxes?.length) rows.push([gettext("All rates"), gross - tax, tax]);
@@ -212,7 +209,7 @@ function product({ item, name }) {
 }
 
 function rateOf({ tax_rate: rate }) {
-  return rate ? formatRate(rate) : "–";
+  return rate ? formatPercent(rate) : "–";
 }
 
 /** Create a table. Headings and cells that are false are left out, together with their column. */
@@ -258,7 +255,7 @@ function invoiceNumber({ number, id }) {
 }
 
 function formatDay(seconds, shop) {
-  const format = new Intl.DateTimeFormat(undefined, {
+  const format = new Intl.DateTimeFormat(locale, {
     dateStyle: "long",
     timeZone: shop?.timezone,
   });

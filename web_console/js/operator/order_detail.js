@@ -3,8 +3,8 @@
 import { ApiError, newIdempotencyKey } from "../lib/api.js";
 import { copyButton } from "../lib/clipboard.js";
 import { h, KeyedList, setChildren, setText } from "../lib/dom.js";
-import { formatMoney, isolateText, plural } from "../lib/format.js";
-import { creditNoteNumber, formatRate, paymentMethodName, totalParts } from "../lib/invoice.js";
+import { formatMoney, formatPercent, isolateText, plural } from "../lib/format.js";
+import { creditNoteNumber, paymentMethodName, totalParts } from "../lib/invoice.js";
 import { customerUrl } from "./customers.js";
 import { errorNotice } from "./error_notice.js";
 import { icon } from "./icons.js";
@@ -221,7 +221,7 @@ export class OrderDetail {
                   { class: "item-id" },
                   h("bdi", { class: "mono" }, item),
                   quantity > 1 && ` · ${formatMoney(price, order)} each`,
-                  rate && ` · ${formatRate(rate)} tax`,
+                  rate && ` · ${formatPercent(rate)} tax`,
                 ),
                 left < quantity &&
                   order.status === "placed" &&
@@ -420,7 +420,7 @@ export class OrderDetail {
 function includedTaxes({ tax, taxes, prices_include_tax: isIncluded = true }) {
   if (!isIncluded || tax === undefined) return [];
   if (!taxes) return [["Tax included", tax]];
-  return taxes.map((each) => [`Tax included (${formatRate(each.rate)})`, each.tax]);
+  return taxes.map((each) => [`Tax included (${formatPercent(each.rate)})`, each.tax]);
 }
 
 /** List the parts of a refund, for example "2 × Tea (restocked) · Shipping". */

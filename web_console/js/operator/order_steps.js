@@ -2,6 +2,7 @@
 
 import { setText } from "../lib/dom.js";
 import { formatMoney, isolateText } from "../lib/format.js";
+import { inLanguage } from "../lib/i18n.js";
 import { parseInteger } from "../lib/input.js";
 import { creditNote, hasInvoice, invoice, printDocument } from "../lib/invoice.js";
 import { toast } from "../lib/toast.js";
@@ -59,12 +60,21 @@ export function paymentSteps(order, account) {
 
 /** Return the steps for one of an order's refunds, in the same form as `mainSteps`. */
 export function refundSteps(order, refund, account) {
-  const print = (_, __, { shop }) => printDocument(creditNote(order, refund, shop.info));
+  const print = (_, __, { shop }) => printForCustomer(shop, creditNote, order, refund);
   const steps = [
     isDue(refund) && confirmRefundStep(refund),
     ["credit-note", "Print credit note", "", print],
   ];
   return bindSteps(steps, order, account);
+}
+
+/** Print the document that `create` makes from `values` and the settings, in the shop's language. */
+async function printForCustomer({ info }, create, ...values) {
+  try {
+    printDocument(await inLanguage(info?.language ?? "en", () => create(...values, info)));
+  } catch {
+    toast("The document could not be prepared. Reload the page and try again.");
+  }
 }
 
 /** Turn definitions into the steps that `account` may take. Those that are false are skipped. */
@@ -144,7 +154,7 @@ const PRINT_INVOICE = [
   "invoice",
   "Print invoice",
   "",
-  (order, _, { shop }) => printDocument(invoice(order, shop.info)),
+  (order, _, { shop }) => printForCustomer(shop, invoice, order),
 ];
 const PRINT = ["print", "Print packing slip", "", () => print()];
 const CANCEL = [

@@ -10,6 +10,7 @@ const KEPT_VIEWS_MAX = 8;
 export class Pages {
   #first = readPage(document, pageUrl());
   #script = this.#first.script;
+  #language = this.#first.language;
   #recent = []; // The views of lists and items, newest first.
 
   constructor(shop) {
@@ -34,8 +35,9 @@ export class Pages {
   async open(isWanted) {
     const page = await fetchPage(pageUrl());
     if (!isWanted()) return null;
-    // After an upgrade, the markup needs the scripts and styles of its own release.
-    if (page.script && page.script !== this.#script && this.shop.cart.settled) {
+    // The markup needs the scripts, styles and translations of its own release and language.
+    const isForeign = page.script !== this.#script || page.language !== this.#language;
+    if (page.script && isForeign && this.shop.cart.settled) {
       location.reload();
       return null;
     }

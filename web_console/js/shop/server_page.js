@@ -1,7 +1,7 @@
 // Pages that the server renders: the product lists and the item pages.
 //
-// A page is `{ url, title, kind, content, canonical, script }`. `content` is its #content element,
-// and `script` is the URL of the shop's script, which differs between releases.
+// A page is `{ url, title, kind, content, canonical, script, language }`. `content` is its #content
+// element, and `script` is the URL of the shop's script, which differs between releases.
 
 import { h, setAttribute } from "../lib/dom.js";
 import { heading, placeholderImage, unavailableState } from "./components.js";
@@ -23,6 +23,7 @@ export function readPage(source, url) {
     content,
     canonical: source.querySelector("link[rel=canonical]"),
     script: source.querySelector("script[type=module]")?.getAttribute("src"),
+    language: source.documentElement.lang,
   };
 }
 

@@ -45,7 +45,7 @@ export class ShopSettings extends Store {
   /** A number that changes whenever the settings do. */
   revision = 0;
 
-  /** Whether the currency settings have changed since this page was loaded. */
+  /** Whether the currency or the language has changed since this page was loaded. */
   outdated = false;
 
   #response = null; // The last response, as JSON.
@@ -105,9 +105,8 @@ export class ShopSettings extends Store {
 
   #apply(response) {
     if (JSON.stringify(response) === this.#response) return;
-    const { currency, decimals } = response;
-    if (this.#response !== null && (currency !== this.currency || decimals !== this.decimals))
-      this.outdated = true;
+    const differs = ["currency", "decimals", "language"].some((key) => response[key] !== this[key]);
+    if (this.#response !== null && differs) this.outdated = true;
     this.#response = JSON.stringify(response);
     Object.assign(this, response);
     this.revision += 1;

@@ -1,0 +1,41 @@
+"""The languages that the owner can choose from."""
+
+from __future__ import annotations
+
+import msgspec
+from babel import Locale
+from babel.localedata import locale_identifiers
+
+from cartnet.base.translations import translated_languages
+
+
+class Language(msgspec.Struct, frozen=True):
+    """A value for the setting ``language``. ``name`` is in the language itself."""
+
+    tag: str
+    name: str
+    english_name: str
+
+
+class Languages(msgspec.Struct, frozen=True):
+    languages: list[Language]
+
+
+async def list_languages(_context: object) -> Languages:
+    """Return each translated language, followed by its countries' variants."""
+    english = Locale("en")
+    languages: dict[str, Language] = {}
+    for tag in translated_languages():
+        locale = Locale.parse(tag, sep="-")
+        name, english_name = locale.display_name or tag, locale.english_name or tag
+        languages[tag] = Language(tag, name, english_name)
+        # Loading hundreds of regional locales just for their names would take seconds.
+        for identifier in sorted(locale_identifiers()):
+            language, _, country = identifier.replace("_", "-").rpartition("-")
+            if language == tag and len(country) == 2:
+                languages[f"{tag}-{country}"] = Language(
+                    f"{tag}-{country}",
+                    f"{name} ({locale.territories.get(country, country)})",
+                    f"{english_name} ({english.territories.get(country, country)})",
+                )
+    return Languages(list(languages.values()))

@@ -1,0 +1,83 @@
+"""``cartnet translations``: creates, updates and checks ``.po`` files."""
+
+from __future__ import annotations
+
+import io
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Final
+
+from babel import Locale, UnknownLocaleError
+from babel.messages.catalog import Catalog
+from babel.messages.extract import extract_from_file
+from babel.messages.pofile import read_po, write_po
+
+from cartnet.base.resources import resource
+from cartnet.base.translations import read_catalogue
+from cartnet.ops.errors import ToolError
+
+_OPTIONS: Final = {"parse_template_string": True, "silent": "false"}
+
+
+def source_messages() -> Catalog:
+    """Extract every text that is marked for translation."""
+    template = Catalog()
+    for method, path in _sources():
+        for line, text, _, context in extract_from_file(method, path, options=_OPTIONS):
+            template.add(text, locations=[(path.name, line)], context=context)
+    return template
+
+
+def _sources() -> Iterator[tuple[str, Path]]:
+    package, web = Path(__file__).resolve().parents[1], resource("web_console")
+    for path in sorted(package.rglob("*.py")):
+        if path.name == "i18n.py" or b"i18n import" in path.read_bytes():
+            yield "python", path
+    for path in sorted({*package.rglob("*.html"), *web.rglob("*.html")}):
+        yield "jinja2.ext:babel_extract", path
+    for path in sorted(web.rglob("*.js")):
+        if b"gettext(" in path.read_bytes():
+            yield "javascript", path
+
+
+def update(paths: Sequence[Path]) -> tuple[list[str], list[str]]:
+    """Give each file today's messages. Return a summary of each, and the problems."""
+    template = source_messages()
+    summaries: list[str] = []
+    problems: list[str] = []
+    for path in paths:
+        catalogue = _read(path)
+        template.creation_date = catalogue.creation_date  # Avoids a needless change.
+        catalogue.update(template, no_fuzzy_matching=True)
+        content = io.BytesIO()
+        write_po(
+            content, catalogue, width=0, ignore_obsolete=True, include_lineno=False
+        )
+        try:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_bytes(content.getvalue().rstrip() + b"\n")
+        except OSError as error:
+            raise ToolError(f"cannot write {path}: {error.strerror}") from None
+        usable = read_catalogue.__wrapped__(path)
+        summaries.append(
+            f"{path}: {len(usable.messages)} of {len(template)} texts are translated"
+        )
+        problems += usable.problems
+    return summaries, problems
+
+
+def _read(path: Path) -> Catalog:
+    try:
+        locale = Locale.parse(path.name.removesuffix(".po").replace("_", "-"), sep="-")
+    except (ValueError, UnknownLocaleError):
+        locale = None
+    if locale is None or path.suffix != ".po":
+        raise ToolError(f"{path}: name the file after a language: it.po, pt-BR.po")
+    if not path.exists():
+        comment = f"# The texts of a cartnet shop in {locale.english_name}."
+        return Catalog(locale, header_comment=comment, project="cartnet", fuzzy=False)
+    try:
+        with path.open("rb") as file:
+            return read_po(file, locale, abort_invalid=True)
+    except Exception as error:  # Babel raises many types for a malformed file.
+        raise ToolError(f"cannot read {path}: {error}") from None
