@@ -19,7 +19,7 @@ from twisted.internet.defer import succeed
 from twisted.logger import Logger
 
 from cartnet.base.logs.loggers import LoggedService, Logs
-from cartnet.base.logs.terminal import print_line, warn
+from cartnet.base.logs.terminal import warn
 from cartnet.base.translations import install_translations
 from cartnet.replication.client.discovery import Discovery, log_membership_changes
 from cartnet.replication.client.group import GroupClient
@@ -75,8 +75,7 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
         raise log_file_error(error) from None
     logger = Logger("cartnet.process", observer=logs.process)
     for problem in install_translations(configuration.shop.translations):
-        logger.warn("translations: {problem}", problem=problem)
-        print_line(f"warning  translations: {problem}")
+        warn(logger, f"translations: {problem}")
     system = system_environment(reactor, plan.interfaces, plan.bind_addresses)
     plain_environment = with_stripe(configuration, system, reactor, logger)
     membership = MembershipView(configuration.topology)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
@@ -17,6 +18,9 @@ from cartnet.base.translations import read_catalogue
 from cartnet.ops.errors import ToolError
 
 _OPTIONS: Final = {"parse_template_string": True, "silent": "false"}
+_UNFILLED_HEADER: Final = re.compile(
+    rb'^"[\w-]+: .*(EMAIL@ADDRESS|LL@li.org|YEAR-MO-DA|VERSION).*\n', re.MULTILINE
+)
 
 
 def source_messages() -> Catalog:
@@ -42,11 +46,11 @@ def _sources() -> Iterator[tuple[str, Path]]:
 
 def update(paths: Sequence[Path]) -> tuple[list[str], list[str]]:
     """Give each file today's messages. Return a summary of each, and the problems."""
+    catalogues = {path: _read(path) for path in paths}
     template = source_messages()
     summaries: list[str] = []
     problems: list[str] = []
-    for path in paths:
-        catalogue = _read(path)
+    for path, catalogue in catalogues.items():
         template.creation_date = catalogue.creation_date  # Avoids a needless change.
         catalogue.update(template, no_fuzzy_matching=True)
         content = io.BytesIO()
@@ -55,7 +59,9 @@ def update(paths: Sequence[Path]) -> tuple[list[str], list[str]]:
         )
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_bytes(content.getvalue().rstrip() + b"\n")
+            path.write_bytes(
+                _UNFILLED_HEADER.sub(b"", content.getvalue()).rstrip() + b"\n"
+            )
         except OSError as error:
             raise ToolError(f"cannot write {path}: {error.strerror}") from None
         usable = read_catalogue.__wrapped__(path)

@@ -214,6 +214,7 @@ def test_print_documents(browsers: Browsers, shop: ShopHelper) -> None:
     }.items():
         page.get_by_role("button", name=button).click()
         page.emulate_media(media="print")
+        expect(page.locator("body")).to_contain_text(texts[0], use_inner_text=True)
         printed = page.locator("body").inner_text()
         assert [text for text in texts if text not in printed] == []
         assert ("Packing slip" in printed) == (button == "Print packing slip")
