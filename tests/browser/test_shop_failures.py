@@ -159,12 +159,12 @@ def test_failed_addition_can_be_retried(browsers: Browsers, shop: ShopHelper) ->
     )
 
     item(page, product).get_by_role("button", name="Add").click()
-    expect(item(page, product)).to_contain_text("Too fast.")
+    expect(item(page, product)).to_contain_text("Too many attempts.")
     page.unroute("**/api/v1/cart/items")
     item(page, product).get_by_role("button", name="Try again").click()
 
     expect(quantity(line(page, product))).to_have_value("1")
-    expect(item(page, product)).not_to_contain_text("Too fast.")
+    expect(item(page, product)).not_to_contain_text("Too many attempts.")
     assert len(keys) == 2
     assert keys[0] == keys[1]
 
@@ -227,7 +227,7 @@ def test_rejected_addition_is_shown_at_checkout(
     expect(page.locator("#confirm")).to_have_text("Place order for 1.00")
     expect(page.locator("#confirm")).to_be_enabled()
     expect(page.locator(f'.review-line[data-item="{second}"]')).to_contain_text(
-        "Too fast."
+        "Too many attempts."
     )
     expect(page.locator("#changed")).to_have_count(0)
 
@@ -249,7 +249,7 @@ def test_addition_during_a_retry_is_sent(browsers: Browsers, shop: ShopHelper) -
         times=1,
     )
     item(page, product).get_by_role("button", name="Add").click()
-    expect(item(page, product)).to_contain_text("Too fast.")
+    expect(item(page, product)).to_contain_text("Too many attempts.")
 
     with page.expect_request(ADDITIONS):
         item(page, product).get_by_role("button", name="Try again").click()

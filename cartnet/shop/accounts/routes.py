@@ -294,6 +294,7 @@ def _require_no_rights(rights: tuple[str, ...]) -> None:
             "conflict",
             "this account has staff rights: the operator must remove those "
             "rights first",
+            {"reason": "staff_account"},
         )
 
 

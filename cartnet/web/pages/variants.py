@@ -41,12 +41,14 @@ class Option:
     """One row of links, such as the sizes.
 
     :ivar name: None if the variants have no named options.
+    :ivar reminder: the error for a customer who tries to buy without choosing.
     :ivar chosen: the chosen value, or None while the option is open.
     :ivar shows_prices: whether the values differ in price.
     """
 
     name: str | None
     prompt: str
+    reminder: str
     chosen: str | None
     values: list[OptionValue]
     shows_prices: bool
@@ -139,7 +141,8 @@ class VariantChoice:
             )
         name = self._names[position] if self._names else None
         prices = {each.item.price for each in values if each.item and each.is_available}
-        return Option(name, _prompt(name, values), own, values, len(prices) > 1)
+        prompt, reminder = _prompts(name, values)
+        return Option(name, prompt, reminder, own, values, len(prices) > 1)
 
 
 def _option_names(variants: Sequence[DisplayItem]) -> tuple[str, ...]:
@@ -151,9 +154,10 @@ def _option_names(variants: Sequence[DisplayItem]) -> tuple[str, ...]:
     return tuple(names) if len(distinct) == len(variants) else ()
 
 
-def _prompt(name: str | None, values: Iterable[OptionValue]) -> str:
+def _prompts(name: str | None, values: Iterable[OptionValue]) -> tuple[str, str]:
     if name is not None:
-        return _("Choose %(option)s") % {"option": name}
+        named = {"option": name}
+        return _("Choose %(option)s") % named, _("Choose %(option)s first.") % named
     if all(is_size(value.name) for value in values):
-        return _("Choose a size")
-    return _("Choose an option")
+        return _("Choose a size"), _("Choose a size first.")
+    return _("Choose an option"), _("Choose an option first.")

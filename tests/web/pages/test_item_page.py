@@ -188,7 +188,7 @@ class VariantTests(PagesTestCase):
         self.patch(item_page, "RESULTS_PER_PAGE_MAX", 4)
         for n in range(8):
             self.put_variant(str(n // 2), "RG"[n % 2])
-        self.assertEqual(len(self.page("/items/0-R").texts("div[@data-prompt]")), 2)
+        self.assertEqual(len(self.page("/items/0-R").texts("div[@data-reminder]")), 2)
         self.put_variant("9", "R")
 
         pages = [page for _, page in crawl(self.get) if page and page.chosen_item]

@@ -110,6 +110,7 @@ async function checkCookie(user) {
   throw new ApiError(
     "bad_request",
     "Your browser is blocking cookies for this site. Allow them and try again.",
+    { details: { reason: "cookies_blocked" } },
   );
 }
 

@@ -1,6 +1,7 @@
 // Copying text to the clipboard.
 
 import { h, setText } from "./dom.js";
+import { gettext } from "./i18n.js";
 
 const FEEDBACK_MS = 2000;
 
@@ -13,7 +14,12 @@ export function copyButton(text, label, properties = {}) {
       class: "button small",
       ...properties,
       onclick: async () => {
-        setText(button, (await copyText(text)) ? "Copied" : "Select the text and copy it manually");
+        setText(
+          button,
+          (await copyText(text))
+            ? gettext("Copied")
+            : gettext("Select the text and copy it manually"),
+        );
         setTimeout(() => setText(button, label), FEEDBACK_MS);
       },
     },

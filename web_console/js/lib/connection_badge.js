@@ -3,6 +3,7 @@
 import { announce } from "./announce.js";
 import { h, setAttribute, setText } from "./dom.js";
 import { formatTime } from "./format.js";
+import { gettext } from "./i18n.js";
 
 const STATES = {
   connecting: ["pill waiting", () => "Connecting"],
@@ -29,7 +30,7 @@ export function connectionBadge(socket, labels = {}) {
     setText(element, text);
     if (socket.state !== announcedState && socket.state !== "connecting") {
       announcedState = socket.state;
-      announce(announcedState === "live" ? "Connected, live." : `${text}.`);
+      announce(announcedState === "live" ? gettext("Connected, live.") : `${text}.`);
     }
   };
   socket.addEventListener("state", show);

@@ -1,11 +1,12 @@
 // The switch between the light, dark and system themes.
 
 import { h, icon } from "./dom.js";
+import { gettext } from "./i18n.js";
 
 const THEMES = [
-  ["light", "sun", "Light theme"],
-  ["system", "screen", "System theme"],
-  ["dark", "moon", "Dark theme"],
+  ["light", "sun", gettext("Light theme")],
+  ["system", "screen", gettext("System theme")],
+  ["dark", "moon", gettext("Dark theme")],
 ];
 
 // Return the stored theme. It is plain text, not JSON, because theme_early.js reads it too.
@@ -46,7 +47,7 @@ export function themeSwitch() {
   });
   return h(
     "div",
-    { class: "segmented", role: "group", "aria-label": "Theme" },
+    { class: "segmented", role: "group", "aria-label": gettext("Theme") },
     THEMES.map(([theme, iconName, label]) =>
       h(
         "button",

@@ -2,6 +2,7 @@
 
 import { announce } from "./announce.js";
 import { h, icon } from "./dom.js";
+import { gettext, interpolate } from "./i18n.js";
 
 const SHOWN_MS = 8000;
 const TOASTS_MAX = 3;
@@ -15,7 +16,7 @@ let container = null;
  */
 export function toast(text, action = null, { persistent = false } = {}) {
   container ??= document.body.appendChild(
-    h("section", { class: "toasts", "aria-label": "Notifications" }),
+    h("section", { class: "toasts", "aria-label": gettext("Notifications") }),
   );
   while (container.children.length >= TOASTS_MAX) container.firstChild.remove();
   let timer = 0;
@@ -42,7 +43,7 @@ export function toast(text, action = null, { persistent = false } = {}) {
       ),
     h(
       "button",
-      { type: "button", class: "link-button", "aria-label": "Dismiss", onclick: dismiss },
+      { type: "button", class: "link-button", "aria-label": gettext("Dismiss"), onclick: dismiss },
       icon("close"),
     ),
   );
@@ -58,6 +59,8 @@ export function toast(text, action = null, { persistent = false } = {}) {
   element.addEventListener("focusout", () => setTimeout(startTimer));
   container.append(element);
   startTimer();
-  announce(action ? `${text} ${action[0]} is at the end of the page.` : text);
+  const hint =
+    action && interpolate(gettext("%(button)s is at the end of the page."), { button: action[0] });
+  announce(hint ? `${text} ${hint}` : text);
   return dismiss;
 }

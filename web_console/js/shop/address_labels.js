@@ -1,6 +1,6 @@
 // The labels and error messages of an address's fields, in the terms that each country uses.
 
-import { gettext, interpolate } from "../lib/i18n.js";
+import { gettext, interpolate, pgettext } from "../lib/i18n.js";
 
 const LABELS = {
   name: gettext("Full name"),
@@ -10,16 +10,16 @@ const LABELS = {
   city: gettext("City"),
 };
 const REGION_LABELS = {
-  area: gettext("Area"),
-  county: gettext("County"),
-  department: gettext("Department"),
-  district: gettext("District"),
-  emirate: gettext("Emirate"),
-  island: gettext("Island"),
-  oblast: gettext("Oblast"),
-  parish: gettext("Parish"),
-  prefecture: gettext("Prefecture"),
-  state: gettext("State"),
+  area: pgettext("address", "Area"),
+  county: pgettext("address", "County"),
+  department: pgettext("address", "Department"),
+  district: pgettext("address", "District"),
+  emirate: pgettext("address", "Emirate"),
+  island: pgettext("address", "Island"),
+  oblast: pgettext("address", "Oblast"),
+  parish: pgettext("address", "Parish"),
+  prefecture: pgettext("address", "Prefecture"),
+  state: pgettext("address", "State"),
 };
 const POSTCODE_LABELS = {
   eircode: gettext("Eircode"),
@@ -36,7 +36,8 @@ const MISSING = {
 /** Return a field's label in the address layout of one country. */
 export function addressLabel(name, layout) {
   let label = LABELS[name];
-  if (name === "region") label = REGION_LABELS[layout.region_kind] ?? gettext("Province");
+  if (name === "region")
+    label = REGION_LABELS[layout.region_kind] ?? pgettext("address", "Province");
   if (name === "postcode") label = POSTCODE_LABELS[layout.postcode_kind] ?? gettext("Postcode");
   return layout.required.includes(name)
     ? label

@@ -2,6 +2,7 @@
 
 import { h, icon, setChildren } from "../lib/dom.js";
 import { formatTime, isolateText } from "../lib/format.js";
+import { gettext, interpolate } from "../lib/i18n.js";
 
 /**
  * Set up the banner in `container`. Returns a function that updates it for the view with the given
@@ -25,8 +26,9 @@ export function statusBanner({ checkout, session, socket }, container) {
           bannerLine(
             "warn",
             "clock",
-            "Your order has been submitted but is not confirmed yet. ",
-            h("a", { href: "/#/checkout" }, "Check status"),
+            gettext("Your order has been submitted but is not confirmed yet."),
+            " ",
+            h("a", { href: "/#/checkout" }, gettext("Check status")),
           ),
       ];
     }
@@ -40,7 +42,10 @@ export function statusBanner({ checkout, session, socket }, container) {
             bannerLine(
               "warn",
               "clock",
-              `Stock and prices are as of ${since}. You can continue shopping.`,
+              interpolate(
+                gettext("Stock and prices are as of %(time)s. You can continue shopping."),
+                { time: since },
+              ),
             ),
         ];
       case "unavailable":
@@ -50,8 +55,9 @@ export function statusBanner({ checkout, session, socket }, container) {
             bannerLine(
               "warn",
               "clock",
-              "The shop is slower than usual. You can keep browsing, and your changes will be " +
-                "saved as soon as possible.",
+              gettext(
+                "The shop is slower than usual. You can keep browsing, and your changes will be saved as soon as possible.",
+              ),
             ),
         ];
       case "crowded":
@@ -61,7 +67,7 @@ export function statusBanner({ checkout, session, socket }, container) {
             bannerLine(
               "warn",
               "info",
-              "You have the shop open in many tabs. Reload this one to see updates.",
+              gettext("You have the shop open in many tabs. Reload this one to see updates."),
             ),
         ];
       case "offline":
@@ -69,7 +75,7 @@ export function statusBanner({ checkout, session, socket }, container) {
         const connect = h(
           "button",
           { type: "button", class: "link-button", onclick: () => socket.retryNow() },
-          "Connect now",
+          gettext("Connect now"),
         );
         return [
           `${socket.state} ${since}`,
@@ -77,8 +83,13 @@ export function statusBanner({ checkout, session, socket }, container) {
             bannerLine(
               "warn",
               "alert",
-              `Not connected since ${since}. This page may be out of date. Nothing you entered ` +
-                "has been lost. ",
+              interpolate(
+                gettext(
+                  "Not connected since %(time)s. This page may be out of date. Nothing you entered has been lost.",
+                ),
+                { time: since },
+              ),
+              " ",
               connect,
             ),
         ];
@@ -90,12 +101,15 @@ export function statusBanner({ checkout, session, socket }, container) {
 
   /** Return the banner for a login or logout in another tab. */
   function sessionBanner(before, now) {
-    const text =
+    const message =
       now && !now.startsWith("~")
-        ? `You logged in as ${isolateText(now)} in another tab, so ${isolateText(before)} is no ` +
-          "longer logged in here. "
-        : `${isolateText(before)} is no longer logged in. You logged out in another tab, or the ` +
-          "session expired. ";
+        ? gettext(
+            "You logged in as %(user)s in another tab, so %(previous)s is no longer logged in here.",
+          )
+        : gettext(
+            "%(previous)s is no longer logged in. You logged out in another tab, or the session expired.",
+          );
+    const text = interpolate(message, { user: isolateText(now), previous: isolateText(before) });
     const dismiss = () => {
       session.externalChange = null;
       session.changed();
@@ -107,7 +121,8 @@ export function statusBanner({ checkout, session, socket }, container) {
           "warn",
           "user",
           text,
-          h("button", { type: "button", class: "link-button", onclick: dismiss }, "OK"),
+          " ",
+          h("button", { type: "button", class: "link-button", onclick: dismiss }, gettext("OK")),
         ),
     ];
   }
@@ -118,7 +133,7 @@ export function statusBanner({ checkout, session, socket }, container) {
 function bannerLine(className, iconName, ...text) {
   return h(
     "div",
-    { class: `notice banner ${className}`, role: "region", "aria-label": "Shop status" },
+    { class: `notice banner ${className}`, role: "region", "aria-label": gettext("Shop status") },
     icon(iconName),
     h("div", {}, text),
   );

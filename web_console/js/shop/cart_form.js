@@ -2,7 +2,9 @@
 
 import { announce, announceError } from "../lib/announce.js";
 import { h, icon, setAttribute, setChildren } from "../lib/dom.js";
-import { errorReference, errorText } from "./components.js";
+import { gettext, interpolate } from "../lib/i18n.js";
+import { errorReference } from "./components.js";
+import { cartErrorText } from "./error_texts.js";
 
 /**
  * Adopt an add-to-cart form from the server. It also shows any error from adding.
@@ -26,10 +28,16 @@ export function cartForm(shop, form, id, name, quantity = null) {
     const label = name();
     if (count === null) quantity.input.focus();
     else if (session.isOperator)
-      announceError("The operator has no cart. To buy, log in as a customer.");
-    else if (isSoldOut()) announceError(`${label} is sold out.`);
+      announceError(gettext("The operator has no cart. To buy, log in as a customer."));
+    else if (isSoldOut())
+      announceError(interpolate(gettext("%(name)s is sold out."), { name: label }));
     else if (await shop.add(id, count, label))
-      announce(`${label} added: ${cart.quantity(id)} in the cart.`);
+      announce(
+        interpolate(gettext("%(name)s added: %(quantity)s in the cart."), {
+          name: label,
+          quantity: cart.quantity(id),
+        }),
+      );
   });
   if ("submitted" in form.dataset) form.requestSubmit(); // See early.js.
 
@@ -38,7 +46,11 @@ export function cartForm(shop, form, id, name, quantity = null) {
     update() {
       const change = cart.change(id);
       const isDisabled = isSoldOut() || isBeingReplaced() || session.isOperator;
-      setAttribute(add, "aria-label", `Add ${name()} to cart`);
+      setAttribute(
+        add,
+        "aria-label",
+        interpolate(gettext("Add %(name)s to cart"), { name: name() }),
+      );
       setAttribute(add, "aria-disabled", isDisabled && "true");
       setAttribute(add, "aria-busy", change?.running && "true");
       if (failed === (change?.failed ?? null)) return;
@@ -61,16 +73,24 @@ export function lineError({ error, retry }, dismiss) {
         "span",
         {},
         error.outcomeUnknown
-          ? "The shop did not respond. It is safe to try again."
-          : errorText(error),
+          ? gettext("The shop did not respond. It is safe to try again.")
+          : cartErrorText(error),
       ),
     ),
     error.code === "internal" && errorReference(error),
     h(
       "div",
       { class: "row-s" },
-      h("button", { type: "button", class: "link-button small", onclick: retry }, "Try again"),
-      h("button", { type: "button", class: "link-button small", onclick: dismiss }, "Dismiss"),
+      h(
+        "button",
+        { type: "button", class: "link-button small", onclick: retry },
+        gettext("Try again"),
+      ),
+      h(
+        "button",
+        { type: "button", class: "link-button small", onclick: dismiss },
+        gettext("Dismiss"),
+      ),
     ),
   );
 }

@@ -1,9 +1,10 @@
 // Moves a guest's cart into their account when they log in.
 
 import { api, newIdempotencyKey } from "../lib/api.js";
+import { gettext } from "../lib/i18n.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { toast } from "../lib/toast.js";
-import { errorText } from "./components.js";
+import { cartErrorText } from "./error_texts.js";
 import { withRetry } from "./session.js";
 
 const STORAGE_KEY = "merging";
@@ -68,8 +69,10 @@ export class CartMerge {
         this.#merge();
       };
       toast(
-        `The items from your guest cart could not be added. ${errorText(error)}`,
-        ["Try again", retry],
+        [gettext("The items from your guest cart could not be added."), cartErrorText(error)].join(
+          " ",
+        ),
+        [gettext("Try again"), retry],
         { persistent: true },
       );
     } finally {

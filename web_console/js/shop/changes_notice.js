@@ -2,7 +2,7 @@
 
 import { h, icon } from "../lib/dom.js";
 import { formatInteger, formatMoney } from "../lib/format.js";
-import { gettext, interpolate } from "../lib/i18n.js";
+import { gettext, interpolate, pgettext } from "../lib/i18n.js";
 
 export const CHANGED_ELSEWHERE = gettext(
   "The cart was changed in another window or on another device",
@@ -60,8 +60,8 @@ export function changesNotice(differences, before, after, accept) {
             "tr",
             {},
             h("th", { scope: "col" }, gettext("Product")),
-            h("th", { scope: "col", class: "num" }, gettext("Old")),
-            h("th", { scope: "col", class: "num" }, gettext("New")),
+            h("th", { scope: "col", class: "num" }, pgettext("price", "Old")),
+            h("th", { scope: "col", class: "num" }, pgettext("price", "New")),
           ),
         ),
         h("tbody", {}, rows),

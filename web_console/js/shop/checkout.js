@@ -3,7 +3,7 @@
 import { api, newIdempotencyKey } from "../lib/api.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { Store } from "../lib/store.js";
-import { fieldOf } from "./declines.js";
+import { fieldOf } from "./error_texts.js";
 
 const KEY_MS_MAX = 23 * 3600 * 1000; // The server keeps idempotency keys for 24 hours.
 const RETRY_MS_MIN = 1000;

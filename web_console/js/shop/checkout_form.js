@@ -5,10 +5,10 @@ import { gettext } from "../lib/i18n.js";
 import { formSection } from "./components.js";
 import { contactFields } from "./contact.js";
 import { Countries } from "./countries.js";
-import { fieldOf } from "./declines.js";
 import { deliverySection } from "./delivery.js";
 import { discountField } from "./discount_field.js";
 import { Draft } from "./draft.js";
+import { fieldOf } from "./error_texts.js";
 import { paymentSection } from "./payment_methods.js";
 
 /**
@@ -113,7 +113,7 @@ export function checkoutForm({ session, settings }, quotes, onchange) {
         demanded.add(name ?? "address");
         draw();
       }
-      if (argument === "contact") return contact.showError(name, error);
+      if (argument === "contact") return contact.showError(name);
       if (argument === "discount_code") return discount.showError(error);
       if (argument === "payment_method") return payment.showError(error);
       const isDelivery = argument === "address" || argument === "shipping_method";

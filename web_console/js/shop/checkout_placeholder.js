@@ -1,6 +1,7 @@
 // The states in which the checkout page has no order to review, such as an empty cart.
 
 import { h } from "../lib/dom.js";
+import { gettext } from "../lib/i18n.js";
 import { retryingNotice, unknownOutcomeNotice } from "./checkout_status.js";
 import {
   emptyState,
@@ -33,34 +34,34 @@ export function checkoutPlaceholder({ cart, checkout, session, settings }) {
   if (cart.loaded) return settings.loaded ? null : card(skeleton);
   if (!cart.error) return card(skeleton);
   if (cart.error.isTransient) return card(unavailableState);
-  const failure = { title: "The cart could not be loaded", retry: () => cart.load() };
+  const failure = { title: gettext("The cart could not be loaded"), retry: () => cart.load() };
   return { key: cart.error.code, create: () => errorNotice(cart.error, failure) };
 }
 
 function loginPrompt() {
   return emptyState(
     "user",
-    "Log in to check out",
-    "Your order will be saved in your account.",
-    linkButton("/#/login?next=checkout", "Log in", "primary"),
-    linkButton("/#/register?next=checkout", "Create an account"),
+    gettext("Log in to check out"),
+    gettext("Your order will be saved in your account."),
+    linkButton("/#/login?next=checkout", gettext("Log in"), "primary"),
+    linkButton("/#/register?next=checkout", gettext("Create an account")),
   );
 }
 
 function emptyCart() {
   return emptyState(
     "bag",
-    "Your cart is empty",
-    "Add a product to your cart before checking out.",
-    linkButton("/", "Go to the shop", "primary"),
-    linkButton("/#/orders", "Your orders"),
+    gettext("Your cart is empty"),
+    gettext("Add a product to your cart before checking out."),
+    linkButton("/", gettext("Go to the shop"), "primary"),
+    linkButton("/#/orders", gettext("Your orders")),
   );
 }
 
 function skeleton() {
   return h(
     "div",
-    { class: "card-pad stack skeleton", role: "status", "aria-label": "Loading the cart" },
+    { class: "card-pad stack skeleton", role: "status", "aria-label": gettext("Loading the cart") },
     skeletonLines(60, 90, 40),
   );
 }

@@ -1,11 +1,11 @@
 // The notices for a checkout that was refused, or whose outcome is not known.
 
 import { h, icon } from "../lib/dom.js";
-import { formatInteger, formatMoney, formatTime, plural } from "../lib/format.js";
-import { gettext } from "../lib/i18n.js";
+import { formatInteger, formatMoney, formatTime } from "../lib/format.js";
+import { gettext, interpolate, interpolateNodes, ngettext } from "../lib/i18n.js";
 import { CHANGED_ELSEWHERE } from "./changes_notice.js";
-import { errorNotice, errorReference, errorText } from "./components.js";
-import { declineText, fieldOf } from "./declines.js";
+import { errorNotice, errorReference } from "./components.js";
+import { declineText, errorText, fieldOf } from "./error_texts.js";
 import { shortageNotice } from "./shortage.js";
 import { totalsList } from "./totals.js";
 
@@ -18,21 +18,15 @@ export function unknownOutcomeNotice(checkout) {
       "div",
       { class: "empty" },
       h("span", { class: "big spinner" }),
-      h("h2", { id: "unknown-title" }, "Confirming your order"),
+      h("h2", { id: "unknown-title" }, gettext("Confirming your order")),
       h(
         "p",
         {},
-        "Your order was submitted, but the shop has not responded yet. We will keep checking. " +
-          "It will not be placed twice.",
+        gettext(
+          "Your order was submitted, but the shop has not responded yet. We will keep checking. It will not be placed twice.",
+        ),
       ),
-      h(
-        "p",
-        { class: "small faint" },
-        checkout.attempts > 0
-          ? `Checked ${plural(checkout.attempts, "time")} ` +
-              `since ${formatTime(new Date(checkout.record.at))}.`
-          : `Submitted at ${formatTime(new Date(checkout.record.at))}.`,
-      ),
+      h("p", { class: "small faint" }, attemptsText(checkout)),
       h(
         "div",
         { class: "row" },
@@ -44,13 +38,29 @@ export function unknownOutcomeNotice(checkout) {
             "data-focus": "ask",
             onclick: () => checkout.retryNow(),
           },
-          "Check now",
+          gettext("Check now"),
         ),
       ),
-      h("p", { class: "small muted" }, "You can close or reload this page and come back later."),
+      h(
+        "p",
+        { class: "small muted" },
+        gettext("You can close or reload this page and come back later."),
+      ),
     ),
     submittedLines(checkout),
   );
+}
+
+function attemptsText({ attempts, record }) {
+  const message =
+    attempts > 0
+      ? ngettext(
+          "Checked %(count)s time since %(time)s.",
+          "Checked %(count)s times since %(time)s.",
+          attempts,
+        )
+      : gettext("Submitted at %(time)s.");
+  return interpolate(message, { count: attempts, time: formatTime(new Date(record.at)) });
 }
 
 /** Create the notice for a checkout that is being retried because the shop is unavailable. */
@@ -62,12 +72,13 @@ export function retryingNotice(checkout) {
       "div",
       { class: "empty" },
       h("span", { class: "big spinner" }),
-      h("h2", { id: "waiting-title" }, "Your order is waiting"),
+      h("h2", { id: "waiting-title" }, gettext("Your order is waiting")),
       h(
         "p",
         {},
-        "The shop cannot take orders right now. We will keep trying, and your order will not be " +
-          "placed twice.",
+        gettext(
+          "The shop cannot take orders right now. We will keep trying, and your order will not be placed twice.",
+        ),
       ),
       errorReference(checkout.error),
       h(
@@ -81,7 +92,7 @@ export function retryingNotice(checkout) {
             "data-focus": "ask",
             onclick: () => checkout.retryNow(),
           },
-          "Try now",
+          gettext("Try now"),
         ),
         h(
           "button",
@@ -92,7 +103,7 @@ export function retryingNotice(checkout) {
             "aria-disabled": checkout.inFlight ? "true" : null,
             onclick: () => checkout.stopRetrying(),
           },
-          "Stop trying",
+          gettext("Stop trying"),
         ),
       ),
     ),
@@ -106,7 +117,7 @@ function submittedLines({ record }) {
   return h(
     "div",
     { class: "card-pad review-foot" },
-    h("h3", { class: "small muted" }, "Order summary"),
+    h("h3", { class: "small muted" }, gettext("Order summary")),
     h(
       "ul",
       { class: "sent-lines", role: "list" },
@@ -128,7 +139,12 @@ function submittedLines({ record }) {
       ),
     ),
     totalsList(record),
-    name && h("p", { class: "small muted" }, "For ", h("bdi", {}, name)),
+    name &&
+      h(
+        "p",
+        { class: "small muted" },
+        interpolateNodes(gettext("For %(name)s"), { name: h("bdi", {}, name) }),
+      ),
   );
 }
 
@@ -141,13 +157,13 @@ export function expiredCheckoutNotice() {
     h(
       "div",
       { class: "stack-s" },
-      h("p", { class: "title" }, "You started an order here more than a day ago"),
+      h("p", { class: "title" }, gettext("You started an order here more than a day ago")),
       h(
         "p",
         { class: "muted" },
-        "Before you order again, check your orders to see whether it was placed.",
+        gettext("Before you order again, check your orders to see whether it was placed."),
       ),
-      h("p", {}, h("a", { href: "/#/orders" }, "Your orders")),
+      h("p", {}, h("a", { href: "/#/orders" }, gettext("Your orders"))),
     ),
   );
 }
@@ -168,15 +184,17 @@ export function refusalNotice(shop) {
   const { checkout, cart } = shop;
   const { error } = checkout;
   if (error.code === "out_of_stock") return shortageNotice(shop, error);
-  if (error.code === "empty_cart") return errorNotice(error, { title: "The cart was empty" });
-  let [title, text] = ["The order was not placed", refusalText(checkout)];
+  if (error.code === "empty_cart")
+    return errorNotice(error, { title: gettext("The cart was empty") });
+  let [title, text] = [gettext("The order was not placed"), refusalText(checkout)];
   if (error.code === "cart_changed") {
     title = CHANGED_ELSEWHERE;
     text =
       cart.displayLines().length > 0
-        ? "Nothing was ordered. Review your updated cart, then place the order."
-        : "Your cart is now empty, and nothing was ordered here. If you checked out there, you " +
-          "will find it in your orders.";
+        ? gettext("Nothing was ordered. Review your updated cart, then place the order.")
+        : gettext(
+            "Your cart is now empty, and nothing was ordered here. If you checked out there, you will find it in your orders.",
+          );
   }
   return h(
     "section",

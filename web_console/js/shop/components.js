@@ -3,7 +3,11 @@
 import { announceError } from "../lib/announce.js";
 import { h, icon, setAttribute, setChildren, setText, svg } from "../lib/dom.js";
 import { formatInteger, formatTime } from "../lib/format.js";
+import { gettext, interpolate, interpolateNodes } from "../lib/i18n.js";
 import { parseInteger } from "../lib/input.js";
+import { errorText } from "./error_texts.js";
+
+export { errorText };
 
 const QUANTITY_MAX = 1_000_000;
 
@@ -34,7 +38,7 @@ export function stepper({ label, min = 1, value = min, onset = () => {} }) {
     "aria-valuemax": QUANTITY_MAX,
     "aria-describedby": error.id,
     value,
-    "aria-label": `Quantity of ${label}`,
+    "aria-label": interpolate(gettext("Quantity of %(name)s"), { name: label }),
     autocomplete: "off",
     oninput: () => {
       typing = true;
@@ -52,18 +56,18 @@ export function stepper({ label, min = 1, value = min, onset = () => {} }) {
       step(delta);
     },
   });
-  const button = (iconName, text, delta) =>
+  const button = (iconName, message, delta) =>
     h(
       "button",
       {
         type: "button",
-        "aria-label": `${text} quantity of ${label}`,
+        "aria-label": interpolate(message, { name: label }),
         onclick: () => step(delta),
       },
       icon(iconName),
     );
-  const less = button("minus", "Decrease", -1);
-  const more = button("plus", "Increase", 1);
+  const less = button("minus", gettext("Decrease quantity of %(name)s"), -1);
+  const more = button("plus", gettext("Increase quantity of %(name)s"), 1);
   const element = h("div", { class: "stepper" }, less, input, more);
 
   function step(delta) {
@@ -77,7 +81,12 @@ export function stepper({ label, min = 1, value = min, onset = () => {} }) {
       commit(typed);
       return typed;
     }
-    setError(`Enter a whole number from ${min} to ${formatInteger(QUANTITY_MAX)}.`);
+    setError(
+      interpolate(gettext("Enter a whole number from %(min)s to %(max)s."), {
+        min,
+        max: formatInteger(QUANTITY_MAX),
+      }),
+    );
     announceError(error.textContent);
     return null;
   }
@@ -117,21 +126,8 @@ export function stepper({ label, min = 1, value = min, onset = () => {} }) {
   };
 }
 
-/** Return an error message for customers that leaves out the shop's internals. */
-export function errorText(error) {
-  if (error.code === "internal") return "Something went wrong. Try again in a moment.";
-  if (error.code === "timeout") return "The request timed out. It is safe to try again.";
-  if (error.isTransient && error.code !== "network")
-    return "The shop is temporarily unavailable. Try again in a moment.";
-  // The server's text is meant for developers. This error means that page and server differ in
-  // version.
-  if (error.code === "bad_request" && error.status > 0)
-    return "This page may be out of date. Reload it, or try again later.";
-  return error.message[0].toUpperCase() + error.message.slice(1);
-}
-
 /** Create an error notice with the request's reference and an optional retry button. */
-export function errorNotice(error, { title, retry, label = "Try again" }) {
+export function errorNotice(error, { title, retry, label = gettext("Try again") }) {
   return h(
     "div",
     { class: "notice bad", role: "group", "aria-label": title },
@@ -154,8 +150,9 @@ export function errorReference(error) {
     ? h(
         "p",
         { class: "small faint wrap-anywhere" },
-        "If you contact us, quote this reference: ",
-        h("span", { class: "mono" }, error.requestId),
+        interpolateNodes(gettext("If you contact us, quote this reference: %(reference)s"), {
+          reference: h("span", { class: "mono" }, error.requestId),
+        }),
       )
     : null;
 }
@@ -172,14 +169,12 @@ export function emptyState(iconName, title, text, ...actions) {
   );
 }
 
-export const UNAVAILABLE = "Temporarily unavailable";
-
 /** Create the placeholder for data that is temporarily unavailable and is being retried. */
 export function unavailableState() {
   return emptyState(
     "clock",
-    UNAVAILABLE,
-    "Nothing has been lost. This page will update automatically.",
+    gettext("Temporarily unavailable"),
+    gettext("Nothing has been lost. This page will update automatically."),
   );
 }
 
@@ -192,7 +187,12 @@ export function staleNotice(date) {
     h(
       "p",
       {},
-      `${UNAVAILABLE}. This information was loaded at ${formatTime(date)} and may be out of date.`,
+      interpolate(
+        gettext(
+          "Temporarily unavailable. This information was loaded at %(time)s and may be out of date.",
+        ),
+        { time: formatTime(date) },
+      ),
     ),
   );
 }
@@ -201,9 +201,9 @@ export function staleNotice(date) {
 export function operatorCard() {
   return emptyState(
     "user",
-    "The operator has no cart",
-    "This account manages the shop. To buy, log in as a customer.",
-    linkButton("/operator", "Open the operator's page"),
+    gettext("The operator has no cart"),
+    gettext("This account manages the shop. To buy, log in as a customer."),
+    linkButton("/operator", gettext("Open the operator's page")),
   );
 }
 

@@ -107,11 +107,13 @@ export function contactFields(draft) {
       }
       return invalid;
     },
-    /** Show the server's error at a field. Returns its input, or null if it is not shown. */
-    showError(name, error) {
+    /** Mark a field that the server has refused. Returns its input, or null if it is not shown. */
+    showError(name) {
       if (!shown.includes(name)) return null;
-      fields.get(name).setError(error.message.replace(/^contact\.\w+/, FIELDS[name].label));
-      return fields.get(name).input;
+      const { input, setError } = fields.get(name);
+      const missing = textOf(input) === "" && FIELDS[name].missing;
+      setError(missing || gettext("The shop cannot accept this entry. Check it."));
+      return input;
     },
   };
 }

@@ -1,6 +1,8 @@
 // The username, password and email fields of the account forms.
 
 import { h, icon } from "../lib/dom.js";
+import { formatInteger } from "../lib/format.js";
+import { gettext, interpolate, ngettext } from "../lib/i18n.js";
 import { EMAIL_INPUT, normaliseEmail, normaliseText } from "../lib/input.js";
 import { field } from "./field.js";
 
@@ -13,7 +15,7 @@ const EMAIL = /^[^\s@<>,;:"()[\]\\]{1,64}@(?=[^.]+(\.[^.]+)+$)[^\s@<>,;:"()[\]\\
 
 /** Return the validation error for an email address, or "" if it is valid. */
 export function emailError(text) {
-  return EMAIL.test(text) ? "" : "Enter a valid email address, such as ann@example.org.";
+  return EMAIL.test(text) ? "" : gettext("Enter a valid email address, such as ann@example.org.");
 }
 
 /**
@@ -22,7 +24,7 @@ export function emailError(text) {
  */
 export function usernameErrors(username, { code, message }) {
   if (code !== "bad_request" || !message.startsWith("username")) return undefined;
-  return [[username, "A username can contain only letters, digits and . _ - + @"]];
+  return [[username, gettext("A username can contain only letters, digits and . _ - + @")]];
 }
 
 /** Create a username field with an optional `hint`. */
@@ -37,18 +39,18 @@ export function usernameField(id, hint = null) {
     maxlength: USERNAME_MAX,
     required: true,
   };
-  const base = field(id, "Username", attributes, hint);
+  const base = field(id, gettext("Username"), attributes, hint);
   return {
     ...base,
     get value() {
       return normaliseText(base.input.value);
     },
-    check: () => (normaliseText(base.input.value) === "" ? "Enter a username." : ""),
+    check: () => (normaliseText(base.input.value) === "" ? gettext("Enter a username.") : ""),
   };
 }
 
 /** Create a password field. If `isNew` is true, it enforces the minimum length. */
-export function passwordField(id, label = "Password", isNew = false) {
+export function passwordField(id, label = gettext("Password"), isNew = false) {
   const attributes = {
     type: "password",
     name: isNew ? "new-password" : "password",
@@ -56,13 +58,23 @@ export function passwordField(id, label = "Password", isNew = false) {
     maxlength: PASSWORD_MAX,
     required: true,
   };
-  const base = field(id, label, attributes, isNew ? `At least ${PASSWORD_MIN} characters` : null);
+  const base = field(
+    id,
+    label,
+    attributes,
+    isNew
+      ? interpolate(
+          ngettext("At least %(count)s character", "At least %(count)s characters", PASSWORD_MIN),
+          { count: formatInteger(PASSWORD_MIN) },
+        )
+      : null,
+  );
   const revealButton = h(
     "button",
     {
       type: "button",
       class: "button quiet small icon-only reveal",
-      "aria-label": `Show ${label.toLowerCase()}`,
+      "aria-label": isNew ? gettext("Show new password") : gettext("Show password"),
       "aria-pressed": "false",
       onclick: () => {
         const shown = base.input.type === "text";
@@ -83,10 +95,16 @@ export function passwordField(id, label = "Password", isNew = false) {
     },
     check() {
       const { length } = base.input.value;
-      if (length === 0) return "Enter a password.";
-      return isNew && length < PASSWORD_MIN
-        ? `The password must have at least ${PASSWORD_MIN} characters. This one has ${length}.`
-        : "";
+      if (length === 0) return gettext("Enter a password.");
+      if (!isNew || length >= PASSWORD_MIN) return "";
+      return interpolate(
+        ngettext(
+          "The password must have at least %(count)s character. This one has %(length)s.",
+          "The password must have at least %(count)s characters. This one has %(length)s.",
+          PASSWORD_MIN,
+        ),
+        { count: formatInteger(PASSWORD_MIN), length },
+      );
     },
   };
 }
@@ -95,7 +113,7 @@ export function passwordField(id, label = "Password", isNew = false) {
 export function emailField(id, hint) {
   const base = field(
     id,
-    "Email address (optional)",
+    gettext("Email address (optional)"),
     { ...EMAIL_INPUT, name: "email", autocomplete: "email", maxlength: 200 },
     hint,
   );

@@ -1,18 +1,18 @@
 // The checkout's section for delivery: shipping or pickup, the address and the shipping method.
 
 import { h, setText } from "../lib/dom.js";
-import { gettext } from "../lib/i18n.js";
+import { gettext, pgettext } from "../lib/i18n.js";
 import { addressFields } from "./address_fields.js";
 import { choiceList } from "./choice_list.js";
 import { formSection } from "./components.js";
-import { declineText } from "./declines.js";
+import { declineText } from "./error_texts.js";
 import { shippingPrice } from "./totals.js";
 
 const OTHER_COUNTRIES = "*";
 
 const MODES = [
   { id: "ship", name: gettext("Ship to my address") },
-  { id: "pickup", name: gettext("Pick up") },
+  { id: "pickup", name: pgettext("delivery", "Pick up") },
 ];
 
 export function deliverySection(settings, draft, countries) {

@@ -2,8 +2,8 @@
 
 import { announce, announceError } from "../lib/announce.js";
 import { h, icon, setAttribute, setText } from "../lib/dom.js";
-import { gettext, interpolate } from "../lib/i18n.js";
-import { declineText } from "./declines.js";
+import { gettext, interpolate, pgettext } from "../lib/i18n.js";
+import { declineText } from "./error_texts.js";
 import { field, textOf } from "./field.js";
 
 const DISCOUNT_CODE_CHARACTERS_MAX = 40;
@@ -28,7 +28,11 @@ export function discountField(draft, onchoice) {
     spellcheck: "false",
     oninput: () => setError(""),
   });
-  const applyButton = h("button", { type: "submit", class: "button" }, gettext("Apply"));
+  const applyButton = h(
+    "button",
+    { type: "submit", class: "button" },
+    pgettext("discount code", "Apply"),
+  );
   const appliedText = h("span", { class: "grow wrap-anywhere" });
   const removeButton = h(
     "button",

@@ -2,7 +2,8 @@
 
 import { newIdempotencyKey } from "../lib/api.js";
 import { h, icon, setAttribute, setChildren } from "../lib/dom.js";
-import { errorText } from "./components.js";
+import { gettext, interpolate } from "../lib/i18n.js";
+import { errorText } from "./error_texts.js";
 
 /**
  * Create a form.
@@ -100,9 +101,10 @@ export function createForm({
 }
 
 function defaultErrors(error) {
-  if (error.code === "rate_limited")
-    return [[null, `Too many attempts. Try again in ${Math.ceil(error.retryAfter ?? 1)} s.`]];
   if (!error.isTransient) return [[null, errorText(error)]];
-  const reference = error.requestId ? ` (reference ${error.requestId})` : "";
-  return [[null, `${errorText(error)}${reference} Your entries have been kept.`]];
+  const { requestId: reference } = error;
+  const kept = reference
+    ? gettext("Your entries have been kept (reference %(reference)s).")
+    : gettext("Your entries have been kept.");
+  return [[null, `${errorText(error)} ${interpolate(kept, { reference })}`]];
 }

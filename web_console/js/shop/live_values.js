@@ -2,6 +2,7 @@
 
 import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { decimals, formatInteger, formatMoney } from "../lib/format.js";
+import { gettext, interpolate, ngettext } from "../lib/i18n.js";
 
 const LOW_STOCK_MAX = 5;
 const UNTRACKED_STOCK = 1_000_000_000;
@@ -18,7 +19,8 @@ export function showLiveValues(container, variants) {
   if (variants.length > 0 && decimals !== null)
     showPrice(container.querySelector(".item-price"), variants);
   const badge = container.querySelector("[data-stock]");
-  const [className, text] = variants.length > 0 ? stockLabel(stock) : ["bad", "No longer sold"];
+  const [className, text] =
+    variants.length > 0 ? stockLabel(stock) : ["bad", gettext("No longer sold")];
   if (badge.textContent === text) return null;
   setAttribute(badge, "class", `badge dot ${className}`);
   setAttribute(badge, "data-stock", stock >= UNTRACKED_STOCK ? "untracked" : stock);
@@ -30,9 +32,21 @@ export function showLiveValues(container, variants) {
 
 /** Return the CSS class and the text of a stock badge. */
 function stockLabel(stock) {
-  if (stock === 0) return ["bad", "Sold out"];
-  if (stock <= LOW_STOCK_MAX) return ["warn", `Only ${stock} left`];
-  return ["ok", stock >= UNTRACKED_STOCK ? "In stock" : `${formatInteger(stock)} in stock`];
+  if (stock === 0) return ["bad", gettext("Sold out")];
+  if (stock <= LOW_STOCK_MAX) return ["warn", lowStockText(stock)];
+  if (stock >= UNTRACKED_STOCK) return ["ok", gettext("In stock")];
+  return [
+    "ok",
+    interpolate(ngettext("%(count)s in stock", "%(count)s in stock", stock), {
+      count: formatInteger(stock),
+    }),
+  ];
+}
+
+export function lowStockText(stock) {
+  return interpolate(ngettext("Only %(count)s left", "Only %(count)s left", stock), {
+    count: formatInteger(stock),
+  });
 }
 
 /** Show the lowest price of the variants in stock, or of all if they are sold out. */
@@ -44,14 +58,18 @@ function showPrice(element, variants) {
   );
   const varies = offered.some((item) => item.price !== price);
   const isOnSale = !varies && regular > price;
-  const hidden = (text) => h("span", { class: "visually-hidden" }, text);
+  const hidden = (text) => h("span", { class: "visually-hidden" }, text, " ");
   const next = h(
     "p",
     {},
-    varies && "from ",
-    isOnSale && hidden("Sale price "),
-    formatMoney(price),
-    isOnSale && [" ", h("s", { class: "was" }, hidden("Regular price "), formatMoney(regular))],
+    isOnSale && hidden(gettext("Sale price")),
+    varies
+      ? interpolate(gettext("from %(price)s"), { price: formatMoney(price) })
+      : formatMoney(price),
+    isOnSale && [
+      " ",
+      h("s", { class: "was" }, hidden(gettext("Regular price")), formatMoney(regular)),
+    ],
   );
   if (element.textContent === next.textContent) return;
   const { length } = formatMoney(price);

@@ -1,24 +1,24 @@
 // The labels that customers see for an order's status and history.
 
 import { h } from "../lib/dom.js";
-import { plural } from "../lib/format.js";
-import { gettext } from "../lib/i18n.js";
+import { formatInteger } from "../lib/format.js";
+import { gettext, interpolate, ngettext, pgettext } from "../lib/i18n.js";
 
 const DELIVERY_BADGES = {
-  open: ["ok dot", "Placed"],
-  packed: ["accent dot", "Packed"],
-  shipped: ["ok dot", "Shipped"],
-  returned: ["", "Returned"],
+  open: ["ok dot", pgettext("order status", "Placed")],
+  packed: ["accent dot", pgettext("order status", "Packed")],
+  shipped: ["ok dot", pgettext("order status", "Shipped")],
+  returned: ["", pgettext("order status", "Returned")],
 };
 const CHANGE_LABELS = {
-  open: "Processing",
-  packed: "Packed",
-  shipped: "Shipped",
-  returned: "Returned",
-  paid: "Paid",
-  cancelled: "Cancelled",
-  refunded: "Refunded",
-  settled: "Paid",
+  open: pgettext("order status", "Processing"),
+  packed: pgettext("order status", "Packed"),
+  shipped: pgettext("order status", "Shipped"),
+  returned: pgettext("order status", "Returned"),
+  paid: pgettext("order status", "Paid"),
+  cancelled: pgettext("order status", "Cancelled"),
+  refunded: pgettext("order status", "Refunded"),
+  settled: pgettext("order status", "Paid"),
   extended: gettext("Payment deadline extended"),
   refund_due: gettext("Refund approved"),
   refund_pending: gettext("Refund sent"),
@@ -27,16 +27,28 @@ const CHANGE_LABELS = {
 
 /** Return a title such as "Order 1042", or "Order" if the order has no number. */
 export function orderTitle(order) {
-  return order?.number ? `Order ${order.number}` : "Order";
+  return order?.number
+    ? interpolate(gettext("Order %(number)s"), { number: order.number })
+    : pgettext("heading", "Order");
 }
 
 /** Create the badge that shows an order's status. */
 export function statusBadge(order) {
   if (order.status === "pending")
-    return h("span", { class: "badge warn" }, h("span", { class: "spinner" }), "Pending");
-  if (order.status === "unpaid") return h("span", { class: "badge warn dot" }, "Awaiting payment");
+    return h(
+      "span",
+      { class: "badge warn" },
+      h("span", { class: "spinner" }),
+      pgettext("order status", "Pending"),
+    );
+  if (order.status === "unpaid")
+    return h("span", { class: "badge warn dot" }, gettext("Awaiting payment"));
   if (order.status === "cancelled" && !isReturned(order))
-    return h("span", { class: "badge" }, isExpired(order) ? "Not paid in time" : "Cancelled");
+    return h(
+      "span",
+      { class: "badge" },
+      isExpired(order) ? gettext("Not paid in time") : CHANGE_LABELS.cancelled,
+    );
   const [className, label] = DELIVERY_BADGES[order.delivery] ?? DELIVERY_BADGES.open;
   return h("span", { class: `badge ${className}` }, label);
 }
@@ -54,28 +66,43 @@ export function isReturned(order) {
 
 /** Return an order's history, oldest first, as `{ at, label, note }` entries. */
 export function orderHistory(order) {
-  const placement = { at: order.placed_at, label: "Ordered", note: null };
+  const placement = { at: order.placed_at, label: pgettext("order status", "Ordered"), note: null };
   const changes = (order.changes ?? []).map(({ at, by, what, note }) => {
     if (what === "cancelled" && by === null)
-      return { at, label: "Cancelled: not paid in time", note: null };
-    const label =
-      CHANGE_LABELS[what === "cancelled" && isReturned(order) ? "returned" : what] ?? what;
+      return { at, label: gettext("Cancelled: not paid in time"), note: null };
+    const kind = what === "cancelled" && isReturned(order) ? "returned" : what;
+    const isOwn = kind === "cancelled" && by === order.user;
     // The note of a payment is the payment provider's reference.
     return {
       at,
-      label: by === order.user ? `${label} by you` : label,
-      note: (what === "paid" || what === "settled") && note ? `Reference ${note}` : note,
+      label: isOwn
+        ? gettext("Cancelled by you")
+        : (CHANGE_LABELS[kind] ?? gettext("Order updated")),
+      note:
+        (what === "paid" || what === "settled") && note
+          ? interpolate(gettext("Reference %(reference)s"), { reference: note })
+          : note,
     };
   });
   return [placement, ...changes];
 }
 
-/** Format the time left until a Unix timestamp in seconds, for example "28 minutes". */
-export function timeUntil(seconds) {
-  const minutes = (seconds - Date.now() / 1000) / 60;
-  if (minutes < 1) return "less than a minute";
-  if (minutes < 120) return plural(Math.floor(minutes), "minute");
-  if (minutes < 48 * 60) return plural(Math.floor(minutes / 60), "hour");
+/** Return the time left until a Unix timestamp in seconds, for example "28 minutes left". */
+export function timeLeftText(seconds) {
+  const minutes = Math.floor((seconds - Date.now() / 1000) / 60);
+  const hours = Math.floor(minutes / 60);
   // Just after the order, a period of 14 days must not be shown as 13.
-  return plural(Math.floor((minutes + 60) / 60 / 24), "day");
+  const days = Math.floor((hours + 1) / 24);
+  if (minutes < 1) return gettext("less than a minute left");
+  if (hours < 2)
+    return interpolate(ngettext("%(count)s minute left", "%(count)s minutes left", minutes), {
+      count: formatInteger(minutes),
+    });
+  if (hours < 48)
+    return interpolate(ngettext("%(count)s hour left", "%(count)s hours left", hours), {
+      count: formatInteger(hours),
+    });
+  return interpolate(ngettext("%(count)s day left", "%(count)s days left", days), {
+    count: formatInteger(days),
+  });
 }

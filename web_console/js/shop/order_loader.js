@@ -2,6 +2,7 @@
 // and show loading and error states.
 
 import { h, setChildren } from "../lib/dom.js";
+import { gettext } from "../lib/i18n.js";
 import {
   emptyState,
   errorNotice,
@@ -80,7 +81,10 @@ export function orderLoader(shop, body, { load, draw, nextDelay, isPublic = () =
         return;
       }
       drawnSignature = null;
-      setChildren(body, errorNotice(error, { title: "This could not be loaded", retry: enter }));
+      setChildren(
+        body,
+        errorNotice(error, { title: gettext("This could not be loaded"), retry: enter }),
+      );
     }
   }
 
@@ -146,11 +150,12 @@ function loginPrompt() {
     { class: "card" },
     emptyState(
       "user",
-      "Log in to see your orders",
-      "Your orders are in your account. If you ordered as a guest, use the private link to your " +
-        "order.",
-      linkButton("/#/login?next=orders", "Log in", "primary"),
-      linkButton("/#/register?next=orders", "Create an account"),
+      gettext("Log in to see your orders"),
+      gettext(
+        "Your orders are in your account. If you ordered as a guest, use the private link to your order.",
+      ),
+      linkButton("/#/login?next=orders", gettext("Log in"), "primary"),
+      linkButton("/#/register?next=orders", gettext("Create an account")),
     ),
   );
 }
@@ -158,7 +163,7 @@ function loginPrompt() {
 function skeleton() {
   return h(
     "div",
-    { class: "stack skeleton", role: "status", "aria-label": "Loading" },
+    { class: "stack skeleton", role: "status", "aria-label": gettext("Loading") },
     [1, 2, 3].map(() => h("div", { class: "card card-pad stack-s" }, skeletonLines(40, 80))),
   );
 }

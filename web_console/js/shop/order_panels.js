@@ -2,9 +2,9 @@
 
 import { h, icon } from "../lib/dom.js";
 import { formatDeadline, formatMoney } from "../lib/format.js";
-import { gettext, interpolate } from "../lib/i18n.js";
+import { gettext, interpolate, interpolateNodes } from "../lib/i18n.js";
 import { linkButton } from "./components.js";
-import { isExpired, isReturned, orderTitle } from "./order_labels.js";
+import { isExpired, isReturned } from "./order_labels.js";
 
 function panel(id, className, iconName, headline, text, ...actions) {
   return h(
@@ -18,23 +18,25 @@ function panel(id, className, iconName, headline, text, ...actions) {
 
 export function thankYouPanel(order, isGuest) {
   const text = isGuest
-    ? "You can track your order on this page. Create an account now to keep it in your order history."
-    : "You can track your order on this page.";
+    ? gettext(
+        "You can track your order on this page. Create an account now to keep it in your order history.",
+      )
+    : gettext("You can track your order on this page.");
   const isDue = order.payment_method?.id === "on_delivery" && !order.payment;
   const total = formatMoney(order.total, order);
   return panel(
     "thanks",
     "ok",
     "check",
-    "Thank you for your order",
+    gettext("Thank you for your order"),
     [
       isDue && h("p", {}, interpolate(gettext("Pay %(total)s when you receive it."), { total })),
       h("p", { class: "muted" }, text),
     ],
-    linkButton("/", "Continue shopping", "primary"),
+    linkButton("/", gettext("Continue shopping"), "primary"),
     isGuest
-      ? linkButton("/#/register", "Create an account")
-      : linkButton("/#/orders", "Your orders"),
+      ? linkButton("/#/register", gettext("Create an account"))
+      : linkButton("/#/orders", gettext("Your orders")),
   );
 }
 
@@ -57,11 +59,18 @@ export function paymentPanel(order, { settings, cardPayment, timeLeft, cancelBut
     "to-pay",
     "warn",
     "clock",
-    `${formatMoney(order.total, order)} to pay`,
+    interpolate(gettext("%(total)s to pay"), { total: formatMoney(order.total, order) }),
     [
-      h("p", {}, `Your items are reserved until ${formatDeadline(order.pay_by)}: `, timeLeft, "."),
+      h(
+        "p",
+        {},
+        interpolateNodes(gettext("Your items are reserved until %(deadline)s: %(time_left)s."), {
+          deadline: formatDeadline(order.pay_by),
+          time_left: timeLeft,
+        }),
+      ),
       text,
-      h("p", { class: "small muted" }, "This page will update when your payment arrives."),
+      h("p", { class: "small muted" }, gettext("This page will update when your payment arrives.")),
     ],
     button,
     cancelButton,
@@ -101,16 +110,18 @@ function otherInstructions(order, settings) {
   const isOutside = method.id === "outside";
   const link = isOutside ? settings.paymentLink(order) : null;
   const text = method.instructions ?? (isOutside ? settings.payment_text : null);
-  const reference = `Use “${orderTitle(order).toLowerCase()}” as the payment reference.`;
+  const reference = interpolate(gettext("Use “order %(number)s” as the payment reference."), {
+    number: order.number ?? order.id,
+  });
   return [
     text
       ? [instructions(text), h("p", {}, reference)]
-      : link === null && h("p", {}, `The shop will tell you how to pay. ${reference}`),
+      : link === null && h("p", {}, gettext("The shop will tell you how to pay."), " ", reference),
     link !== null &&
       h(
         "a",
         { class: "button primary large", href: link, id: "pay", "data-focus": "pay" },
-        "Pay now",
+        gettext("Pay now"),
       ),
   ];
 }
@@ -132,12 +143,16 @@ function cancellationText(order) {
   if (isExpired(order))
     return [
       "clock",
-      "The payment deadline has passed",
-      "The order was not paid in time, so its items are no longer reserved.",
+      gettext("The payment deadline has passed"),
+      gettext("The order was not paid in time, so its items are no longer reserved."),
     ];
   if (isReturned(order))
-    return ["box", "This order was returned", "The shop has received the returned items."];
-  return ["close", "This order was cancelled", "Nothing will be shipped."];
+    return [
+      "box",
+      gettext("This order was returned"),
+      gettext("The shop has received the returned items."),
+    ];
+  return ["close", gettext("This order was cancelled"), gettext("Nothing will be shipped.")];
 }
 
 function refundSummary(order) {

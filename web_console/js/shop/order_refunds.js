@@ -2,14 +2,14 @@
 
 import { h } from "../lib/dom.js";
 import { formatDateTime, formatInteger, formatMoney, isolateText } from "../lib/format.js";
-import { gettext, interpolate } from "../lib/i18n.js";
+import { gettext, interpolate, pgettext } from "../lib/i18n.js";
 import { creditNoteNumber } from "../lib/invoice.js";
 import { orderUrl } from "./order_api.js";
 
 const BADGES = {
   due: ["warn", gettext("To be refunded")],
   pending: ["accent", gettext("On its way to your card")],
-  done: ["ok", gettext("Refunded")],
+  done: ["ok", pgettext("order status", "Refunded")],
 };
 
 /** Create the card, or return null if the order has no refunds. */

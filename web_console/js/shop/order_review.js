@@ -5,7 +5,8 @@ import { h, setAttribute, setText } from "../lib/dom.js";
 import { formatInteger, formatMoney } from "../lib/format.js";
 import { gettext, interpolate } from "../lib/i18n.js";
 import { changesNotice } from "./changes_notice.js";
-import { errorText, redrawer } from "./components.js";
+import { redrawer } from "./components.js";
+import { cartErrorText } from "./error_texts.js";
 import { thumbnail } from "./picture.js";
 import { termsCheckbox } from "./terms_checkbox.js";
 import { totalsList } from "./totals.js";
@@ -78,7 +79,7 @@ export function orderReview(shop, discountElement, { onorder, onaccept }) {
         h("p", { class: "review-name wrap-anywhere" }, name ?? item),
         h("p", { class: "small muted" }, `${formatInteger(quantity)} × ${formatMoney(price)}`),
         notes,
-        line.failed && h("p", { class: "field-error" }, errorText(line.failed.error)),
+        line.failed && h("p", { class: "field-error" }, cartErrorText(line.failed.error)),
       ),
       h(
         "span",

@@ -4,7 +4,7 @@ import { gettext, interpolate, ngettext } from "../lib/i18n.js";
 import { paymentMethodName } from "../lib/invoice.js";
 import { choiceList } from "./choice_list.js";
 import { formSection } from "./components.js";
-import { declineText } from "./declines.js";
+import { declineText } from "./error_texts.js";
 
 /** Return the text that tells a customer what follows the order. */
 function explanation({ id, days, instructions }) {
@@ -12,11 +12,11 @@ function explanation({ id, days, instructions }) {
   if (id === "on_delivery") return instructions ?? gettext("Pay when you receive your order.");
   if (!days) return gettext("The next page tells you how to pay.");
   const message = ngettext(
-    "Pay within %(days)s day. The next page shows the bank details.",
-    "Pay within %(days)s days. The next page shows the bank details.",
+    "Pay within %(count)s day. The next page shows the bank details.",
+    "Pay within %(count)s days. The next page shows the bank details.",
     days,
   );
-  return interpolate(message, { days });
+  return interpolate(message, { count: days });
 }
 
 export function paymentSection(draft) {

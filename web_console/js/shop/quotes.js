@@ -2,7 +2,7 @@
 
 import { api } from "../lib/api.js";
 import { Store, sleep } from "../lib/store.js";
-import { fieldOf } from "./declines.js";
+import { fieldOf } from "./error_texts.js";
 
 const RETRY_MS = 2000;
 

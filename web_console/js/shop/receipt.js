@@ -2,7 +2,7 @@
 
 import { h } from "../lib/dom.js";
 import { formatDateTime, formatInteger, formatMoney } from "../lib/format.js";
-import { gettext } from "../lib/i18n.js";
+import { gettext, pgettext } from "../lib/i18n.js";
 import { hasInvoice, paymentMethodName, postalLines } from "../lib/invoice.js";
 import { orderUrl } from "./order_api.js";
 import { statusBadge } from "./order_labels.js";
@@ -19,12 +19,16 @@ export function receipt(order, pictureOf) {
       h(
         "div",
         {},
-        h("h2", { id: "order-details" }, order.status === "placed" ? "Receipt" : "Order summary"),
+        h(
+          "h2",
+          { id: "order-details" },
+          order.status === "placed" ? gettext("Receipt") : gettext("Order summary"),
+        ),
         h(
           "p",
           { class: "small muted" },
           order.placed_at === null
-            ? "Submitted, not confirmed yet."
+            ? gettext("Submitted, not confirmed yet.")
             : formatDateTime(order.placed_at),
         ),
         !order.number && h("p", { class: "small muted mono wrap-anywhere" }, order.id),
@@ -48,7 +52,7 @@ export function receipt(order, pictureOf) {
               "data-focus": "print",
               onclick: () => print(),
             },
-            "Print",
+            gettext("Print"),
           ),
       ),
     ),
@@ -79,10 +83,10 @@ function table(order, pictureOf) {
       h(
         "tr",
         {},
-        h("th", { scope: "col" }, "Product"),
-        h("th", { scope: "col", class: "num" }, "Price"),
-        h("th", { scope: "col", class: "num" }, "Quantity"),
-        h("th", { scope: "col", class: "num" }, "Amount"),
+        h("th", { scope: "col" }, gettext("Product")),
+        h("th", { scope: "col", class: "num" }, gettext("Price")),
+        h("th", { scope: "col", class: "num" }, gettext("Quantity")),
+        h("th", { scope: "col", class: "num" }, gettext("Amount")),
       ),
     ),
     h(
@@ -120,7 +124,7 @@ function deliveryDetails(order) {
   const isDue = order.status === "placed" && !order.payment;
   const details = [
     (name || address) && [addressLabel(order), postalLines(name, address)],
-    (email || phone) && ["Contact", [email, phone].filter(Boolean).join("\n")],
+    (email || phone) && [pgettext("heading", "Contact"), [email, phone].filter(Boolean).join("\n")],
     shipping && [
       shipping.pickup ? gettext("Pickup") : gettext("Shipping method"),
       described(shipping.name, shipping.instructions),
@@ -129,8 +133,8 @@ function deliveryDetails(order) {
       gettext("Payment method"),
       described(paymentMethodName(payment), isDue && payment.instructions),
     ],
-    note && ["Your note", note],
-    order.tracking && ["Tracking", tracking(order.tracking)],
+    note && [gettext("Your note"), note],
+    order.tracking && [pgettext("parcel", "Tracking"), tracking(order.tracking)],
   ].filter(Boolean);
   if (details.length === 0) return null;
   return h(

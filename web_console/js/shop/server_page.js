@@ -4,6 +4,7 @@
 // element, and `script` is the URL of the shop's script, which differs between releases.
 
 import { h, setAttribute } from "../lib/dom.js";
+import { gettext } from "../lib/i18n.js";
 import { heading, placeholderImage, unavailableState } from "./components.js";
 
 const TIMEOUT_MS = 15_000;
@@ -15,7 +16,12 @@ export const RETRY_MS = 2000;
 export function readPage(source, url) {
   const content =
     source.getElementById("content") ??
-    h("div", { id: "content", "data-kind": "unavailable" }, heading("Shop"), unavailableState());
+    h(
+      "div",
+      { id: "content", "data-kind": "unavailable" },
+      heading(gettext("Shop")),
+      unavailableState(),
+    );
   return {
     url,
     title: source.title,

@@ -2,16 +2,19 @@
 
 import { h, icon } from "../lib/dom.js";
 import { formatInteger } from "../lib/format.js";
+import { gettext, interpolate, ngettext } from "../lib/i18n.js";
 
 /** List the lines that are short of stock, with buttons to reduce or remove each. */
 export function shortageNotice({ cart, inventory }, { details }) {
   const lines = cart.displayLines();
   const shortages = details.shortages ?? [];
   const isDiscontinued = ({ item }) => inventory.isRemoved(item);
-  let title = "Not enough in stock";
+  let title = gettext("Not enough in stock");
   if (shortages.some(isDiscontinued))
-    title = shortages.every(isDiscontinued) ? "No longer sold" : "Some items are unavailable";
-  const rows = shortages.map(({ item, wanted, stock }) => {
+    title = shortages.every(isDiscontinued)
+      ? gettext("No longer sold")
+      : gettext("Some items are unavailable");
+  const rows = shortages.map(({ item, stock }) => {
     const line = lines.find((each) => each.item === item);
     const name = line?.name ?? item;
     const available = line?.stock ?? stock;
@@ -23,18 +26,10 @@ export function shortageNotice({ cart, inventory }, { details }) {
         "div",
         { class: "stack-s" },
         h("strong", { class: "wrap-anywhere" }, name),
-        h(
-          "span",
-          { class: "small muted" },
-          resolved
-            ? line
-              ? `Now ${line.quantity}`
-              : "Removed"
-            : `You requested ${formatInteger(line?.quantity ?? wanted)}; ${isDiscontinued({ item }) ? "it is no longer sold" : available === 0 ? "none left" : `${formatInteger(available)} left`}`,
-        ),
+        h("span", { class: "small muted" }, statusText(line, available, isDiscontinued({ item }))),
       ),
       resolved
-        ? h("span", { class: "badge ok" }, icon("check"), "Resolved")
+        ? h("span", { class: "badge ok" }, icon("check"), gettext("Resolved"))
         : h(
             "div",
             { class: "row-s" },
@@ -45,10 +40,13 @@ export function shortageNotice({ cart, inventory }, { details }) {
                   type: "button",
                   class: "button small",
                   "data-focus": `set ${item}`,
-                  "aria-label": `Set ${name} to ${available}`,
+                  "aria-label": interpolate(gettext("Set %(name)s to %(quantity)s"), {
+                    name,
+                    quantity: available,
+                  }),
                   onclick: () => cart.set(item, available),
                 },
-                `Set to ${available}`,
+                interpolate(gettext("Set to %(quantity)s"), { quantity: available }),
               ),
             h(
               "button",
@@ -56,10 +54,10 @@ export function shortageNotice({ cart, inventory }, { details }) {
                 type: "button",
                 class: "button small",
                 "data-focus": `remove ${item}`,
-                "aria-label": `Remove ${name}`,
+                "aria-label": interpolate(gettext("Remove %(name)s"), { name }),
                 onclick: () => cart.remove(item),
               },
-              "Remove",
+              gettext("Remove"),
             ),
           ),
     );
@@ -78,10 +76,26 @@ export function shortageNotice({ cart, inventory }, { details }) {
         h(
           "p",
           { class: "muted" },
-          "Nothing was ordered. Update these items, then place the order again.",
+          gettext("Nothing was ordered. Update these items, then place the order again."),
         ),
       ),
       h("ul", { class: "shortages", role: "list" }, rows),
     ),
   );
+}
+
+function statusText(line, available, isDiscontinued) {
+  if (line === undefined) return gettext("Removed");
+  let message = ngettext(
+    "You requested %(quantity)s; %(count)s left",
+    "You requested %(quantity)s; %(count)s left",
+    available,
+  );
+  if (line.quantity <= available) message = gettext("Now %(quantity)s");
+  else if (isDiscontinued) message = gettext("You requested %(quantity)s; it is no longer sold");
+  else if (available === 0) message = gettext("You requested %(quantity)s; none left");
+  return interpolate(message, {
+    quantity: formatInteger(line.quantity),
+    count: formatInteger(available),
+  });
 }

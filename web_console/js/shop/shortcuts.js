@@ -2,6 +2,7 @@
 
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { gettext } from "../lib/i18n.js";
 import { readStored } from "../lib/storage.js";
 
 /**
@@ -12,22 +13,26 @@ export function installShortcuts(keys) {
   function show() {
     if (document.querySelector("dialog[open]")) return;
     const dialog = openDialog({
-      title: "Keyboard shortcuts",
+      title: gettext("Keyboard shortcuts"),
       body: [
         h(
           "dl",
           { class: "keys" },
-          [...keys, ["?", "Show this list"], ["Esc", "Close dialog"]].map(([key, text]) =>
-            h("div", {}, h("dt", {}, h("kbd", {}, key)), h("dd", {}, text)),
+          [...keys, ["?", gettext("Show this list")], ["Esc", gettext("Close dialog")]].map(
+            ([key, text]) => h("div", {}, h("dt", {}, h("kbd", {}, key)), h("dd", {}, text)),
           ),
         ),
-        h("p", { class: "small muted" }, "You can turn off keyboard shortcuts in your account."),
+        h(
+          "p",
+          { class: "small muted" },
+          gettext("You can turn off keyboard shortcuts in your account."),
+        ),
       ],
       actions: [
         h(
           "button",
           { type: "button", class: "button primary", onclick: () => dialog.close() },
-          "Close",
+          gettext("Close"),
         ),
       ],
     });

@@ -1,6 +1,7 @@
 // The checkbox with which a customer accepts the shop's terms, if the shop requires that.
 
 import { h, setText } from "../lib/dom.js";
+import { gettext, interpolate, interpolateNodes } from "../lib/i18n.js";
 import { errorMessage } from "./field.js";
 
 export function termsCheckbox({ settings }) {
@@ -16,7 +17,16 @@ export function termsCheckbox({ settings }) {
   const element = h(
     "div",
     { class: "stack-s" },
-    h("div", { class: "check" }, input, h("label", { for: "accept-terms" }, "I accept: ", link)),
+    h(
+      "div",
+      { class: "check" },
+      input,
+      h(
+        "label",
+        { for: "accept-terms" },
+        interpolateNodes(gettext("I accept: %(page)s"), { page: link }),
+      ),
+    ),
     error.element,
   );
 
@@ -33,7 +43,11 @@ export function termsCheckbox({ settings }) {
     /** Return whether the order may be placed. If not, show an error at the checkbox. */
     check() {
       if (element.hidden || input.checked) return true;
-      error.set(`To place your order, please read and accept: ${settings.accept}.`);
+      error.set(
+        interpolate(gettext("To place your order, please read and accept: %(page)s."), {
+          page: settings.accept,
+        }),
+      );
       input.focus();
       return false;
     },

@@ -1,14 +1,13 @@
 // The rows below the lines of an offer or an order: discount, shipping, tax and total.
 
 import { h } from "../lib/dom.js";
-import { formatMoney, isolateText } from "../lib/format.js";
-import { gettext, interpolate } from "../lib/i18n.js";
-import { formatRate } from "../lib/invoice.js";
+import { formatMoney, formatPercent, isolateText } from "../lib/format.js";
+import { gettext, interpolate, pgettext } from "../lib/i18n.js";
 import { totalOf } from "./offer.js";
 
 /** Format the price of shipping, which may be free. */
 export function shippingPrice(amount, order) {
-  return amount === 0 ? gettext("Free") : formatMoney(amount, order);
+  return amount === 0 ? pgettext("price", "Free") : formatMoney(amount, order);
 }
 
 /** Return the rows as `{ kind, label, text }`. Tax that is part of the prices follows the total. */
@@ -20,7 +19,7 @@ export function totalRows(priced) {
   const taxLabel = isIncluded ? gettext("Includes %(rate)s tax") : gettext("Tax %(rate)s");
   const taxes = (priced.taxes ?? [])
     .filter(({ tax }) => tax > 0)
-    .map(({ rate, tax }) => row("tax", interpolate(taxLabel, { rate: formatRate(rate) }), tax));
+    .map(({ rate, tax }) => row("tax", interpolate(taxLabel, { rate: formatPercent(rate) }), tax));
   // An order from an earlier release has no rates.
   if (taxes.length === 0 && priced.tax > 0)
     taxes.push(row("tax", gettext("Tax included"), priced.tax));

@@ -3,10 +3,12 @@
 import { api, newIdempotencyKey } from "../lib/api.js";
 import { openDialog } from "../lib/dialog.js";
 import { h, setChildren } from "../lib/dom.js";
+import { gettext, interpolateNodes } from "../lib/i18n.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { toast } from "../lib/toast.js";
-import { emptyState, errorText, heading, linkButton, unavailableState } from "./components.js";
+import { emptyState, heading, linkButton, unavailableState } from "./components.js";
 import { emailField, passwordField } from "./credentials.js";
+import { errorText } from "./error_texts.js";
 import { createForm } from "./form.js";
 import { navigate } from "./router.js";
 import { withRetry } from "./session.js";
@@ -20,7 +22,7 @@ export function accountView(shop) {
   const element = h(
     "div",
     { class: "narrow-view" },
-    h("div", { class: "page-head" }, heading("Account")),
+    h("div", { class: "page-head" }, heading(gettext("Account"))),
     body,
   );
   let drawnSignature;
@@ -46,23 +48,32 @@ export function accountView(shop) {
         { class: "card" },
         emptyState(
           "user",
-          "You are not logged in",
-          "Log in to see your cart and your orders on any device.",
-          linkButton("/#/login", "Log in", "primary"),
-          linkButton("/#/register", "Create an account"),
+          gettext("You are not logged in"),
+          gettext("Log in to see your cart and your orders on any device."),
+          linkButton("/#/login", gettext("Log in"), "primary"),
+          linkButton("/#/register", gettext("Create an account")),
         ),
       );
     }
     const identity = h(
       "dl",
       { class: "facts" },
-      h("div", {}, h("dt", {}, "Username"), h("dd", { class: "wrap-anywhere" }, session.user)),
+      h(
+        "div",
+        {},
+        h("dt", {}, gettext("Username")),
+        h("dd", { class: "wrap-anywhere" }, session.user),
+      ),
     );
-    const logOutButton = actionButton("Log out", "You could not be logged out.", async () => {
-      await session.logOut();
-      toast("You are logged out.");
-      navigate("/");
-    });
+    const logOutButton = actionButton(
+      gettext("Log out"),
+      gettext("You could not be logged out."),
+      async () => {
+        await session.logOut();
+        toast(gettext("You are logged out."));
+        navigate("/");
+      },
+    );
     const summaryCard = (...extraButtons) =>
       h(
         "div",
@@ -70,7 +81,8 @@ export function accountView(shop) {
         identity,
         h("div", { class: "row" }, logOutButton, extraButtons),
       );
-    if (session.isOperator) return summaryCard(linkButton("/operator", "Open the operator's page"));
+    if (session.isOperator)
+      return summaryCard(linkButton("/operator", gettext("Open the operator's page")));
     return [
       summaryCard(logOutEverywhereButton(session)),
       h(
@@ -91,7 +103,7 @@ export function accountView(shop) {
   }
   return {
     element,
-    title: "Account",
+    title: gettext("Account"),
     enter() {
       drawnSignature = null;
       draw();
@@ -125,28 +137,34 @@ function actionButton(label, failure, action) {
 }
 
 function logOutEverywhereButton(session) {
-  return actionButton("Log out everywhere", "You could not be logged out.", async () => {
-    await session.endSession(() =>
-      withRetry(() => api("POST", "/account/sessions/end", { body: {}, key: newIdempotencyKey() })),
-    );
-    toast("You are logged out on all your devices.");
-    navigate("/");
-  });
+  return actionButton(
+    gettext("Log out everywhere"),
+    gettext("You could not be logged out."),
+    async () => {
+      await session.endSession(() =>
+        withRetry(() =>
+          api("POST", "/account/sessions/end", { body: {}, key: newIdempotencyKey() }),
+        ),
+      );
+      toast(gettext("You are logged out on all your devices."));
+      navigate("/");
+    },
+  );
 }
 
 function emailSection(settings) {
   const email = emailField(
     "account-email",
     settings.mail === false
-      ? "Used by the shop to contact you"
-      : "Used for order updates and password resets",
+      ? gettext("Used by the shop to contact you")
+      : gettext("Used for order updates and password resets"),
   );
-  const currentPassword = passwordField("account-email-password", "Your password");
+  const currentPassword = passwordField("account-email-password", gettext("Your password"));
   const { element } = createForm({
     fields: [email, currentPassword],
-    label: "Save",
+    label: gettext("Save"),
     buttonClass: "",
-    failure: "Your email address could not be saved",
+    failure: gettext("Your email address could not be saved"),
     submit: async (key) => {
       await withRetry(() =>
         api("PATCH", "/account", {
@@ -155,11 +173,13 @@ function emailSection(settings) {
         }),
       );
       currentPassword.clear();
-      toast(email.value === "" ? "Email address removed." : "Email address saved.");
+      toast(
+        email.value === "" ? gettext("Email address removed.") : gettext("Email address saved."),
+      );
     },
     mapErrors: (error) => wrongPasswordErrors(error, currentPassword),
   });
-  const details = section("Email address", element);
+  const details = section(gettext("Email address"), element);
   details.addEventListener("toggle", async () => {
     if (!details.open || email.value !== "") return;
     const account = await api("GET", "/account").catch(() => ({}));
@@ -169,13 +189,13 @@ function emailSection(settings) {
 }
 
 function passwordSection() {
-  const currentPassword = passwordField("account-password", "Current password");
-  const newPassword = passwordField("account-new-password", "New password", true);
+  const currentPassword = passwordField("account-password", gettext("Current password"));
+  const newPassword = passwordField("account-new-password", gettext("New password"), true);
   const { element } = createForm({
     fields: [currentPassword, newPassword],
-    label: "Change password",
+    label: gettext("Change password"),
     buttonClass: "",
-    failure: "Your password could not be changed",
+    failure: gettext("Your password could not be changed"),
     submit: async (key) => {
       await withRetry(() =>
         api("POST", "/account/password", {
@@ -184,41 +204,49 @@ function passwordSection() {
         }),
       );
       for (const each of [currentPassword, newPassword]) each.clear();
-      toast("Password changed. You have been logged out on your other devices.");
+      toast(gettext("Password changed. You have been logged out on your other devices."));
     },
     mapErrors: (error) => wrongPasswordErrors(error, currentPassword),
   });
-  return section("Password", element);
+  return section(gettext("Password"), element);
 }
 
 function wrongPasswordErrors({ code }, field) {
-  return code === "forbidden" ? [[field, "Incorrect password."]] : undefined;
+  return code === "forbidden" ? [[field, gettext("Incorrect password.")]] : undefined;
 }
 
 function downloadSection({ user }) {
-  const save = actionButton("Download", "Your data could not be downloaded.", async () => {
-    const account = await api("GET", "/account");
-    const orders = [];
-    for (let next = ""; next !== null; ) {
-      const page = await api(
-        "GET",
-        `/orders?limit=${PAGE_SIZE}${next && `&before=${encodeURIComponent(next)}`}`,
-      );
-      orders.push(...page.orders);
-      next = page.next;
-    }
-    const cart = await api("GET", "/cart");
-    const text = JSON.stringify({ account, cart: cart.items, orders }, null, 2);
-    const link = h("a", {
-      href: URL.createObjectURL(new Blob([text], { type: "application/json" })),
-      download: `${user}.json`,
-    });
-    link.click();
-    setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
-  });
+  const save = actionButton(
+    gettext("Download"),
+    gettext("Your data could not be downloaded."),
+    async () => {
+      const account = await api("GET", "/account");
+      const orders = [];
+      for (let next = ""; next !== null; ) {
+        const page = await api(
+          "GET",
+          `/orders?limit=${PAGE_SIZE}${next && `&before=${encodeURIComponent(next)}`}`,
+        );
+        orders.push(...page.orders);
+        next = page.next;
+      }
+      const cart = await api("GET", "/cart");
+      const text = JSON.stringify({ account, cart: cart.items, orders }, null, 2);
+      const link = h("a", {
+        href: URL.createObjectURL(new Blob([text], { type: "application/json" })),
+        download: `${user}.json`,
+      });
+      link.click();
+      setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+    },
+  );
   return section(
-    "Your data",
-    h("p", { class: "muted" }, "Download your account details, cart and orders as one file."),
+    gettext("Your data"),
+    h(
+      "p",
+      { class: "muted" },
+      gettext("Download your account details, cart and orders as one file."),
+    ),
     h("div", {}, save),
   );
 }
@@ -227,15 +255,16 @@ function deletionSection(session) {
   const open = h(
     "button",
     { type: "button", class: "button danger", onclick: () => confirmDeletion(session) },
-    "Delete account…",
+    gettext("Delete account…"),
   );
   return section(
-    "Delete account",
+    gettext("Delete account"),
     h(
       "p",
       { class: "muted" },
-      "You can delete your account once you have no open orders. The shop must keep its order " +
-        "records, but they will no longer be linked to you.",
+      gettext(
+        "You can delete your account once you have no open orders. The shop must keep its order records, but they will no longer be linked to you.",
+      ),
     ),
     h("div", {}, open),
   );
@@ -246,9 +275,9 @@ function confirmDeletion(session) {
   const password = passwordField("delete-password");
   const { element } = createForm({
     fields: [password],
-    label: "Permanently delete account",
+    label: gettext("Permanently delete account"),
     buttonClass: "danger block",
-    failure: "Your account could not be deleted",
+    failure: gettext("Your account could not be deleted"),
     submit: async (key) => {
       const { user } = session;
       await session.endSession(() =>
@@ -256,18 +285,18 @@ function confirmDeletion(session) {
       );
       writeStored(`contact.${user}`, undefined);
       dialog.close();
-      toast("Your account has been deleted.");
+      toast(gettext("Your account has been deleted."));
       navigate("/");
     },
     mapErrors: (error) => wrongPasswordErrors(error, password),
   });
   const consequences = [
-    "Your cart and email address will be deleted immediately.",
-    "You will no longer be able to view your orders.",
-    "This cannot be undone, and your username will become available to others.",
+    gettext("Your cart and email address will be deleted immediately."),
+    gettext("You will no longer be able to view your orders."),
+    gettext("This cannot be undone, and your username will become available to others."),
   ];
   const dialog = openDialog({
-    title: "Delete your account?",
+    title: gettext("Delete your account?"),
     body: [
       h(
         "ul",
@@ -280,7 +309,7 @@ function confirmDeletion(session) {
       h(
         "button",
         { type: "button", class: "button", onclick: () => dialog.close() },
-        "Keep account",
+        gettext("Keep account"),
       ),
     ],
   });
@@ -297,18 +326,17 @@ function keyboardCard(shop) {
   return h(
     "div",
     { class: "card card-pad stack-s" },
-    h("h2", {}, "Keyboard"),
-    h("label", { class: "switch" }, keys, "Single-key shortcuts"),
+    h("h2", {}, gettext("Keyboard")),
+    h("label", { class: "switch" }, keys, gettext("Single-key shortcuts")),
     h(
       "p",
       { class: "muted small" },
-      "Press ",
-      h("kbd", {}, "?"),
-      " for a list. ",
+      interpolateNodes(gettext("Press %(key)s for a list."), { key: h("kbd", {}, "?") }),
+      " ",
       h(
         "button",
         { type: "button", class: "link-button", onclick: () => shop.showShortcuts() },
-        "Show shortcuts",
+        gettext("Show shortcuts"),
       ),
     ),
   );

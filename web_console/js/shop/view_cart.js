@@ -10,14 +10,13 @@ import {
   setChildren,
   setText,
 } from "../lib/dom.js";
-import { formatMoney, isolateText, plural } from "../lib/format.js";
-import { gettext } from "../lib/i18n.js";
+import { formatInteger, formatMoney, isolateText } from "../lib/format.js";
+import { gettext, interpolate, interpolateNodes, ngettext } from "../lib/i18n.js";
 import { toast } from "../lib/toast.js";
 import { lineError } from "./cart_form.js";
 import {
   emptyState,
   errorNotice,
-  errorText,
   linkButton,
   operatorCard,
   skeletonLines,
@@ -25,6 +24,8 @@ import {
   stepper,
   unavailableState,
 } from "./components.js";
+import { cartErrorText } from "./error_texts.js";
+import { lowStockText } from "./live_values.js";
 import { totalOf } from "./offer.js";
 import { thumbnail } from "./picture.js";
 import { cartPriceNote, isTotalOpen } from "./price_notes.js";
@@ -34,14 +35,14 @@ import { shippingPrice } from "./totals.js";
 /** Build the cart panel inside the page's cart section. */
 export function cartPanel(shop, section) {
   const { cart, session } = shop;
-  const title = h("h2", { id: "cart-title", tabindex: "-1" }, "Cart");
+  const title = h("h2", { id: "cart-title", tabindex: "-1" }, gettext("Cart"));
   const count = h("span", { class: "badge" });
   const hide = h(
     "button",
     {
       type: "button",
       class: "button quiet icon-only small cart-hide",
-      "aria-label": "Hide cart",
+      "aria-label": gettext("Hide cart"),
       onclick: () => shop.toggleCart(false),
     },
     icon("close"),
@@ -63,7 +64,7 @@ export function cartPanel(shop, section) {
         if (checkout.ariaDisabled === "true") event.preventDefault();
       },
     },
-    "Check out",
+    gettext("Check out"),
   );
   const footer = h(
     "div",
@@ -100,7 +101,8 @@ export function cartPanel(shop, section) {
       min: 1,
       onset: (newQuantity) => {
         cart.set(item, newQuantity).then((succeeded) => {
-          if (succeeded) announce(`${current.name}: ${current.quantity} in the cart.`);
+          if (succeeded)
+            announce(interpolate(gettext("%(name)s: %(quantity)s in the cart."), current));
         });
       },
     });
@@ -109,7 +111,7 @@ export function cartPanel(shop, section) {
       {
         type: "button",
         class: "button quiet icon-only small",
-        "aria-label": `Remove ${firstName}`,
+        "aria-label": interpolate(gettext("Remove %(name)s"), { name: firstName }),
         onclick: () => removeLine(current),
       },
       icon("trash"),
@@ -138,13 +140,20 @@ export function cartPanel(shop, section) {
         picture.update();
         setText(
           unitPrice,
-          line.price === null ? "Price unavailable" : `${formatMoney(line.price)} each`,
+          line.price === null
+            ? gettext("Price unavailable")
+            : interpolate(gettext("%(price)s each"), { price: formatMoney(line.price) }),
         );
         setText(sum, line.price === null ? "–" : formatMoney(line.price * line.quantity));
         busy.hidden = !line.busy;
         quantity.update(line.quantity);
         if (changedElsewhere)
-          announce(`${line.name ?? line.item}: now ${line.quantity} in the cart.`);
+          announce(
+            interpolate(gettext("%(name)s: now %(quantity)s in the cart."), {
+              name: line.name ?? line.item,
+              quantity: line.quantity,
+            }),
+          );
         const signature = JSON.stringify([
           line.stock,
           line.quantity > line.stock,
@@ -160,7 +169,7 @@ export function cartPanel(shop, section) {
           shownFailure = line.failed;
           setChildren(error, line.failed && lineError(line.failed, () => cart.dismiss(item)));
           if (line.failed)
-            announceError(`${line.name ?? line.item}: ${errorText(line.failed.error)}`);
+            announceError(`${line.name ?? line.item}: ${cartErrorText(line.failed.error)}`);
         }
       },
     };
@@ -175,8 +184,9 @@ export function cartPanel(shop, section) {
     const at = items.indexOf(line.item);
     const hadFocus = list.contains(document.activeElement);
     if (!(await cart.remove(line.item))) return;
-    toast(`${isolateText(line.name ?? line.item)} removed.`, [
-      "Undo",
+    const name = isolateText(line.name ?? line.item);
+    toast(interpolate(gettext("%(name)s removed."), { name }), [
+      gettext("Undo"),
       () => cart.add(line.item, line.quantity),
     ]);
     if (!hadFocus) return;
@@ -202,7 +212,12 @@ export function cartPanel(shop, section) {
     rows.show(hasUser ? lines : []);
     footer.hidden = !shown;
     count.hidden = !shown;
-    setText(count, plural(cart.count, "item"));
+    setText(
+      count,
+      interpolate(ngettext("%(count)s item", "%(count)s items", cart.count), {
+        count: formatInteger(cart.count),
+      }),
+    );
     drawTotal(lines);
     total.classList.toggle("unsettled", !cart.settled);
     const [ready, message] = checkoutReadiness(cart);
@@ -218,17 +233,20 @@ export function cartPanel(shop, section) {
       const { guests } = shop.settings;
       const message = guests
         ? [
-            "Your cart is empty",
-            "Products you add will appear here. Log in to see your saved cart.",
+            gettext("Your cart is empty"),
+            gettext("Products you add will appear here. Log in to see your saved cart."),
           ]
-        : ["Log in to use your cart", "Your cart is saved across all your devices."];
+        : [
+            gettext("Log in to use your cart"),
+            gettext("Your cart is saved across all your devices."),
+          ];
       drawOnce(`nobody ${guests}`, () =>
         emptyState(
           "bag",
           ...message,
-          guests && linkButton("/", "Go to the shop", "primary to-shop"),
-          linkButton("/#/login", "Log in", guests ? "" : "primary"),
-          !guests && linkButton("/#/register", "Create an account"),
+          guests && linkButton("/", gettext("Go to the shop"), "primary to-shop"),
+          linkButton("/#/login", gettext("Log in"), guests ? "" : "primary"),
+          !guests && linkButton("/#/register", gettext("Create an account")),
         ),
       );
     } else if (session.isOperator) drawOnce("operator", operatorCard);
@@ -239,7 +257,7 @@ export function cartPanel(shop, section) {
           "div",
           { class: "card-pad" },
           errorNotice(cart.error, {
-            title: "The cart could not be loaded",
+            title: gettext("The cart could not be loaded"),
             retry: () => cart.load(),
           }),
         ),
@@ -251,11 +269,11 @@ export function cartPanel(shop, section) {
       drawOnce("empty", () =>
         emptyState(
           "bag",
-          "Your cart is empty",
+          gettext("Your cart is empty"),
           session.isGuest
-            ? "Products you add will appear here."
-            : "Products you add will appear here, on all your devices.",
-          linkButton("/", "Go to the shop", "to-shop"),
+            ? gettext("Products you add will appear here.")
+            : gettext("Products you add will appear here, on all your devices."),
+          linkButton("/", gettext("Go to the shop"), "to-shop"),
         ),
       );
     } else drawOnce(null, () => []);
@@ -291,7 +309,13 @@ export function cartPanel(shop, section) {
       from !== null &&
       cart.shipping > 0 &&
       missing > 0 &&
-      h("p", { class: "muted" }, `Spend ${formatMoney(missing)} more for free shipping.`)
+      h(
+        "p",
+        { class: "muted" },
+        interpolate(gettext("Spend %(amount)s more for free shipping."), {
+          amount: formatMoney(missing),
+        }),
+      )
     );
   }
 
@@ -306,19 +330,20 @@ export function cartPanel(shop, section) {
 /** Return `[ready, message]`: whether the cart can be checked out, and a note for the customer. */
 export function checkoutReadiness(cart) {
   if (cart.pending !== null)
-    return [false, "Your order is being confirmed. The cart is locked until then."];
-  if (!cart.settled) return [false, "Saving…"];
+    return [false, gettext("Your order is being confirmed. The cart is locked until then.")];
+  if (!cart.settled) return [false, gettext("Saving…")];
   const lines = cart.displayLines().filter((line) => line.quantity > 0);
   if (lines.length === 0) return [false, ""];
-  if (!lines.some((line) => line.forSale)) return [false, "These items are no longer sold."];
+  if (!lines.some((line) => line.forSale))
+    return [false, gettext("These items are no longer sold.")];
   if (cart.lacksPrices || lines.every((line) => !line.forSale || line.price === null))
-    return [false, "Prices are temporarily unavailable."];
+    return [false, gettext("Prices are temporarily unavailable.")];
   if (!Number.isSafeInteger(cart.total))
-    return [false, "This total is too large for one order. Reduce the quantities."];
+    return [false, gettext("This total is too large for one order. Reduce the quantities.")];
   if (lines.some((line) => line.stock !== null && line.quantity > line.stock))
-    return [true, "Some items are no longer in stock."];
+    return [true, gettext("Some items are no longer in stock.")];
   if (cart.displayLines().some((line) => line.failed))
-    return [true, "Some changes were not saved. Check the items above."];
+    return [true, gettext("Some changes were not saved. Check the items above.")];
   return [true, ""];
 }
 
@@ -326,25 +351,28 @@ export function checkoutReadiness(cart) {
 export function lineNotes(shop, line) {
   const { cart } = shop;
   const notes = [];
-  const label = line.name ?? line.item;
-  const action = (text, ariaPrefix, onclick) =>
+  const values = { name: line.name ?? line.item, quantity: line.stock };
+  const action = (message, ariaMessage, onclick) =>
     h(
       "button",
       {
         type: "button",
         class: "link-button small",
-        "aria-label": `${ariaPrefix} ${label}`,
+        "aria-label": interpolate(ariaMessage, values),
         onclick,
       },
-      text,
+      interpolate(message, values),
     );
+  const remove = action(gettext("Remove"), gettext("Remove %(name)s"), () =>
+    cart.remove(line.item),
+  );
   if (!line.forSale) {
     notes.push(
       h(
         "p",
         { class: "line-note" },
-        h("span", { class: "badge bad dot" }, "No longer sold"),
-        action("Remove", "Remove", () => cart.remove(line.item)),
+        h("span", { class: "badge bad dot" }, gettext("No longer sold")),
+        remove,
       ),
     );
   } else if (line.stock !== null && line.quantity > line.stock) {
@@ -355,13 +383,13 @@ export function lineNotes(shop, line) {
         h(
           "span",
           { class: `badge dot ${line.stock === 0 ? "bad" : "warn"}` },
-          line.stock === 0 ? "Sold out" : `Only ${line.stock} left`,
+          line.stock === 0 ? gettext("Sold out") : lowStockText(line.stock),
         ),
         line.stock > 0 &&
-          action(`Set to ${line.stock}`, `Set to ${line.stock}:`, () =>
+          action(gettext("Set to %(quantity)s"), gettext("Set to %(quantity)s: %(name)s"), () =>
             cart.set(line.item, line.stock),
           ),
-        action("Remove", "Remove", () => cart.remove(line.item)),
+        remove,
       ),
     );
   }
@@ -373,11 +401,14 @@ export function lineNotes(shop, line) {
         h(
           "span",
           { class: "badge accent" },
-          "Price ",
-          h("s", {}, formatMoney(line.previousPrice)),
-          ` → ${formatMoney(line.price)}`,
+          interpolateNodes(gettext("Price %(before)s → %(after)s"), {
+            before: h("s", {}, formatMoney(line.previousPrice)),
+            after: formatMoney(line.price),
+          }),
         ),
-        action("Accept", "Accept the new price of", () => cart.accept(line.item)),
+        action(gettext("Accept"), gettext("Accept the new price of %(name)s"), () =>
+          cart.accept(line.item),
+        ),
       ),
     );
   }
@@ -390,10 +421,10 @@ export function cartView() {
     element: h(
       "div",
       { class: "page-head" },
-      h("h1", { tabindex: "-1" }, "Your cart"),
-      linkButton("/", "Continue shopping", "small"),
+      h("h1", { tabindex: "-1" }, gettext("Your cart")),
+      linkButton("/", gettext("Continue shopping"), "small"),
     ),
-    title: "Cart",
+    title: gettext("Cart"),
     enter() {},
   };
 }
@@ -401,7 +432,7 @@ export function cartView() {
 function skeleton() {
   return h(
     "div",
-    { class: "card-pad stack skeleton", role: "status", "aria-label": "Loading the cart" },
+    { class: "card-pad stack skeleton", role: "status", "aria-label": gettext("Loading the cart") },
     skeletonLines(60, 90, 40, 80),
   );
 }

@@ -2,7 +2,7 @@
 
 import { announce, announceError } from "../lib/announce.js";
 import { h, oncePerFrame } from "../lib/dom.js";
-import { gettext } from "../lib/i18n.js";
+import { gettext, interpolateNodes } from "../lib/i18n.js";
 import { Agreement } from "./agreement.js";
 import { checkoutForm } from "./checkout_form.js";
 import { checkoutPlaceholder } from "./checkout_placeholder.js";
@@ -25,15 +25,15 @@ export function checkoutView(shop) {
   const loginHint = h(
     "p",
     { class: "checkout-welcome" },
-    "Already have an account? ",
-    h("a", { href: "/#/login?next=checkout" }, "Log in"),
-    ". Your cart will be kept.",
+    interpolateNodes(gettext("Already have an account? %(log_in)s. Your cart will be kept."), {
+      log_in: h("a", { href: "/#/login?next=checkout" }, gettext("Log in")),
+    }),
   );
   const notices = h("div", { class: "stack-l checkout-notices" });
   const element = h(
     "div",
     { class: "narrow-view checkout" },
-    h("div", { class: "page-head" }, heading("Checkout"), loginHint),
+    h("div", { class: "page-head" }, heading(gettext("Checkout")), loginHint),
     form.element,
     h("div", { class: "checkout-summary stack-l" }, notices, review.element),
   );
@@ -157,7 +157,7 @@ export function checkoutView(shop) {
       control.focus();
     } else {
       notices.scrollIntoView({ block: "nearest" }); // On a phone they are far above the button.
-      announceError(`The order was not placed. ${refusalText(checkout)}`);
+      announceError([gettext("The order was not placed."), refusalText(checkout)].join(" "));
     }
   }
 
@@ -165,17 +165,17 @@ export function checkoutView(shop) {
   checkout.subscribe(() => {
     if (checkout.state === knownState) return;
     knownState = checkout.state;
-    if (knownState === "sending") announce("Placing order.");
+    if (knownState === "sending") announce(gettext("Placing order."));
     if (knownState === "unknown")
-      announce("Your order is not confirmed yet. We will keep checking.");
+      announce(gettext("Your order is not confirmed yet. We will keep checking."));
     if (knownState === "waiting")
-      announceError("The shop cannot take your order right now. We will keep trying.");
+      announceError(gettext("The shop cannot take your order right now. We will keep trying."));
     if (knownState === "refused") onRefusal(checkout.error);
     if (knownState === "placed")
       announce(
         checkout.order.status === "unpaid"
-          ? "Your order is reserved and awaiting payment."
-          : "Your order has been placed.",
+          ? gettext("Your order is reserved and awaiting payment.")
+          : gettext("Your order has been placed."),
       );
   });
 

@@ -2,7 +2,8 @@
 
 import { announce } from "../lib/announce.js";
 import { icon, oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
-import { plural } from "../lib/format.js";
+import { formatInteger } from "../lib/format.js";
+import { gettext, interpolate, ngettext } from "../lib/i18n.js";
 import { toast } from "../lib/toast.js";
 import { cartForm } from "./cart_form.js";
 import { stepper } from "./components.js";
@@ -59,7 +60,13 @@ export function itemView(shop, page) {
     const ids = id === null ? itemIds(article) : [id];
     const cartQuantity = ids.reduce((sum, each) => sum + cart.quantity(each), 0);
     $(".in-cart").hidden = cartQuantity === 0;
-    setText($(".in-cart span"), `${plural(cartQuantity, "item")} in your cart.`);
+    setText(
+      $(".in-cart span"),
+      interpolate(
+        ngettext("%(count)s item in your cart.", "%(count)s items in your cart.", cartQuantity),
+        { count: formatInteger(cartQuantity) },
+      ),
+    );
 
     const now = signature();
     if (now === null) return;
@@ -130,7 +137,7 @@ export function itemView(shop, page) {
     element.ariaBusy = "true";
     buying?.update();
     if (!(await load(option.href))) {
-      toast("This option could not be loaded. Try again in a moment.");
+      toast(gettext("This option could not be loaded. Try again in a moment."));
       buying?.update();
     } else if (element.isConnected && !element.ariaBusy) {
       const facts = [$("#item-price"), $("[data-stock]")].map((each) => each.textContent);
@@ -140,11 +147,7 @@ export function itemView(shop, page) {
 
   function askForOption() {
     const group = $(".options[data-open]");
-    setChildren(
-      group.querySelector(".field-error"),
-      icon("alert"),
-      `${group.dataset.prompt} first.`,
-    );
+    setChildren(group.querySelector(".field-error"), icon("alert"), group.dataset.reminder);
     group.querySelector(".option:not([data-sold-out])")?.focus();
   }
 
@@ -210,5 +213,5 @@ function pictureUrls(content) {
 function focusKey(control) {
   const group = control.closest(".options");
   if (group === null) return `${control.tagName} ${control.textContent}`;
-  return `${group.dataset.prompt} ${control.querySelector(".option-name").textContent}`;
+  return `${group.dataset.reminder} ${control.querySelector(".option-name").textContent}`;
 }

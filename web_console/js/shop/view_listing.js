@@ -3,6 +3,7 @@
 import { announce } from "../lib/announce.js";
 import { oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { formatInteger } from "../lib/format.js";
+import { gettext, interpolate, ngettext } from "../lib/i18n.js";
 import { sleep } from "../lib/store.js";
 import { toast } from "../lib/toast.js";
 import { cartForm } from "./cart_form.js";
@@ -92,7 +93,7 @@ export function listingView(shop, page) {
     (startsSearch ? pushUrl : replaceUrl)(next.url);
     const filter = document.activeElement.closest("#filters [name]");
     const kept = filter ? [`#filters [name=${filter.name}]`] : [];
-    replaceContent(element, next.content, ["#search", ...kept]);
+    replaceContent(element, next.content, ["#hero", "#search", ...kept]);
     view.page = { ...next, content: element };
     shop.showTitle();
     adoptCards();
@@ -109,7 +110,7 @@ export function listingView(shop, page) {
     link.ariaBusy = null;
     if (current !== request) return;
     if (next.kind !== "listing") {
-      toast("More products could not be loaded. Try again in a moment.");
+      toast(gettext("More products could not be loaded. Try again in a moment."));
       return;
     }
     // A product whose name or price has changed in the meantime may be on both pages.
@@ -193,7 +194,12 @@ function productCard(shop, element) {
       const cartQuantity = lines
         .filter(({ item }) => item === id || (group && inventory.items.get(item)?.group === group))
         .reduce((sum, line) => sum + line.quantity, 0);
-      setText(inCart, `${formatInteger(cartQuantity)} in cart`);
+      setText(
+        inCart,
+        interpolate(ngettext("%(count)s in cart", "%(count)s in cart", cartQuantity), {
+          count: formatInteger(cartQuantity),
+        }),
+      );
       setAttribute(inCart, "hidden", cartQuantity === 0);
       const variants = inventory.forSale(ids);
       if (variants !== null) {

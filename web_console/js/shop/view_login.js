@@ -2,13 +2,15 @@
 
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { gettext } from "../lib/i18n.js";
 import { readStored } from "../lib/storage.js";
 import { heading } from "./components.js";
 import { emailField, passwordField, usernameErrors, usernameField } from "./credentials.js";
+import { errorText } from "./error_texts.js";
 import { createForm } from "./form.js";
 import { currentRoute, navigate } from "./router.js";
 
-const WRONG_CREDENTIALS = "Incorrect username or password.";
+const WRONG_CREDENTIALS = gettext("Incorrect username or password.");
 
 function loginForm({ cartMerge, session }, id, label) {
   const username = usernameField(`${id}-username`);
@@ -16,7 +18,7 @@ function loginForm({ cartMerge, session }, id, label) {
   const { element } = createForm({
     fields: [username, password],
     label,
-    failure: "Login failed",
+    failure: gettext("Login failed"),
     submit: async () => {
       await cartMerge.aroundLogin(() => session.logIn(username.value, password.value));
       password.clear();
@@ -30,9 +32,12 @@ function loginForm({ cartMerge, session }, id, label) {
 }
 
 function registerForm({ cartMerge, session, settings }) {
-  const username = usernameField("register-username", "A name, or your email address");
-  const password = passwordField("register-password", "Password", true);
-  const email = emailField("register-email", "Used to reset your password if you forget it");
+  const username = usernameField("register-username", gettext("A name, or your email address"));
+  const password = passwordField("register-password", gettext("Password"), true);
+  const email = emailField(
+    "register-email",
+    gettext("Used to reset your password if you forget it"),
+  );
   const showEmail = () => {
     email.element.hidden = settings.mail === false; // A shop that sends no email needs no address.
   };
@@ -40,8 +45,8 @@ function registerForm({ cartMerge, session, settings }) {
   showEmail();
   const { element } = createForm({
     fields: [username, password, email],
-    label: "Create account",
-    failure: "Your account could not be created",
+    label: gettext("Create account"),
+    failure: gettext("Your account could not be created"),
     submit: async (key) => {
       const account = {
         username: username.value,
@@ -52,8 +57,7 @@ function registerForm({ cartMerge, session, settings }) {
       password.clear();
     },
     mapErrors(error) {
-      if (error.code === "username_taken")
-        return [[username, "That username is taken. Choose another one."]];
+      if (error.code === "username_taken") return [[username, errorText(error)]];
       return usernameErrors(username, error);
     },
   });
@@ -68,8 +72,8 @@ function registerForm({ cartMerge, session, settings }) {
 /** Create the view for /#/login, or for /#/register if `isRegistration` is true. */
 export function loginView(shop, isRegistration) {
   const { session } = shop;
-  const form = isRegistration ? registerForm(shop) : loginForm(shop, "login", "Log in");
-  const switchLink = h("a", {}, isRegistration ? "Log in" : "Create an account");
+  const form = isRegistration ? registerForm(shop) : loginForm(shop, "login", gettext("Log in"));
+  const switchLink = h("a", {}, isRegistration ? gettext("Log in") : gettext("Create an account"));
   const element = h(
     "div",
     { class: "entry" },
@@ -79,21 +83,28 @@ export function loginView(shop, isRegistration) {
       h(
         "div",
         { class: "stack-s" },
-        heading(isRegistration ? "Create an account" : "Log in"),
+        heading(isRegistration ? gettext("Create an account") : gettext("Log in")),
         h(
           "p",
           { class: "muted" },
           isRegistration
-            ? "Keep your cart and your orders on all your devices."
-            : "Log in to see your cart and your orders.",
+            ? gettext("Keep your cart and your orders on all your devices.")
+            : gettext("Log in to see your cart and your orders."),
         ),
       ),
       form.element,
       h(
         "div",
         { class: "stack-s muted" },
-        h("p", {}, isRegistration ? "Already have an account? " : "New here? ", switchLink),
-        !isRegistration && h("p", {}, h("a", { href: "/#/forgot" }, "Forgot your password?")),
+        h(
+          "p",
+          {},
+          isRegistration ? gettext("Already have an account?") : gettext("New here?"),
+          " ",
+          switchLink,
+        ),
+        !isRegistration &&
+          h("p", {}, h("a", { href: "/#/forgot" }, gettext("Forgot your password?"))),
       ),
     ),
   );
@@ -111,7 +122,7 @@ export function loginView(shop, isRegistration) {
 
   return {
     element,
-    title: isRegistration ? "Create an account" : "Log in",
+    title: isRegistration ? gettext("Create an account") : gettext("Log in"),
     enter() {
       const query = currentRoute().query.get("next");
       switchLink.href = `/#/${isRegistration ? "login" : "register"}${query ? `?next=${encodeURIComponent(query)}` : ""}`;
@@ -125,19 +136,23 @@ export function loginView(shop, isRegistration) {
 /** Open a login dialog over the current view after the session has expired. */
 export function openLoginDialog(shop) {
   const { session } = shop;
-  const { element, username, password } = loginForm(shop, "again", "Log in and continue");
+  const { element, username, password } = loginForm(shop, "again", gettext("Log in and continue"));
   username.value = session.expired;
   const dialog = openDialog({
-    title: "You have been logged out",
+    title: gettext("You have been logged out"),
     body: [
-      h("p", { class: "muted" }, "Log in again to continue. Nothing you entered has been lost."),
+      h(
+        "p",
+        { class: "muted" },
+        gettext("Log in again to continue. Nothing you entered has been lost."),
+      ),
       element,
     ],
     actions: [
       h(
         "button",
         { type: "button", class: "button quiet", onclick: () => dialog.close() },
-        "Not now",
+        gettext("Not now"),
       ),
     ],
   });

@@ -6,11 +6,13 @@ import { copyButton } from "../lib/clipboard.js";
 import { confirmDialog } from "../lib/dialog.js";
 import { h, setChildren, setText } from "../lib/dom.js";
 import { formatDateTime } from "../lib/format.js";
+import { gettext, pgettext } from "../lib/i18n.js";
 import { toast } from "../lib/toast.js";
 import { CardPayment } from "./card_payment.js";
-import { emptyState, errorText, heading, linkButton, sellerAddress } from "./components.js";
+import { emptyState, heading, linkButton, sellerAddress } from "./components.js";
+import { errorText } from "./error_texts.js";
 import { accessKey, fetchOrder, orderUrl } from "./order_api.js";
-import { isExpired, orderHistory, orderTitle, timeUntil } from "./order_labels.js";
+import { isExpired, orderHistory, orderTitle, timeLeftText } from "./order_labels.js";
 import { orderLoader, pollDelay } from "./order_loader.js";
 import { cancellationPanel, paymentPanel, thankYouPanel } from "./order_panels.js";
 import { refundsCard } from "./order_refunds.js";
@@ -22,7 +24,7 @@ import { withRetry } from "./session.js";
 export function orderView(shop) {
   const { inventory, session, settings } = shop;
   const body = h("div", { class: "stack-l" });
-  const title = heading("Order");
+  const title = heading(orderTitle(null));
   const seller = h("address", { class: "on-paper receipt-shop typed", dir: "auto" });
   const timeLeft = h("strong", { id: "time-left" });
   const cardPayment = new CardPayment();
@@ -46,15 +48,15 @@ export function orderView(shop) {
     if (order.status === "placed" && (before === "pending" || before === "unpaid")) {
       announce(
         before === "unpaid"
-          ? "Payment received. Your order has been placed."
-          : "Your order has been placed.",
+          ? gettext("Payment received. Your order has been placed.")
+          : gettext("Your order has been placed."),
       );
       thankedOrderId = order.id;
     }
     if (before === "unpaid" && isExpired(order))
-      announce("The payment deadline for this order has passed.");
+      announce(gettext("The payment deadline for this order has passed."));
     followUp();
-    if (order.status === "unpaid") setText(timeLeft, `${timeUntil(order.pay_by)} left`);
+    if (order.status === "unpaid") setText(timeLeft, timeLeftText(order.pay_by));
     return order;
   }
 
@@ -81,17 +83,17 @@ export function orderView(shop) {
           missing === "refused"
             ? emptyState(
                 "info",
-                "This order was not placed",
-                "The checkout failed. Your cart is unchanged.",
-                linkButton("/#/cart", "View cart", "primary"),
+                gettext("This order was not placed"),
+                gettext("The checkout failed. Your cart is unchanged."),
+                linkButton("/#/cart", gettext("View cart"), "primary"),
               )
             : emptyState(
                 "receipt",
-                "Order not found",
+                gettext("Order not found"),
                 accessKey()
-                  ? "Check that the link is complete."
-                  : "This order is not in your account.",
-                linkButton("/#/orders", "Your orders", "primary"),
+                  ? gettext("Check that the link is complete.")
+                  : gettext("This order is not in your account."),
+                linkButton("/#/orders", gettext("Your orders"), "primary"),
               ),
         ),
       );
@@ -113,11 +115,11 @@ export function orderView(shop) {
   function statusPanel() {
     if (order.status === "unpaid") {
       const cancelButton =
-        order.user === session.user && actionButton("Cancel order", "quiet", cancelOrder);
+        order.user === session.user && actionButton(gettext("Cancel order"), "quiet", cancelOrder);
       return paymentPanel(order, { settings, cardPayment, timeLeft, cancelButton });
     }
     if (order.status === "cancelled")
-      return cancellationPanel(order, actionButton("Order again", "primary", reorder));
+      return cancellationPanel(order, actionButton(gettext("Order again"), "primary", reorder));
     const isNew = order.status === "placed" && thankedOrderId === order.id;
     return isNew && thankYouPanel(order, session.isGuest);
   }
@@ -126,7 +128,7 @@ export function orderView(shop) {
     return h(
       "section",
       { class: "card order-past", "aria-labelledby": "past-title" },
-      h("div", { class: "card-head" }, h("h2", { id: "past-title" }, "History")),
+      h("div", { class: "card-head" }, h("h2", { id: "past-title" }, pgettext("order", "History"))),
       h(
         "ol",
         { class: "history card-pad", role: "list" },
@@ -149,18 +151,19 @@ export function orderView(shop) {
     return h(
       "section",
       { class: "card order-past", "aria-labelledby": "link-title" },
-      h("div", { class: "card-head" }, h("h2", { id: "link-title" }, "Private link")),
+      h("div", { class: "card-head" }, h("h2", { id: "link-title" }, gettext("Private link"))),
       h(
         "div",
         { class: "card-pad stack-s" },
         h(
           "p",
           { class: "muted" },
-          "This link opens the order on any device. Anyone who has it can see the order and the " +
-            "shipping address.",
+          gettext(
+            "This link opens the order on any device. Anyone who has it can see the order and the shipping address.",
+          ),
         ),
         h("p", { class: "small mono wrap-anywhere", id: "private-link" }, link),
-        h("div", {}, copyButton(link, "Copy link", { "data-focus": "copy" })),
+        h("div", {}, copyButton(link, gettext("Copy link"), { "data-focus": "copy" })),
       ),
     );
   }
@@ -168,10 +171,10 @@ export function orderView(shop) {
   async function cancelOrder(button) {
     const { id } = order;
     const confirmed = await confirmDialog({
-      title: "Cancel this order?",
-      text: "The items will no longer be reserved for you.",
-      confirmLabel: "Cancel order",
-      cancelLabel: "Keep order",
+      title: gettext("Cancel this order?"),
+      text: gettext("The items will no longer be reserved for you."),
+      confirmLabel: gettext("Cancel order"),
+      cancelLabel: gettext("Keep order"),
       danger: true,
     });
     if (!confirmed) return;
@@ -182,7 +185,10 @@ export function orderView(shop) {
         api("POST", `/orders/${encodeURIComponent(id)}/cancel`, { body: {}, key }),
       );
     } catch (error) {
-      toast(`The order could not be cancelled. ${errorText(error)}`);
+      const conflict = gettext("It is no longer awaiting payment.");
+      toast(
+        [gettext("The order could not be cancelled."), errorText(error, { conflict })].join(" "),
+      );
     }
     button.ariaBusy = null;
     view.reload();
@@ -197,8 +203,8 @@ export function orderView(shop) {
     button.ariaBusy = null;
     toast(
       succeeded.every(Boolean)
-        ? "The items were added to your cart."
-        : "Some items could not be added to your cart.",
+        ? gettext("The items were added to your cart.")
+        : gettext("Some items could not be added to your cart."),
     );
     navigate("/#/cart");
   }
@@ -224,10 +230,15 @@ export function orderView(shop) {
       "div",
       { class: "narrow-view" },
       seller,
-      h("div", { class: "page-head" }, title, linkButton("/#/orders", "All orders", "small")),
+      h(
+        "div",
+        { class: "page-head" },
+        title,
+        linkButton("/#/orders", gettext("All orders"), "small"),
+      ),
       body,
     ),
-    title: "Order",
+    title: orderTitle(null),
     leave() {
       thankedOrderId = null;
       view.leave();

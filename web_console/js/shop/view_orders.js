@@ -3,8 +3,10 @@
 import { api } from "../lib/api.js";
 import { h, setChildren } from "../lib/dom.js";
 import { formatDateTime, formatInteger, formatMoney, isolateText } from "../lib/format.js";
+import { gettext, pgettext } from "../lib/i18n.js";
 import { toast } from "../lib/toast.js";
-import { emptyState, errorText, heading, linkButton } from "./components.js";
+import { emptyState, heading, linkButton } from "./components.js";
+import { errorText } from "./error_texts.js";
 import { orderTitle, statusBadge } from "./order_labels.js";
 import { orderLoader, pollDelay } from "./order_loader.js";
 import { urlFor } from "./router.js";
@@ -44,7 +46,7 @@ export function ordersView(shop) {
       body.querySelectorAll(".order-row")[first]?.focus();
     } catch (error) {
       button.ariaBusy = null;
-      toast(`The older orders could not be loaded. ${errorText(error)}`);
+      toast([gettext("The older orders could not be loaded."), errorText(error)].join(" "));
     }
   }
 
@@ -57,9 +59,9 @@ export function ordersView(shop) {
           { class: "card" },
           emptyState(
             "receipt",
-            "No orders yet",
-            "Your orders will appear here.",
-            linkButton("/", "Go to the shop", "primary"),
+            gettext("No orders yet"),
+            gettext("Your orders will appear here."),
+            linkButton("/", gettext("Go to the shop"), "primary"),
           ),
         ),
       );
@@ -80,7 +82,7 @@ export function ordersView(shop) {
               "data-focus": "more",
               onclick: (event) => loadMore(event.currentTarget),
             },
-            "Show older orders",
+            gettext("Show older orders"),
           ),
         ),
     );
@@ -92,10 +94,10 @@ export function ordersView(shop) {
     element: h(
       "div",
       { class: "narrow-view" },
-      h("div", { class: "page-head" }, heading("Orders")),
+      h("div", { class: "page-head" }, heading(gettext("Orders"))),
       body,
     ),
-    title: "Orders",
+    title: gettext("Orders"),
     enter() {
       older = [];
       return view.enter();
@@ -107,7 +109,10 @@ function orderRow(order) {
   const itemSummary = order.lines
     .map((line) => `${formatInteger(line.quantity)} × ${isolateText(line.name ?? line.item)}`)
     .join(", ");
-  const date = order.placed_at === null ? "Submitted" : formatDateTime(order.placed_at);
+  const date =
+    order.placed_at === null
+      ? pgettext("order status", "Submitted")
+      : formatDateTime(order.placed_at);
   return h(
     "li",
     { class: "card" },

@@ -2,6 +2,7 @@
 
 import { api } from "../lib/api.js";
 import { h, setChildren, setText } from "../lib/dom.js";
+import { gettext, interpolateNodes } from "../lib/i18n.js";
 import { toast } from "../lib/toast.js";
 import { heading } from "./components.js";
 import { passwordField, usernameErrors, usernameField } from "./credentials.js";
@@ -9,20 +10,25 @@ import { createForm } from "./form.js";
 import { currentRoute, navigate } from "./router.js";
 import { withRetry } from "./session.js";
 
+const NO_MAIL = gettext(
+  "This shop does not send email. Contact the shop to get a password reset link.",
+);
+
 /** Create the view for /#/forgot. */
 export function forgotPasswordView({ settings }) {
   const username = usernameField("forgot-username");
   const card = h("div", { class: "card card-pad stack-l" });
   const { element: form } = createForm({
     fields: [username],
-    label: "Send reset link",
-    failure: "The link could not be sent",
-    mapErrors: (error) => usernameErrors(username, error),
+    label: gettext("Send reset link"),
+    failure: gettext("The link could not be sent"),
+    mapErrors: (error) =>
+      error.code === "forbidden" ? [[null, NO_MAIL]] : usernameErrors(username, error),
     submit: async (key) => {
       await withRetry(() =>
         api("POST", "/password-reset", { body: { username: username.value }, key }),
       );
-      const title = heading("Check your email");
+      const title = heading(gettext("Check your email"));
       // The text must not reveal whether the account exists.
       setChildren(
         card,
@@ -33,11 +39,12 @@ export function forgotPasswordView({ settings }) {
           h(
             "p",
             { class: "muted" },
-            "If this account has an email address, we have sent a password reset link to it. It " +
-              "may take a few minutes to arrive.",
+            gettext(
+              "If this account has an email address, we have sent a password reset link to it. It may take a few minutes to arrive.",
+            ),
           ),
         ),
-        h("p", {}, h("a", { href: "/#/login" }, "Log in")),
+        h("p", {}, h("a", { href: "/#/login" }, gettext("Log in"))),
       );
       title.focus();
     },
@@ -47,20 +54,18 @@ export function forgotPasswordView({ settings }) {
     form.hidden = settings.mail === false;
     setText(
       explanation,
-      form.hidden
-        ? "This shop does not send email. Contact the shop to get a password reset link."
-        : "We will send a reset link to your account's email address.",
+      form.hidden ? NO_MAIL : gettext("We will send a reset link to your account's email address."),
     );
   };
   settings.subscribe(draw);
   return {
     element: h("div", { class: "entry" }, card),
-    title: "Forgot your password?",
+    title: gettext("Forgot your password?"),
     enter() {
       draw();
       setChildren(
         card,
-        h("div", { class: "stack-s" }, heading("Forgot your password?"), explanation),
+        h("div", { class: "stack-s" }, heading(gettext("Forgot your password?")), explanation),
         form,
       );
     },
@@ -70,7 +75,7 @@ export function forgotPasswordView({ settings }) {
 
 /** Create the view for /#/reset/USERNAME/TOKEN, the target of the reset link. */
 export function resetPasswordView({ session }) {
-  const password = passwordField("reset-password", "New password", true);
+  const password = passwordField("reset-password", gettext("New password"), true);
   const name = h("strong", { class: "wrap-anywhere" });
   // This hidden field tells password managers which account the new password belongs to.
   const username = h("input", {
@@ -82,8 +87,8 @@ export function resetPasswordView({ session }) {
   });
   const { element: form } = createForm({
     fields: [password],
-    label: "Save and log in",
-    failure: "Your password could not be changed",
+    label: gettext("Save and log in"),
+    failure: gettext("Your password could not be changed"),
     submit: async (key) => {
       const [, user, token] = currentRoute().path;
       await withRetry(() =>
@@ -93,13 +98,13 @@ export function resetPasswordView({ session }) {
         }),
       );
       navigate("/#/login", { replace: true });
-      toast("Your password has been changed.");
+      toast(gettext("Your password has been changed."));
       await session.logIn(user, password.value);
       password.clear();
     },
     mapErrors: ({ code }) =>
       code === "not_found"
-        ? [[null, "This link has expired or was already used. Request a new one."]]
+        ? [[null, gettext("This link has expired or was already used. Request a new one.")]]
         : undefined,
   });
   form.prepend(username);
@@ -113,20 +118,21 @@ export function resetPasswordView({ session }) {
         h(
           "div",
           { class: "stack-s" },
-          heading("Choose a new password"),
+          heading(gettext("Choose a new password")),
           h(
             "p",
             { class: "muted" },
-            "For ",
-            name,
-            ". You will be logged out on your other devices.",
+            interpolateNodes(
+              gettext("For %(user)s. You will be logged out on your other devices."),
+              { user: name },
+            ),
           ),
         ),
         form,
-        h("p", { class: "muted" }, h("a", { href: "/#/forgot" }, "Request a new link")),
+        h("p", { class: "muted" }, h("a", { href: "/#/forgot" }, gettext("Request a new link"))),
       ),
     ),
-    title: "Choose a new password",
+    title: gettext("Choose a new password"),
     enter() {
       const [, user] = currentRoute().path;
       setChildren(name, user);

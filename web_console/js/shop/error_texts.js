@@ -1,0 +1,92 @@
+// The customer's messages for errors. They are chosen by an error's code and details, because the
+// API's own messages are in English and meant for developers.
+
+import { formatInteger, formatMoney } from "../lib/format.js";
+import { gettext, interpolate, ngettext } from "../lib/i18n.js";
+
+const BY_CODE = {
+  // The page and the server differ in version.
+  bad_request: gettext("This page may be out of date. Reload it, or try again later."),
+  unauthenticated: gettext("You have been logged out. Log in again to continue."),
+  forbidden: gettext("This account is not allowed to do that."),
+  not_found: gettext("The shop could not find this."),
+  username_taken: gettext("That username is taken. Choose another one."),
+  empty_cart: gettext("Add a product to your cart before checking out."),
+  out_of_stock: gettext("Some items are no longer in stock."),
+  conflict: gettext("Something changed in the meantime. Try again."),
+  too_large: gettext("This is more than the shop can accept."),
+  timeout: gettext("The request timed out. It is safe to try again."),
+  network: gettext("The server did not respond. Check your connection."),
+};
+
+const BY_REASON = {
+  address_missing: gettext("Enter your address, so that we can calculate shipping and tax."),
+  wrong_region: gettext("This code belongs to a different state or region. Check both fields."),
+  country_not_served: gettext("We do not ship to this country."),
+  too_heavy: gettext("This order is too heavy to ship to this country. Try ordering fewer items."),
+  shipping_method_unavailable: gettext("The method you chose is not available for this order."),
+  code_unknown: gettext("We do not know this code. Check its spelling."),
+  code_not_started: gettext("This code is not valid yet."),
+  code_expired: gettext("This code has expired."),
+  code_used_up: gettext("This code has been used up."),
+  code_minimum: gettext("This code needs items worth at least %(minimum)s."),
+  payment_method_unavailable: gettext("This payment method is no longer available."),
+  payment_minimum: gettext("This payment method needs a total of at least %(minimum)s."),
+  total_too_large: gettext("This total is too large for one order. Reduce the quantities."),
+  staff_account: gettext("This account has staff rights. The shop's owner must remove them first."),
+  cookies_blocked: gettext(
+    "Your browser is blocking cookies for this site. Allow them and try again.",
+  ),
+};
+
+/** Return the argument that an error refers to, such as `address.postcode`, or null. */
+export function fieldOf(error) {
+  return error.details.field ?? /^contact\.\w+/.exec(error.message)?.[0] ?? null;
+}
+
+/** Return the message for an error's reason, or undefined if it has no message of its own. */
+export function declineText({ code, details }) {
+  if (code === "rate_limited") return gettext("Too many attempts. Try again in a minute.");
+  const text = BY_REASON[details.reason];
+  return text && interpolate(text, { minimum: formatMoney(details.minimum) });
+}
+
+/**
+ * Return the message for any error.
+ *
+ * @param byCode messages by error code, for a caller that knows what a code means for its request
+ */
+export function errorText(error, byCode = {}) {
+  const { code, details } = error;
+  if (code === "rate_limited") {
+    const count = Math.ceil(error.retryAfter ?? 1);
+    return interpolate(gettext("Too many attempts. Try again in %(count)s s."), { count });
+  }
+  if (code === "too_large" && details.most !== undefined) return unpaidLimitText(details);
+  if (code === "conflict" && details.orders !== undefined)
+    return gettext(
+      "This account has open orders. It can be deleted once they have been shipped or cancelled and any refunds have been paid.",
+    );
+  const text = declineText(error) ?? byCode[code] ?? BY_CODE[code];
+  if (text !== undefined) return text;
+  return error.isTransient && code !== "internal"
+    ? gettext("The shop is temporarily unavailable. Try again in a moment.")
+    : gettext("Something went wrong. Try again in a moment.");
+}
+
+/** Return the message for a failed change to the cart. */
+export function cartErrorText(error) {
+  return errorText(error, {
+    not_found: gettext("This item is no longer sold."),
+    too_large: gettext("Your cart cannot hold that many items."),
+  });
+}
+
+function unpaidLimitText({ item, most }) {
+  const message = ngettext(
+    "You can have at most %(count)s unpaid unit of %(item)s. Order fewer, or pay for your other orders first.",
+    "You can have at most %(count)s unpaid units of %(item)s. Order fewer, or pay for your other orders first.",
+    most,
+  );
+  return interpolate(message, { count: formatInteger(most), item });
+}
