@@ -455,7 +455,6 @@ def asset_folder(folder: Path) -> Path:
     page = '<!doctype html><script src="/static/js/a.js"></script>' + " " * 400
     (folder / "operator.html").write_text(page)
     shutil.copytree(resource("web_console") / "templates", folder / "templates")
-    (folder / "404.html").write_text("<!doctype html>nothing here")
     (folder / "icon.svg").write_text("<svg xmlns='http://www.w3.org/2000/svg'/>")
     (folder / "js" / "a.js").write_text("// a script\n" * 40)
     return folder

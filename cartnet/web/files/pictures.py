@@ -1,4 +1,4 @@
-"""The HTTP handlers that upload and serve item pictures."""
+"""The HTTP handlers that upload and serve pictures."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ from cartnet.shop.pictures.names import (
     TYPES,
     extension_of,
 )
-from cartnet.web.files.catalogue import require_catalogue_permission
 from cartnet.web.files.order_export import ResponseStream
+from cartnet.web.files.upload_limits import require_upload_permission
 from cartnet.web.http.errors import HttpStatusError
 from cartnet.web.http.requests import reject_cross_origin
 from cartnet.web.http.responses import respond
@@ -70,9 +70,7 @@ class PictureHandlers:
         reject_cross_origin(request)
         assert request.content is not None, "the body has been received"
         data = request.content.read()  # Twisted closes it if the client disconnects.
-        await require_catalogue_permission(
-            self._calls, self._environment.clock, request
-        )
+        await require_upload_permission(self._calls, self._environment.clock, request)
         if extension_of(data) is None:
             message = "expected a picture: PNG, JPEG, WebP, GIF or AVIF"
             if _HEIC.match(data):

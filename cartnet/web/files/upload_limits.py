@@ -13,6 +13,7 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.web.files.catalogue import require_catalogue_permission
+from cartnet.web.files.retry import call_with_retry
 from cartnet.web.http.requests import HttpCaller, reject_cross_origin, session_of
 
 if TYPE_CHECKING:
@@ -37,6 +38,24 @@ _BYTES_MAX: Final = {
     (b"POST", CATALOGUE.encode()): IMPORT_FILE_BYTES_MAX,
     (b"POST", PICTURES.encode()): UPLOADED_PICTURE_BYTES_MAX,
 }
+
+
+async def require_upload_permission(
+    calls: CallDispatcher, clock: IReactorTime, request: Request
+) -> None:
+    """Check that the user may change the catalogue or the settings, which use pictures.
+
+    :raises ApiError: the errors of :func:`require_catalogue_permission`.
+    """
+    try:
+        await require_catalogue_permission(calls, clock, request)
+    except ApiError as refusal:
+        if refusal.code != "forbidden":
+            raise
+        try:
+            await call_with_retry(calls, clock, request, "get_settings", {}, first=True)
+        except ApiError as error:
+            raise (refusal if error.code == "forbidden" else error) from None
 
 
 class UploadLimiter:
@@ -64,13 +83,13 @@ class UploadLimiter:
     async def acquire_upload_slot(self, request: Request) -> None:
         """Check the user's permission and hold an upload slot until the request ends.
 
-        :raises ApiError: the errors of :func:`require_catalogue_permission`, or
+        :raises ApiError: the errors of :func:`require_upload_permission`, or
             ``overloaded`` if no slot is free.
         """
         # Register first, because the connection may close while the session is checked.
         ended = request.notifyFinish().addErrback(lambda _: None)
         reject_cross_origin(request)
-        await require_catalogue_permission(self._calls, self._clock, request)
+        await require_upload_permission(self._calls, self._clock, request)
         address = HttpCaller(request).address
         at_address_limit = (
             self._uploads_by_address[address] >= HTTP_UPLOADS_PER_ADDRESS_MAX

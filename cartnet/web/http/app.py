@@ -70,7 +70,6 @@ OLD_SESSION_SECONDS_MAX: Final = 0.5
 
 
 OPERATOR: Final = "operator.html"
-NOT_FOUND: Final = "404.html"
 FAVICON: Final = "icon.svg"
 STRIPE_WEBHOOK: Final = "/webhooks/stripe"
 
@@ -144,6 +143,7 @@ class HttpApp:
         self._add_route("GET", f"{PREFIX}/openapi.json", self._openapi_document)
         self._add_route("POST", STRIPE_WEBHOOK, self._stripe_webhook)
         storefront = Storefront(calls, Templates(pages), settings, environment.clock)
+        self._storefront = storefront
         sitemap = Sitemap(calls, settings.config, environment.clock)
         for path, handle in (
             ("/", storefront.home),
@@ -249,10 +249,11 @@ class HttpApp:
         task.addCallback(on_done)
         return response
 
-    def _no_route(self, request: Any, failure: Failure) -> bytes:
+    def _no_route(self, request: Any, failure: Failure) -> bytes | Deferred[bytes]:
         error = failure.value
         path = quote_value(unquote(request.path.decode("latin-1")))
         api_error = ApiError("not_found", f"there is nothing at {path}")
+        wants_html = "text/html" in (header(request, "Accept") or "")
         if isinstance(error, MethodNotAllowed):
             # A literal path may also match a pattern such as /inventory/{item}. Report
             # only the literal path's methods.
@@ -266,10 +267,9 @@ class HttpApp:
                 f"{quote_value(request.method)}",
                 {"Allow": allowed},
             )
-        elif not request.path.startswith(b"/api/"):
-            page = self._pages.page(NOT_FOUND)
-            if page is not None and "text/html" in (header(request, "Accept") or ""):
-                return self._not_found(request, page)
+        elif wants_html and not request.path.startswith(b"/api/"):
+            not_found = self._limit_in_flight(self._storefront.not_found)
+            return self._run_uncancellable(request, not_found(request, {}))
         return _respond_with_error(request, api_error)
 
     def _respond_to_failure(self, request: HttpRequest, failure: Failure) -> bytes:
@@ -431,12 +431,6 @@ class HttpApp:
     ) -> bytes:
         return respond(request, b"", 308, {"Location": "/operator"})
 
-    def _not_found(self, request: HttpRequest, page: StaticFile) -> bytes:
-        """Respond with the HTML page for 404, which browsers get instead of JSON."""
-        _, headers, body = page.render(header(request, "Accept-Encoding") or "", "")
-        headers |= {"Cache-Control": "no-store", "Vary": "Accept, Accept-Encoding"}
-        return respond(request, body, 404, headers)
-
     async def _asset(
         self, request: HttpRequest, path_params: Mapping[str, str]
     ) -> bytes:
@@ -444,6 +438,9 @@ class HttpApp:
         return self._file(request, self._pages.asset(path_params["version"], name))
 
     async def _favicon(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+        if logo := self._settings.current.logo:
+            location = f"/pictures/{logo}?width=160"
+            return respond(request, b"", 302, {"Location": location})
         icon = self._pages.asset(self._pages.version, FAVICON)
         if icon is None:
             return respond(request, b"", 204)

@@ -2,6 +2,7 @@
 
 Read in this order::
 
+    accent_styles.py    the style sheet for the shop's accent colour
     static_files.py     assets and static pages, kept in memory
     urls.py             the addresses of pages and pictures
     catalogue.py        reads the catalogue, or recent results during an outage

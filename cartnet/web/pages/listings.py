@@ -13,7 +13,7 @@ from cartnet.shop.search.text import CATEGORY_SEPARATOR, category_levels
 from cartnet.web.pages.catalogue import DisplayItems
 from cartnet.web.pages.structured_data import breadcrumb_list
 from cartnet.web.pages.templates import Link, Page
-from cartnet.web.pages.urls import category_url, with_query
+from cartnet.web.pages.urls import category_url, picture_url, with_query
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -61,6 +61,8 @@ async def category_page(visit: Visit, levels: Sequence[str]) -> Page:
         title = _("Shop")
         description = _("Browse the products of %(shop)s and order online.") % names
     trail = breadcrumbs(levels) if levels else []
+    is_home = not levels and not visit.query.get("after")
+    has_hero = is_home and bool(visit.shop.headline or visit.shop.home_picture)
     # In another order, a later page shows products that the plain pages show too.
     canonical = with_query(path, after=None if filters else visit.query.get("after"))
     return Page(
@@ -68,14 +70,16 @@ async def category_page(visit: Visit, levels: Sequence[str]) -> Page:
         title,
         {
             **_listing_values(visit, path, filters, found),
-            "heading": title,
+            "heading": _("Products") if has_hero else title,
+            "has_hero": has_hero,
             "trail": trail,
             "categories": await _category_links(visit.catalogue, levels, filters),
         },
         description,
         canonical,
         visit.preview("website", title if levels else visit.shop.name, description)
-        | visit.preview_url(canonical),
+        | visit.preview_url(canonical)
+        | _preview_picture(visit),
         (breadcrumb_list(trail, visit.base_url),) if trail else (),
     )
 
@@ -93,6 +97,7 @@ async def search_page(visit: Visit) -> Page:
         {
             **_listing_values(visit, "/search", filters, found, text),
             "heading": _("Search"),
+            "has_hero": False,
             "trail": [],
             "categories": [link._replace(is_current=False) for link in links],
         },
@@ -127,6 +132,13 @@ async def category_index(visit: Visit) -> Page:
         _("Browse %(shop)s by category.") % {"shop": visit.shop.name},
         with_query("/categories", parent=parent, after=after),
     )
+
+
+def _preview_picture(visit: Visit) -> dict[str, str]:
+    picture = visit.shop.home_picture or visit.shop.logo
+    if not (picture and visit.base_url):
+        return {}
+    return {"og:image": f"{picture_url(picture, visit.base_url)}?width=1200"}
 
 
 def _no_such_category() -> ApiError:

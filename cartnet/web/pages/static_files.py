@@ -19,6 +19,7 @@ from typing import Final
 from cartnet.base.translations import catalogue_files, catalogue_for
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.settings.cache import SettingsCache
+from cartnet.web.pages.accent_styles import accent_styles
 
 STATIC: Final = "/static/"
 """The URL prefix of assets in the pages' source."""
@@ -39,6 +40,7 @@ TYPES: Final = {
 
 _TITLE: Final = re.compile(rb"<title>.*</title>")
 _CATALOGUE: Final = re.compile(r"locales/([A-Za-z0-9-]{2,35})\.js")
+_ACCENT: Final = re.compile(r"accents/([0-9a-f]{6})\.css")
 _CACHE_FOREVER: Final = "public, max-age=31536000, immutable"
 _REVALIDATE: Final = "no-cache"
 _GZIP_REFUSED: Final = re.compile(r";\s*q=0(\.0*)?$")
@@ -146,6 +148,9 @@ class StaticFiles:
         """Return an asset such as ``css/base.css``, if ``version`` is current."""
         if version != self.version:
             return None
+        if accent := _ACCENT.fullmatch(name):
+            styles = accent_styles(f"#{accent[1]}")
+            return StaticFile.build(name, styles.encode(), _CACHE_FOREVER)
         language = _CATALOGUE.fullmatch(name)
         return self._catalogue(language[1]) if language else self._assets.get(name)
 

@@ -111,6 +111,16 @@ class Storefront:
         item = urls.decode_segment(params["item"])
         return await self._serve(request, lambda visit: item_page(visit, item), "item")
 
+    async def not_found(
+        self, request: HttpRequest, _params: Mapping[str, str]
+    ) -> bytes:
+        """Respond to a browser that asks for an unknown address."""
+
+        async def build(_visit: Visit) -> Page:
+            raise ApiError("not_found", "there is no such page")
+
+        return await self._serve(request, build, "page")
+
     async def _serve(
         self,
         request: HttpRequest,
@@ -204,5 +214,9 @@ def outage_response(error: ApiError) -> tuple[int, dict[str, str]]:
 
 
 def _missing_page(kind: str) -> Page:
-    title = _("Product not found") if kind == "item" else _("Category not found")
-    return Page("missing.html", title, {"is_item": kind == "item"})
+    titles = {
+        "item": _("Product not found"),
+        "category": _("Category not found"),
+        "page": _("Page not found"),
+    }
+    return Page("missing.html", titles[kind], {"missing": kind})

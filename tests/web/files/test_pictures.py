@@ -36,6 +36,20 @@ class PictureTests(SynchronousTestCase):
     def get(self, name: str) -> HttpResponse:
         return self.console.request("GET", f"/pictures/{name}")
 
+    def test_who_may_upload(self) -> None:
+        """Staff who edit the settings may upload a logo, but not a catalogue."""
+        ann = f"Bearer {self.console.token('ann')}"
+        large = encode(noise(400, 300), "PNG")
+        for right, status in (("orders", 403), ("settings", 201)):
+            self.console.api(
+                "PUT", "/staff/ann", {"rights": [right]}, Authorization=self.bearer
+            )
+            self.assertEqual(self.send(large, Authorization=ann).status, status)
+        imported = self.console.request(
+            "POST", "/api/v1/catalogue", b"id,name,price\nX,X,1", Authorization=ann
+        )
+        self.assertEqual(imported.status_and_code, (403, "forbidden"))
+
     def test_picture_is_stored_and_served(self) -> None:
         """A picture is stored under its content hash and served as immutable."""
         data = encode(noise(400, 300), "PNG")

@@ -33,15 +33,14 @@ class PagesTests(SynchronousTestCase):
         """Every asset that the shipped pages refer to exists."""
         pages = StaticFiles(resource("web_console"))
         frame = (pages.templates / "base.html").read_text()
-        for path in re.findall(r'"\{\{ static \}\}/([^"]+)', frame):
+        for path in re.findall(r'"\{\{ static \}\}/([^"{]+)"', frame):
             self.assertIsNotNone(pages.asset(pages.version, path), path)
-        for name in ("operator.html", "404.html"):
-            page = pages.page(name)
-            assert page is not None, name
-            self.assertNotIn(b'"/static/js', page.body)
-            for part in page.body.decode().split(f'"/static/{pages.version}/')[1:]:
-                asset = pages.asset(pages.version, part.partition('"')[0])
-                self.assertIsNotNone(asset, part[:40])
+        page = pages.page("operator.html")
+        assert page is not None
+        self.assertNotIn(b'"/static/js', page.body)
+        for part in page.body.decode().split(f'"/static/{pages.version}/')[1:]:
+            asset = pages.asset(pages.version, part.partition('"')[0])
+            self.assertIsNotNone(asset, part[:40])
 
 
 class ServedTests(SynchronousTestCase):

@@ -1,22 +1,24 @@
-// The page footer: the seller's address, legal links, connection status and theme switch.
+// The page footer: the seller's address and text, legal links, connection status and theme switch.
 
 import { connectionBadge } from "../lib/connection_badge.js";
-import { h, setChildren } from "../lib/dom.js";
+import { h, setChildren, setText } from "../lib/dom.js";
+import { gettext, pgettext } from "../lib/i18n.js";
 import { themeSwitch } from "../lib/theme.js";
 import { sellerAddress } from "./components.js";
 
 const STATE_LABELS = {
-  connecting: "Connecting",
-  live: "Live",
-  stale: "Not up to date",
-  unavailable: "Slower than usual",
-  crowded: "Not live",
-  reconnecting: "Not connected",
-  offline: "Offline",
+  connecting: gettext("Connecting"),
+  live: pgettext("connection", "Live"),
+  stale: gettext("Not up to date"),
+  unavailable: gettext("Slower than usual"),
+  crowded: pgettext("connection", "Not live"),
+  reconnecting: gettext("Not connected"),
+  offline: gettext("Offline"),
 };
 
 export function footer({ socket, settings }, container) {
   const seller = container.querySelector("address");
+  const text = container.querySelector(".footer-text");
   const pages = container.querySelector(".footer-pages");
   setChildren(
     container.querySelector(".footer-tools"),
@@ -26,6 +28,7 @@ export function footer({ socket, settings }, container) {
 
   function draw() {
     setChildren(seller, sellerAddress(settings));
+    if (settings.footer !== undefined) setText(text, settings.footer ?? "");
     setChildren(
       pages,
       settings.pages.map(({ name, url }) => h("a", { href: url }, name)),

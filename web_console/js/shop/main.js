@@ -4,6 +4,7 @@
 import { api, onOutcome } from "../lib/api.js";
 import { h, oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { formatMoney, isolateText, plural } from "../lib/format.js";
+import { watchLogo } from "../lib/logo.js";
 import { Socket } from "../lib/socket.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { toast } from "../lib/toast.js";
@@ -396,6 +397,7 @@ settings.subscribe(() => {
 });
 links.cart.addEventListener("click", openCart);
 replaceBrokenPictures($("view"));
+$("brand").querySelectorAll(".logo").forEach(watchLogo);
 footer(shop, $("footer"));
 const showBanner = statusBanner(shop, $("banner"));
 const panel = cartPanel(shop, $("cart"));
