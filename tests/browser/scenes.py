@@ -27,6 +27,9 @@ CATALOGUE: Final = (
     ("HOOK-W", "Walnut coat hook", 2890, 41, "Home"),
     ("APRON", "Cotton apron", 4350, 12, "Clothes"),
 )
+DESCRIPTION: Final = (
+    "Woven from European flax.\n\nWash at 40 degrees.\nDo not tumble dry."
+)
 SIZES: Final = (("S", 8900, 9), ("M", 8900, 17), ("L", 8900, 0), ("XL", 9500, 3))
 SOCKS: Final = (("S", "Blue", 7), ("S", "Red", 2), ("L", "Blue", 12), ("L", "Grey", 0))
 CART: Final[Mapping[str, int]] = {"LAMP-01": 1, "NOTE-A5": 3, "TRAY-OAK": 1}
@@ -38,8 +41,7 @@ def add_sample_items(shop: ShopHelper) -> None:
     """Add the items that the scenes display."""
     for item, name, price, stock, category in CATALOGUE:
         shop.put_item(item, name, price, stock, category=category)
-    description = "Woven from European flax.\n\nWash at 40 degrees.\nDo not tumble dry."
-    shirt = {"group": "Linen shirt", "category": "Clothes", "description": description}
+    shirt = {"group": "Linen shirt", "category": "Clothes", "description": DESCRIPTION}
     for size, price, stock in SIZES:
         name = f"Linen shirt, {size}"
         shop.put_item(f"SHIRT-{size}", name, price, stock, option=size, **shirt)

@@ -95,8 +95,7 @@ function sheet(title, content) {
 
 function parties(order, shop, facts) {
   const seller = order.seller ?? shop ?? {};
-  const { name, address, email } = order.contact ?? {};
-  const buyer = postalLines(name, address) || email;
+  const buyer = customerLines(order) || order.contact?.email;
   const shownFacts = [...facts, [gettext("Seller's tax number"), seller.tax_number]];
   return h(
     "div",
@@ -117,8 +116,15 @@ function parties(order, shop, facts) {
   );
 }
 
+/** Return the customer's name and address. The stored address ends in an English country name. */
+export function customerLines({ contact, address: fields }) {
+  const lines = postalLines(contact?.name, contact?.address);
+  if (!fields || new Intl.Locale(locale ?? "en").language === "en") return lines;
+  return lines.replace(/.*$/, new Intl.DisplayNames(locale, { type: "region" }).of(fields.country));
+}
+
 /** Join a name and an address, unless the address has the name on one of its lines. */
-export function postalLines(name, address) {
+function postalLines(name, address) {
   const hasName = address?.split("\n").includes(name);
   return [!hasName && name, address].filter(Boolean).join("\n");
 }

@@ -3,7 +3,7 @@
 import { h } from "../lib/dom.js";
 import { formatDateTime, formatInteger, formatMoney } from "../lib/format.js";
 import { gettext, pgettext } from "../lib/i18n.js";
-import { hasInvoice, paymentMethodName, postalLines } from "../lib/invoice.js";
+import { customerLines, hasInvoice, paymentMethodName } from "../lib/invoice.js";
 import { orderUrl } from "./order_api.js";
 import { statusBadge } from "./order_labels.js";
 import { totalRows } from "./totals.js";
@@ -123,7 +123,7 @@ function deliveryDetails(order) {
   // While an order is unpaid, the panel above it has the payment instructions.
   const isDue = order.status === "placed" && !order.payment;
   const details = [
-    (name || address) && [addressLabel(order), postalLines(name, address)],
+    (name || address) && [addressLabel(order), customerLines(order)],
     (email || phone) && [pgettext("heading", "Contact"), [email, phone].filter(Boolean).join("\n")],
     shipping && [
       shipping.pickup ? gettext("Pickup") : gettext("Shipping method"),
