@@ -7,8 +7,6 @@ import { gettext, interpolate, interpolateNodes } from "../lib/i18n.js";
 import { parseInteger } from "../lib/input.js";
 import { errorText } from "./error_texts.js";
 
-export { errorText };
-
 const QUANTITY_MAX = 1_000_000;
 
 let stepperCount = 0;

@@ -3,7 +3,8 @@
 
 import { api, onOutcome } from "../lib/api.js";
 import { h, oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
-import { formatMoney, isolateText, plural } from "../lib/format.js";
+import { formatInteger, formatMoney, isolateText } from "../lib/format.js";
+import { gettext, interpolate, ngettext } from "../lib/i18n.js";
 import { watchLogo } from "../lib/logo.js";
 import { Socket } from "../lib/socket.js";
 import { readStored, writeStored } from "../lib/storage.js";
@@ -12,7 +13,8 @@ import { statusBanner } from "./banner.js";
 import { Cart } from "./cart.js";
 import { CartMerge } from "./cart_merge.js";
 import { Checkout } from "./checkout.js";
-import { emptyState, errorText, linkButton } from "./components.js";
+import { emptyState, linkButton } from "./components.js";
+import { errorText } from "./error_texts.js";
 import { footer } from "./footer.js";
 import { Inventory } from "./inventory.js";
 import { lazyView } from "./lazy_view.js";
@@ -74,7 +76,8 @@ async function add(item, quantity, name) {
       // These codes mean that guests are disabled, or unsupported during an upgrade. Ask for a
       // login instead.
       if (!["forbidden", "bad_request"].includes(error.code)) {
-        toast(`${isolateText(name)} could not be added to your cart. ${errorText(error)}`);
+        const failure = gettext("%(name)s could not be added to your cart.");
+        toast(`${interpolate(failure, { name: isolateText(name) })} ${errorText(error)}`);
         return false;
       }
     }
@@ -97,12 +100,16 @@ session.subscribe(() => {
         .filter((_, index) => succeeded[index])
         .map(([, { name }]) => name);
       if (first === undefined) return;
-      const name = isolateText(first);
-      toast(
-        others.length === 0
-          ? `${name} is in the cart.`
-          : `${name} and ${plural(others.length, "other item")} are in the cart.`,
-      );
+      const count = others.length;
+      const message =
+        count === 0
+          ? gettext("%(name)s is in the cart.")
+          : ngettext(
+              "%(name)s and %(count)s other item are in the cart.",
+              "%(name)s and %(count)s other items are in the cart.",
+              count,
+            );
+      toast(interpolate(message, { name: isolateText(first), count }));
     },
   );
 });
@@ -147,7 +154,7 @@ const viewFactories = {
   cart: () => cartView(shop),
   checkout: () =>
     lazyView(
-      "Checkout",
+      gettext("Checkout"),
       importCheckout().then(({ checkoutView }) => checkoutView(shop)),
     ),
   orders: () => ordersView(shop),
@@ -176,19 +183,19 @@ function notFoundView() {
     element: h(
       "div",
       { class: "stack" },
-      h("h1", { tabindex: "-1", class: "visually-hidden" }, "Not found"),
+      h("h1", { tabindex: "-1", class: "visually-hidden" }, gettext("Not found")),
       h(
         "div",
         { class: "card narrow-view" },
         emptyState(
           "search",
-          "Page not found",
-          "The link may be incorrect or out of date.",
-          linkButton("/", "Go to the shop", "primary"),
+          gettext("Page not found"),
+          gettext("The link may be incorrect or out of date."),
+          linkButton("/", gettext("Go to the shop"), "primary"),
         ),
       ),
     ),
-    title: "Not found",
+    title: gettext("Not found"),
     enter() {},
   };
 }
@@ -350,9 +357,13 @@ function drawNavigation() {
     setAttribute(link, "aria-current", key === activeLink ? "page" : null);
   const { user } = session;
   const hasAccount = user && !session.isGuest;
-  setText(accountLabel, hasAccount ? "Account" : "Log in");
+  setText(accountLabel, hasAccount ? gettext("Account") : gettext("Log in"));
   setAttribute(links.account, "href", hasAccount ? "/#/account" : "/#/login");
-  setAttribute(links.account, "aria-label", hasAccount ? `Account of ${user}` : "Log in");
+  setAttribute(
+    links.account,
+    "aria-label",
+    hasAccount ? interpolate(gettext("Account of %(user)s"), { user }) : gettext("Log in"),
+  );
   // Closed by default for guests, because opening it on their first item would shift the products.
   const open = readStored("cart_open", !session.isGuest) && Boolean(user || session.expired);
   document.body.classList.toggle("cart-open", open);
@@ -365,8 +376,15 @@ function drawNavigation() {
     links.cart,
     "aria-label",
     unitCount === 0
-      ? "Cart, empty"
-      : `Cart, ${plural(unitCount, "item")}, ${formatMoney(cart.sum)}`,
+      ? gettext("Cart, empty")
+      : interpolate(
+          ngettext(
+            "Cart, %(count)s item, %(total)s",
+            "Cart, %(count)s items, %(total)s",
+            unitCount,
+          ),
+          { count: formatInteger(unitCount), total: formatMoney(cart.sum) },
+        ),
   );
   showBanner(name);
 }
@@ -378,16 +396,20 @@ checkout.subscribe(() => {
     checkout.reset();
     toast(
       status === "unpaid"
-        ? "Your order is reserved and awaiting payment."
-        : "Your order has been placed.",
-      ["View order", () => navigate(urlFor(["orders", id]))],
+        ? gettext("Your order is reserved and awaiting payment.")
+        : gettext("Your order has been placed."),
+      [gettext("View order"), () => navigate(urlFor(["orders", id]))],
     );
   }
 });
 
 function showName() {
   setText($("brand").querySelector("span"), settings.name);
-  setAttribute($("brand"), "aria-label", `${settings.name}, the shop`);
+  setAttribute(
+    $("brand"),
+    "aria-label",
+    interpolate(gettext("%(shop)s, the shop"), { shop: settings.name }),
+  );
 }
 
 settings.subscribe(() => {
@@ -410,12 +432,12 @@ $("skip-to-cart").addEventListener("click", (event) => {
   goToCart();
 });
 shop.showShortcuts = installShortcuts([
-  ["/", "Search products", goToSearch],
-  ["j", "Next product", () => current?.step?.(1)],
-  ["k", "Previous product", () => current?.step?.(-1)],
-  ["c", "Cart", goToCart],
-  ["o", "Orders", () => navigate("/#/orders")],
-  ["s", "Shop", () => navigate("/")],
+  ["/", gettext("Search products"), goToSearch],
+  ["j", gettext("Next product"), () => current?.step?.(1)],
+  ["k", gettext("Previous product"), () => current?.step?.(-1)],
+  ["c", gettext("Cart"), goToCart],
+  ["o", gettext("Orders"), () => navigate("/#/orders")],
+  ["s", gettext("Shop"), () => navigate("/")],
 ]);
 // Warn before leaving, because unsent cart changes exist only in this tab.
 addEventListener("beforeunload", (event) => {
