@@ -119,7 +119,11 @@ class Router:
         )
         records = PaymentRecords(forwarder.inventory, ids, self._clock, request_timeout)
         self.stripe = make_stripe_service(
-            environment, records, settings.config.url, logger
+            environment,
+            records,
+            settings.config.url,
+            logger,
+            lambda: settings.current.language,
         )
         payments = PaymentRoutes(
             forwarder, rights, orders, records, self.stripe, self._clock

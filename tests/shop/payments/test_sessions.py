@@ -42,6 +42,15 @@ def test_the_session_asks_for_the_total_and_holds_no_secret(shop):
     assert key not in str(session)
 
 
+@pytest.mark.parametrize(
+    ("language", "locale"), [("de-CH", "de"), ("fr-CA", "fr-CA"), ("is", "auto")]
+)
+def test_the_page_has_the_closest_language_that_stripe_offers(shop, language, locale):
+    shop.change(language=language)
+    _, page = shop.start()
+    assert shop.account.session(page)["locale"] == locale
+
+
 def test_an_address_that_stripe_rejects_does_not_prevent_payment(shop):
     _, page = shop.start(contact={"email": "ada@bücher.example"})
 

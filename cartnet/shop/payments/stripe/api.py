@@ -36,6 +36,7 @@ class NewSession(msgspec.Struct, frozen=True):
 
     :ivar currency: An ISO 4217 code in upper case.
     :ivar title: The text that Stripe's page shows beside the amount.
+    :ivar language: The shop's language tag.
     :ivar email: The customer's address, so that the page need not ask for it again.
     """
 
@@ -43,6 +44,7 @@ class NewSession(msgspec.Struct, frozen=True):
     amount: int
     currency: str
     title: str
+    language: str
     email: str | None
     success_url: str
     cancel_url: str

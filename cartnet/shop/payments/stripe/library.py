@@ -51,6 +51,12 @@ SESSION_EVENTS: Final = (
 )
 REFUND_EVENTS: Final = ("refund.created", "refund.updated", "refund.failed")
 
+_LOCALES: Final = frozenset(
+    "bg cs da de el en en-GB es es-419 et fi fil fr fr-CA hr hu id it ja ko lt lv ms "  # noqa: SIM905
+    "mt nb nl pl pt pt-BR ro ru sk sl sv th tr vi zh zh-HK zh-TW".split()
+)
+"""The languages of Stripe's page. Stripe refuses a session with an unknown one."""
+
 _PAGE_SIZE: Final = 100
 _OUTCOMES: Final[Mapping[str, Literal["succeeded", "failed"]]] = {
     "succeeded": "succeeded",
@@ -197,10 +203,17 @@ def _unavailable() -> ApiError:
     return ApiError("unavailable", message, {"reason": "stripe_unavailable"})
 
 
+def _to_locale(language: str) -> str:
+    """Return the closest of Stripe's locales, or let the browser choose."""
+    closest = (language, language.partition("-")[0])
+    return next((each for each in closest if each in _LOCALES), "auto")
+
+
 def _to_params(session: NewSession) -> SessionCreateParams:
     label = session.label
     return {
         "mode": "payment",
+        "locale": _to_locale(session.language),
         # Cards, including Apple Pay and Google Pay, settle at once.
         "allowed_payment_method_types": ["card"],
         # The customer must pay the total that the shop showed, in its currency.

@@ -8,11 +8,13 @@ from __future__ import annotations
 
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final
+from zlib import crc32
 
 import msgspec
 
 from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.base.errors import ApiError
+from cartnet.base.i18n import _, use_language
 from cartnet.shop.payments.records import Payment, is_paid_by
 from cartnet.shop.payments.stripe import amounts
 from cartnet.shop.payments.stripe.api import (
@@ -50,12 +52,18 @@ _FAILURE_CHARACTERS_MAX: Final = 200
 
 
 def make_stripe_service(
-    environment: Environment, records: PaymentRecords, url: str | None, logger: Logger
+    environment: Environment,
+    records: PaymentRecords,
+    url: str | None,
+    logger: Logger,
+    language: Callable[[], str] = lambda: "en",
 ) -> StripeService | None:
     """Return the service for the shop at ``url``, or None if it does not use Stripe."""
     if environment.stripe is None or url is None:
         return None
-    return StripeService(environment.stripe, records, url, environment.wall, logger)
+    return StripeService(
+        environment.stripe, records, url, environment.wall, logger, language
+    )
 
 
 def not_payable() -> ApiError:
@@ -70,6 +78,7 @@ class StripeService:
 
     :param url: The shop's public address.
     :param wall: Returns the Unix time.
+    :param language: Returns the language tag for new sessions.
     """
 
     def __init__(
@@ -79,12 +88,14 @@ class StripeService:
         url: str,
         wall: Callable[[], float],
         logger: Logger,
+        language: Callable[[], str],
     ) -> None:
         self.api = api
         self._records = records
         self._url = url.rstrip("/")
         self._wall = wall
         self._logger = logger
+        self._language = language
 
     # --- Sessions --------------------------------------------------------------------
 
@@ -104,7 +115,7 @@ class StripeService:
         attempt = 1 if last is None else last.attempt + 1
         new = self._describe_session(state.order)
         # Stripe rejects a key that comes again with other parameters.
-        key = f"cartnet-session-{order_id}-{attempt}-{new.expires_at}"
+        key = f"cartnet-session-{order_id}-{attempt}-{crc32(msgspec.json.encode(new))}"
         try:
             session = await self.api.create_session(new, key)
         except StripeRefusedError as refusal:
@@ -143,11 +154,14 @@ class StripeService:
         now = int(self._wall()) // _ROUNDING_SECONDS * _ROUNDING_SECONDS
         seconds = max(_SESSION_SECONDS_MIN, (order.pay_by or 0) - now)
         page = f"{self._url}/#/orders/{order.id}"
+        with use_language(language := self._language()):
+            title = _("Order %(number)s") % {"number": order.number}
         return NewSession(
             OrderLabel(self._url, order.id, currency.decimals),
             amounts.to_stripe(order.total or 0, currency),
             currency.code or "",
-            title=f"Order {order.number}",
+            title=title,
+            language=language,
             email=order.contact.email if order.contact else None,
             success_url=f"{page}?paid=1",
             cancel_url=page,
