@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
     from cartnet.shop.accounts.handlers import MailLink
     from cartnet.shop.api.leader_tasks import LeaderTask
+    from cartnet.shop.pictures.store import PictureStore
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.shop.shards.follower import ShardMap
 
@@ -32,6 +33,7 @@ if TYPE_CHECKING:
 def make_reset_mailer(
     configuration: Configuration,
     settings: SettingsCache,
+    pictures: PictureStore,
     reactor: Any,
     environment: Environment,
     logger: Logger,
@@ -39,15 +41,20 @@ def make_reset_mailer(
     """Return the sender of password reset mails, or None if it is not configured."""
     if configuration.mail is None or not configuration.can_mail_links:
         return None
-    # Imported here because it is slow to import.
+    # Imported here because they are slow to import.
+    from cartnet.shop.notifications.mail import Mailer
+    from cartnet.shop.notifications.mail_logo import LogoCache
     from cartnet.shop.notifications.reset_mail import ResetMailer
 
-    return ResetMailer(settings, configuration.mail, reactor, environment, logger)
+    logos = LogoCache(pictures, environment, logger)
+    mailer = Mailer(configuration.mail, reactor, environment.clock, logos)
+    return ResetMailer(settings, mailer, environment, logger)
 
 
 def make_leader_jobs(
     configuration: Configuration,
     settings: SettingsCache,
+    pictures: PictureStore,
     reactor: Any,
     environment: Environment,
     clients: Mapping[str, Client],
@@ -63,6 +70,7 @@ def make_leader_jobs(
     notifications = _make_notification_job(
         configuration,
         settings,
+        pictures,
         reactor,
         environment,
         clients,
@@ -110,6 +118,7 @@ def _make_stripe_job(
 def _make_notification_job(
     configuration: Configuration,
     settings: SettingsCache,
+    pictures: PictureStore,
     reactor: Any,
     environment: Environment,
     clients: Mapping[str, Client],
@@ -126,6 +135,7 @@ def _make_notification_job(
         return None
     # Imported here because they are slow to import.
     from cartnet.shop.notifications.delivery import SubscriberDelivery
+    from cartnet.shop.notifications.mail_logo import LogoCache
     from cartnet.shop.notifications.subscribers import (
         NotificationJob,
         make_subscribers,
@@ -141,7 +151,8 @@ def _make_notification_job(
     mail_feed = OrderFeed(
         inventory, ids, environment.clock, timeout, with_access_keys=True
     )
-    subscribers = make_subscribers(configuration, settings, reactor, environment)
+    logos = LogoCache(pictures, environment, logger)
+    subscribers = make_subscribers(configuration, settings, reactor, environment, logos)
     make_delivery = partial(
         SubscriberDelivery,
         store=store,

@@ -118,7 +118,7 @@ class DatabaseGroups:
         FileWarning(configuration.source).follow(settings, logger)
         passwords = Passwords(Argon2Hasher(), self._in_thread, environment.token_bytes)
         reset_mailer = make_reset_mailer(
-            configuration, settings, reactor, environment, logger
+            configuration, settings, self.pictures, reactor, environment, logger
         )
         self._calls: dict[str, RequestHandler] = {}
         for group in groups:
@@ -142,6 +142,7 @@ class DatabaseGroups:
         jobs = make_leader_jobs(
             configuration,
             settings,
+            self.pictures,
             reactor,
             environment,
             self.clients,

@@ -29,6 +29,7 @@ from cartnet.shop.accounts.passwords import Argon2Hasher, Hasher, Passwords
 from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.pictures.replicated_store import ReplicatedStore
 from cartnet.shop.search.sqlite_index import SqliteIndex, index_path
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.file_warning import FileWarning
@@ -210,14 +211,17 @@ class ReplicaFactory:
             store: Store, on_fatal_error: Callable[[Failure], None]
         ) -> RequestHandler:
             reset_mailer = leader_jobs = None
+            # Mails read one logo, which needs no connections of its own.
+            logos = ReplicatedStore(inventory, self._membership, environment)
             if group.kind == "shard":
                 reset_mailer = make_reset_mailer(
-                    configuration, settings, self._reactor, environment, logger
+                    configuration, settings, logos, self._reactor, environment, logger
                 )
             elif group.kind == "inventory":
                 leader_jobs = make_leader_jobs(
                     configuration,
                     settings,
+                    logos,
                     self._reactor,
                     environment,
                     clients,

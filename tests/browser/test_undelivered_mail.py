@@ -10,11 +10,8 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from cartnet.config.configuration import load
-from cartnet.shop.notifications.mail_texts import (
-    MailMessage,
-    owner_mail,
-    suspension_mail,
-)
+from cartnet.shop.notifications.mail_layout import MailMessage
+from cartnet.shop.notifications.mail_texts import owner_mail, suspension_mail
 from cartnet.shop.orders.results import Order
 from cartnet.shop.settings.cache import SettingsCache
 from tests.browser.browsers import (

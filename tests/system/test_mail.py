@@ -7,6 +7,7 @@ import re
 import shutil
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from itertools import count
 from pathlib import Path
 from threading import Thread
 from typing import Any
@@ -16,9 +17,11 @@ from typing_extensions import override
 
 from tests.postgres.server import Server
 from tests.shop.notifications.smtp_server import SmtpServer
+from tests.shop.pictures.photos import encode, noise
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
+from tests.system.picture_client import upload
 from tests.system.test_receivers import SECRET
 
 ANN, BOB, EVE = "ann@example.org", "bob@example.org", "eve@example.org"
@@ -222,9 +225,42 @@ def test_link_in_the_mail_opens_the_order(
         [order] = place_orders(cluster, BOB)
         [mail] = eventually(lambda: smtp.received, "the mail arrives")
 
-        link = re.search(r"/#/orders/(\S+)\?key=(\S+)", mail.message.get_content())
+        link = re.search(r"/#/orders/(\S+)\?key=(\S+)", mail.body())
         with RetryingClient("nobody", cluster.balancers) as stranger:
             found = stranger.call(
                 "view_order", {"order": link[1], "access_key": link[2]}
             )
         assert found["id"] == order
+
+
+def test_order_and_reset_mails_carry_the_logo(
+    tmp_path: Path, engine: str, smtp: SmtpServer
+) -> None:
+    extra = mail_section(smtp.port) + "[shop]\nurl = https://shop.test\n"
+    groups = {"lb": 1} if engine else SMALL
+    with temporary_cluster(
+        tmp_path / "shop", groups, engine=engine, extra=extra, console=True
+    ) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            logo = upload(cluster, operator.session, encode(noise(90, 30), "WEBP"))
+            operator.call("change_settings", {"expected_version": 0, "logo": logo})
+
+        # On a busy machine, the first mails may go out before the logo is ready.
+        with RetryingClient("buyer", cluster.balancers) as customer:
+            customer.sign_up()
+            numbers = count()
+
+            def cause_mails() -> bool:
+                name = f"user{next(numbers)}@example.org"
+                customer.call(
+                    "create_account", {"username": name, "password": "a long password"}
+                )
+                customer.call("add_to_cart", {"item": "A", "quantity": 1})
+                customer.call("checkout", {"contact": {"email": name}})
+                customer.call("request_reset", {"username": name})
+                eventually(lambda: smtp.recipients().count(name) == 2, "both arrive")
+                return all('src="cid:' in m.body("html") for m in smtp.received[-2:])
+
+            eventually(cause_mails, "both mails have the logo")
+        cluster.stop()

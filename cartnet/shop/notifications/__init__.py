@@ -16,7 +16,9 @@ Read in this order::
     delivery.py        sends the order feed to one subscriber
     webhook.py         sends an event as a signed POST
     mail_texts.py      the subjects and texts of mails
-    mail_layout.py     lays out amounts and users' text in a mail
+    mail_tables.py     the amounts of an order or a refund
+    mail_layout.py     lays out a mail as plain text and as HTML
+    mail_logo.py       prepares the shop's logo for mails
     mail_addresses.py  encodes and checks e-mail addresses
     mail.py            encodes a mail and submits it
     mail_queue.py      defers single mails and retries them

@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 from email.message import EmailMessage
 from email.policy import SMTP
 from email.utils import format_datetime, parseaddr
+from hashlib import sha256
 from typing import TYPE_CHECKING, Any
 
 from cartnet.shop.notifications.errors import MailRejected
@@ -19,17 +20,25 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.config.notifications import Mail
-    from cartnet.shop.notifications.mail_texts import MailMessage
+    from cartnet.shop.notifications.mail_layout import MailMessage
+    from cartnet.shop.notifications.mail_logo import Logo, LogoCache
     from cartnet.shop.orders.results import Order
 
 
 class Mailer:
     """Sends messages through the shop's mail server."""
 
-    def __init__(self, settings: Mail, reactor: Any, clock: IReactorTime) -> None:
+    def __init__(
+        self,
+        settings: Mail,
+        reactor: Any,
+        clock: IReactorTime,
+        logos: LogoCache | None = None,
+    ) -> None:
         self._settings = settings
         self._reactor = reactor
         self._clock = clock
+        self._logos = logos
 
     async def send(self, message: MailMessage, message_id: str) -> None:
         """Make one attempt to send a message.
@@ -40,13 +49,16 @@ class Mailer:
         :raises MailRejected: if this message was not accepted, or cannot be addressed.
         """
         sender, recipient = self._settings.sender, self._recipient(message.to)
+        logo = None
+        if self._logos is not None and message.shop.logo is not None:
+            logo = await self._logos.get(message.shop.logo)
         await submit(
             self._settings,
             self._reactor,
             self._clock,
             sender=_mailbox(sender),
             recipient=recipient,
-            content=_encode(message, sender, recipient, message_id),
+            content=_encode(message, logo, sender, recipient, message_id),
         )
 
     def _recipient(self, address: str) -> str:
@@ -80,13 +92,31 @@ def _mailbox(configured: str) -> str:
 
 
 def _encode(
-    message: MailMessage, sender: str, recipient: str, message_id: str
+    message: MailMessage,
+    logo: Logo | None,
+    sender: str,
+    recipient: str,
+    message_id: str,
 ) -> bytes:
     mail = EmailMessage(SMTP.clone(cte_type="7bit"))
     mail["Subject"] = " ".join(message.subject.split())
     mail["Date"] = format_datetime(datetime.fromtimestamp(message.at, UTC))
     mail["Auto-Submitted"] = "auto-generated"
     mail.set_content(message.text)
+    # The id is short, because the email package mangles one that it has to fold.
+    logo_id = f"{sha256(logo.png).hexdigest()[:16]}@logo.invalid" if logo else None
+    mail.add_alternative(message.html(logo, f"cid:{logo_id}"), subtype="html")
+    if logo is not None:
+        html: Any = mail.get_body(("html",))
+        html.add_related(
+            logo.png,
+            "image",
+            "png",
+            cid=f"<{logo_id}>",
+            disposition="inline",
+            filename="logo.png",
+        )
+        html.set_param("type", "text/html")  # RFC 2387 requires it.
     # The email package would parse these again, and mangle a non-ASCII local part.
     domain = _mailbox(sender).rpartition("@")[2]
     head = f"From: {sender}\r\nTo: {recipient}\r\nMessage-ID: <{message_id}@{domain}>"

@@ -1,18 +1,23 @@
-"""Lays out amounts and users' text in plain-text mails."""
+"""The content of a mail, and its layout as plain text and as HTML."""
 
 from __future__ import annotations
 
 import unicodedata
-from typing import TYPE_CHECKING, Final
+from dataclasses import dataclass
+from functools import cache
+from typing import TYPE_CHECKING, Final, NamedTuple
 
-from cartnet.base.i18n import _
+import jinja2
+
+from cartnet.base.resources import resource
+from cartnet.shop.settings.accent import palettes
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
+    from collections.abc import Sequence
 
-    from cartnet.base.currencies import Currency
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.refunds.results import Refund
+    from cartnet.shop.notifications.mail_logo import Logo
+
+_DEFAULT_ACCENT: Final = "#2a50d3"
 
 _ISOLATED: Final = "\u2068{}\u2069"
 """Wraps text in Unicode bidirectional isolates, so that right-to-left text cannot
@@ -24,75 +29,105 @@ _DIRECTIONAL_CLASSES: Final = frozenset(
 )
 
 
-_Row = tuple[str, int]
-"""A label and an amount, which is negative for a discount."""
+class Link(NamedTuple):
+    """A link. In the body of a mail, it is a button."""
+
+    label: str
+    url: str
 
 
-def order_table(order: Order, currency: Currency) -> str:
-    """List the parts of an order's total."""
-    rows = [
-        (
-            _line_label(line.quantity, line.name or line.item),
-            line.quantity * (line.price or 0),
+class Row(NamedTuple):
+    label: str
+    amount: str
+    is_total: bool = False
+
+
+class Table(NamedTuple):
+    rows: Sequence[Row]
+    caption: str | None = None
+
+
+Block = str | Link | Table
+"""A part of a mail's body. A string is a paragraph."""
+
+
+class Letterhead(NamedTuple):
+    """The parts that all mails of a shop have in common.
+
+    :ivar logo: the name of an uploaded picture.
+    :ivar links: the links to the terms and similar pages.
+    """
+
+    name: str
+    language: str = "en"
+    logo: str | None = None
+    accent: str | None = None
+    address: str | None = None
+    footer: str | None = None
+    links: Sequence[Link] = ()
+
+
+@dataclass(frozen=True)
+class MailMessage:
+    """A mail whose texts are translated and formatted.
+
+    :ivar to: the recipient's address, as the user typed it.
+    :ivar at: the time of the event that the mail is about, in Unix seconds.
+    """
+
+    to: str
+    title: str
+    blocks: Sequence[Block]
+    at: int
+    shop: Letterhead
+
+    @property
+    def subject(self) -> str:
+        return f"{self.shop.name}: {self.title}"
+
+    @property
+    def text(self) -> str:
+        shop = self.shop
+        parts = [
+            *map(_as_text, self.blocks),
+            "\n".join(filter(None, [shop.name, shop.address])),
+            shop.footer,
+            "\n".join(map(_as_text, shop.links)),
+        ]
+        return "\n\n".join(filter(None, parts))
+
+    def html(self, logo: Logo | None = None, logo_url: str | None = None) -> str:
+        light, dark = palettes(self.shop.accent or _DEFAULT_ACCENT)
+        return _template().render(
+            mail=self,
+            shop=self.shop,
+            logo=logo,
+            logo_url=logo_url,
+            light=light,
+            dark=dark,
         )
-        for line in order.lines
-    ]
-    if order.discount:
-        code = isolate_bidi(order.discount_code or "")
-        rows.append((_("Discount (%(code)s)") % {"code": code}, -order.discount))
-    if order.shipping is not None:
-        rows.append((_shipping_label(order), order.shipping))
-    total, taxes = (_("Total"), order.total or 0), _tax_rows(order)
-    rows += [total, *taxes] if order.prices_include_tax else [*taxes, total]
-    return _table(rows, currency)
 
 
-def refund_table(order: Order, refund: Refund, currency: Currency) -> str:
-    """List the parts of a refund, all with tax."""
-    names = {line.item: line.name for line in order.lines}
-    rows = [
-        (_line_label(line.quantity, names.get(line.item) or line.item), line.amount)
-        for line in refund.lines
-    ]
-    if refund.shipping:
-        rows.append((_("Shipping"), refund.shipping))
-    difference = refund.amount - sum([row[1] for row in rows])
-    if difference:
-        label = _("Additional refund") if difference > 0 else _("Already refunded")
-        rows.append((label, difference))
-    return _table(rows, currency)
+def _as_text(block: Block) -> str:
+    if isinstance(block, str):
+        return block
+    if isinstance(block, Link):
+        return f"{block.label}: {block.url}"
+    width = max(len(row.amount) for row in block.rows)
+    rows = "\n".join(f"{row.amount:>{width}}  {row.label}" for row in block.rows)
+    return "\n\n".join(filter(None, [block.caption, rows]))
 
 
-def _line_label(quantity: int, name: str) -> str:
-    return f"{quantity} x {isolate_bidi(name)}"
-
-
-def _shipping_label(order: Order) -> str:
-    method = order.shipping_method
-    if method is None:
-        return _("Shipping")
-    name = isolate_bidi(method.name)
-    return name if method.pickup else _("Shipping (%(method)s)") % {"method": name}
-
-
-def _tax_rows(order: Order) -> Iterator[_Row]:
-    if order.prices_include_tax:
-        label = _("Tax included (%(rate)s %%)")
-    else:
-        label = _("Tax (%(rate)s %%)")
-    for each in order.taxes:
-        yield label % {"rate": each.rate}, each.tax
-    if order.tax is not None and not order.taxes:
-        yield _("Tax included"), order.tax
-
-
-def _table(rows: Sequence[_Row], currency: Currency) -> str:
-    cells = [
-        (f"{'-' if amount < 0 else ''}{currency.format(abs(amount))}", label)
-        for label, amount in rows
-    ]
-    width = max(len(amount) for amount, label in cells)
-    return "\n".join(f"{amount:>{width}}  {label}" for amount, label in cells)
+@cache
+def _template() -> jinja2.Template:
+    environment = jinja2.Environment(
+        loader=jinja2.FileSystemLoader(resource("web_console") / "templates" / "mail"),
+        autoescape=True,
+        undefined=jinja2.StrictUndefined,
+        trim_blocks=True,
+        lstrip_blocks=True,
+    )
+    return environment.get_template("message.html")
 
 
 def isolate_bidi(text: str) -> str:

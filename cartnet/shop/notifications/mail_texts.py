@@ -1,18 +1,20 @@
-"""The subjects and plain-text bodies of the shop's mails."""
+"""The subjects and contents of the shop's mails."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, NamedTuple
 from zoneinfo import ZoneInfo
 
-from cartnet.base.i18n import _
+from cartnet.base.i18n import _, format_datetime, format_money, use_language
 from cartnet.shop.notifications.mail_layout import (
+    Letterhead,
+    Link,
+    MailMessage,
+    Table,
     isolate_bidi,
-    order_table,
-    refund_table,
 )
+from cartnet.shop.notifications.mail_tables import order_rows, refund_rows
 from cartnet.shop.pricing.shop_currency import configured_currency
 from cartnet.shop.refunds.history import CANCELLATION
 
@@ -20,23 +22,10 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from cartnet.base.currencies import Currency
+    from cartnet.shop.notifications.mail_layout import Block
     from cartnet.shop.orders.results import Order
     from cartnet.shop.refunds.results import Refund
     from cartnet.shop.settings.cache import SettingsCache
-
-
-@dataclass(frozen=True)
-class MailMessage:
-    """A mail that is ready to be encoded.
-
-    :ivar to: the recipient's address, as the user typed it.
-    :ivar at: the time of the event that the mail is about, in Unix seconds.
-    """
-
-    to: str
-    subject: str
-    text: str
-    at: int
 
 
 def latest_change(order: Order) -> tuple[str, str]:
@@ -51,26 +40,30 @@ def _change_time(order: Order) -> int:
 def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
     """Return the mail to the customer about an order's latest change, if one is due."""
     address = order.contact and order.contact.email
-    announcement = _announcement(shop, order) if address else None
-    if not address or announcement is None:
-        return None
-    subject = announcement.subject % {"number": _order_reference(order)}
-    name = shop.current.name
-    signature = "\n".join(filter(None, [name, shop.current.address]))
-    text = "\n\n".join(
-        [*announcement.paragraphs, *_order_summary(shop, order), signature]
-    )
-    return MailMessage(address, f"{name}: {subject}", text, _change_time(order))
+    with use_language(shop.current.language):
+        announcement = _announcement(shop, order) if address else None
+        if not address or announcement is None:
+            return None
+        title = announcement.title % {"number": _order_reference(order)}
+        page = f"/#/orders/{order.id}"
+        if order.access_key:
+            page += f"?key={order.access_key}"
+        blocks: list[Block] = [
+            *announcement.blocks,
+            _order_table(shop, order),
+            *_link(shop, _("View your order"), page),
+        ]
+    return MailMessage(address, title, blocks, _change_time(order), _letterhead(shop))
 
 
 class _Announcement(NamedTuple):
     """The part of a customer's mail that depends on the order's latest change.
 
-    :ivar subject: a template for the order's ``number``.
+    :ivar title: a template for the order's ``number``.
     """
 
-    subject: str
-    paragraphs: list[str]
+    title: str
+    blocks: list[Block]
 
 
 def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
@@ -135,16 +128,17 @@ def _payment_request(shop: SettingsCache, order: Order) -> _Announcement | None:
     instructions = shop.current.payment_instructions(method)
     values = {
         "deadline": _date(shop, order.pay_by),
-        "total": _currency(shop, order).format(order.total or 0),
+        "total": _money(shop, order, order.total or 0),
         "number": _order_reference(order),
     }
     is_transfer = method is not None and method.id == "bank_transfer"
     is_card = method is not None and method.id == "stripe"
     requests = []
     if is_transfer or (instructions is not None and not is_card):
-        request = _('Please pay %(total)s with the reference "order %(number)s"')
-        details = "." if instructions is None else _after_colon(instructions)
-        requests.append(request % values + details)
+        request = _('Please pay %(total)s with the reference "order %(number)s".')
+        requests.append(request % values)
+        if instructions:
+            requests.append(isolate_bidi(instructions))
     if order.changes:
         extension = _(
             "You have more time to pay: we will keep your items until %(deadline)s."
@@ -161,17 +155,12 @@ def _payment_request(shop: SettingsCache, order: Order) -> _Announcement | None:
     )
 
 
-def _after_colon(text: str) -> str:
-    separator = "\n" if "\n" in text else " "
-    return f":{separator}{isolate_bidi(text)}"
-
-
 def _confirmation(shop: SettingsCache, order: Order) -> Iterator[str]:
     yield _("Thank you for your order.")
     method = order.payment_method
     if method is not None and method.id == "on_delivery":
         yield _("Please pay %(total)s when you receive it.") % {
-            "total": _currency(shop, order).format(order.total or 0)
+            "total": _money(shop, order, order.total or 0)
         }
         if method.instructions:
             yield isolate_bidi(method.instructions)
@@ -196,16 +185,16 @@ def _partial_refund(shop: SettingsCache, order: Order) -> _Announcement | None:
     is_new = all(each.refund != change.refund for each in earlier)
     if refund is None or not refund.amount or not is_new:
         return None
-    currency = _currency(shop, order)
     if refund.status == "done":
         announcement = _("We have refunded %(amount)s to you.")
     else:
         announcement = _("We will refund %(amount)s to you.")
-    paragraphs = [announcement % {"amount": currency.format(refund.amount)}]
+    amount = _money(shop, order, refund.amount)
+    blocks: list[Block] = [announcement % {"amount": amount}]
     if refund.lines or refund.shipping:
-        paragraphs.append(refund_table(order, refund, currency))
+        blocks.append(Table(refund_rows(order, refund, _currency(shop, order))))
     return _Announcement(
-        _("Your refund for order %(number)s"), [*paragraphs, *_note(order)]
+        _("Your refund for order %(number)s"), [*blocks, *_note(order)]
     )
 
 
@@ -227,7 +216,7 @@ def _refund_promise(shop: SettingsCache, order: Order) -> Iterator[str]:
         amount = refund.amount if refund else 0
     if amount:
         yield _("We will refund %(amount)s to you.") % {
-            "amount": _currency(shop, order).format(amount)
+            "amount": _money(shop, order, amount)
         }
 
 
@@ -249,12 +238,15 @@ def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | N
     if order.payment_method and order.payment_method.id == "on_delivery":
         details.append("Pays on delivery")
     customer = "\n".join(isolate_bidi(each) for each in details)
-    text = "\n\n".join([f"From\n{customer}", *_order_summary(shop, order, "operator")])
+    with use_language("en"):
+        blocks: list[Block] = [
+            f"From\n{customer}",
+            _order_table(shop, order),
+            *_link(shop, "Open the order", f"/operator#/orders/{order.id}"),
+        ]
+    title = f"New order {_order_reference(order)}"
     return MailMessage(
-        owner,
-        f"{shop.current.name}: new order {_order_reference(order)}",
-        text,
-        _change_time(order),
+        owner, title, blocks, _change_time(order), _owner_letterhead(shop)
     )
 
 
@@ -269,35 +261,66 @@ def suspension_mail(
         "the operator's page, and it will receive everything that it has "
         "missed."
     )
-    if shop.config.url is not None:
-        text += f"\n\n{shop.config.url.rstrip('/')}/operator#/programs"
-    return MailMessage(
-        owner, f"{shop.current.name}: {subscriber} has been suspended", text, at
-    )
+    blocks: list[Block] = [text, *_link(shop, "Open API tokens", "/operator#/programs")]
+    title = f"{subscriber} has been suspended"
+    return MailMessage(owner, title, blocks, at, _owner_letterhead(shop))
 
 
 def password_reset_mail(
     shop: SettingsCache, to: str, username: str, link: str, at: int
 ) -> MailMessage:
-    text = (
-        "We received a request to reset the password for "
-        f"{isolate_bidi(username)}. Use this link to choose a new one. It "
-        f"works once, and expires in an hour:\n\n{link}\n\nIf you did not "
-        "request this, you can ignore this message. Your password will not "
-        f"change.\n\n{shop.current.name}"
+    with use_language(shop.current.language):
+        request = _(
+            "We received a request to reset the password for %(username)s. Use this "
+            "link to choose a new one. It works once, and expires in an hour."
+        )
+        blocks: list[Block] = [
+            request % {"username": isolate_bidi(username)},
+            Link(_("Choose a new password"), link),
+            _(
+                "If you did not request this, you can ignore this message. Your "
+                "password will not change."
+            ),
+        ]
+        return MailMessage(to, _("Reset your password"), blocks, at, _letterhead(shop))
+
+
+def _owner_letterhead(shop: SettingsCache) -> Letterhead:
+    """Return the letterhead of the owner's mails, which are English."""
+    settings = shop.current
+    return Letterhead(settings.name, logo=settings.logo, accent=settings.accent)
+
+
+def _letterhead(shop: SettingsCache) -> Letterhead:
+    settings = shop.current
+    return _owner_letterhead(shop)._replace(
+        language=settings.language,
+        address=settings.address,
+        footer=settings.footer,
+        links=[
+            link for page in settings.pages for link in _link(shop, page.name, page.url)
+        ],
     )
-    return MailMessage(to, f"{shop.current.name}: Reset your password", text, at)
 
 
-def _order_summary(shop: SettingsCache, order: Order, page: str = "") -> Iterator[str]:
-    yield _("Order %(number)s, placed on %(date)s") % {
+def _link(shop: SettingsCache, label: str, url: str) -> Iterator[Link]:
+    """Yield a link, unless it is a path and the shop has no public address."""
+    if not url.startswith("/"):
+        yield Link(label, url)
+    elif shop.config.url is not None:
+        yield Link(label, shop.config.url.rstrip("/") + url)
+
+
+def _order_table(shop: SettingsCache, order: Order) -> Table:
+    caption = _("Order %(number)s, placed on %(date)s") % {
         "number": _order_reference(order),
         "date": _date(shop, order.placed_at or 0),
     }
-    yield order_table(order, _currency(shop, order))
-    if shop.config.url is not None:
-        link = f"{shop.config.url.rstrip('/')}/{page}#/orders/{order.id}"
-        yield link if page or not order.access_key else f"{link}?key={order.access_key}"
+    return Table(order_rows(order, _currency(shop, order)), caption)
+
+
+def _money(shop: SettingsCache, order: Order, amount: int) -> str:
+    return format_money(amount, _currency(shop, order))
 
 
 def _currency(shop: SettingsCache, order: Order) -> Currency:
@@ -306,8 +329,7 @@ def _currency(shop: SettingsCache, order: Order) -> Currency:
 
 
 def _date(shop: SettingsCache, at: int) -> str:
-    local = datetime.fromtimestamp(at, ZoneInfo(shop.current.timezone))
-    return f"{local:%Y-%m-%d %H:%M} ({shop.current.timezone})"
+    return format_datetime(datetime.fromtimestamp(at, ZoneInfo(shop.current.timezone)))
 
 
 def _order_reference(order: Order) -> str:

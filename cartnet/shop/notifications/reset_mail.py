@@ -12,17 +12,13 @@ from twisted.internet.defer import Deferred
 from cartnet.base.limits import DELIVERY_RETRY_SECONDS_MAX, DELIVERY_RETRY_SECONDS_MIN
 from cartnet.base.timeouts import IterativeSemaphore, pause
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mail import Mailer
 from cartnet.shop.notifications.mail_texts import password_reset_mail
 
 if TYPE_CHECKING:
-    from typing import Any
-
     from twisted.logger import Logger
 
     from cartnet.base.environment import Environment
-    from cartnet.config.notifications import Mail
-    from cartnet.shop.notifications.mail_texts import MailMessage
+    from cartnet.shop.notifications.mail import Mailer
     from cartnet.shop.settings.cache import SettingsCache
 
 RESET_MAIL_SECONDS_MAX: Final = 1800.0
@@ -41,15 +37,14 @@ class ResetMailer:
     def __init__(
         self,
         settings: SettingsCache,
-        mail: Mail,
-        reactor: Any,
+        mailer: Mailer,
         environment: Environment,
         logger: Logger,
     ) -> None:
         self._settings = settings
         self._environment = environment
         self._logger = logger
-        self._mailer = Mailer(mail, reactor, environment.clock)
+        self._mailer = mailer
         self._connections = IterativeSemaphore(CONNECTIONS_MAX)
         self._waiting_count = 0
 
@@ -61,10 +56,7 @@ class ResetMailer:
             )
             return
         self._waiting_count += 1
-        at = int(self._environment.wall())
-        message = password_reset_mail(self._settings, address, username, link, at)
-        message_id = f"password.{self._environment.token_bytes(16).hex()}"
-        sending = Deferred.fromCoroutine(self._send(message, message_id))
+        sending = Deferred.fromCoroutine(self._send(address, username, link))
         sending.addErrback(
             lambda failure: self._logger.failure(
                 "unexpected error while sending a password reset mail", failure
@@ -75,7 +67,11 @@ class ResetMailer:
     def _on_done(self, _: object) -> None:
         self._waiting_count -= 1
 
-    async def _send(self, message: MailMessage, message_id: str) -> None:
+    async def _send(self, address: str, username: str, link: str) -> None:
+        await self._settings.get()  # A new process may not know the language yet.
+        at = int(self._environment.wall())
+        message = password_reset_mail(self._settings, address, username, link, at)
+        message_id = f"password.{self._environment.token_bytes(16).hex()}"
         clock, delay = self._environment.clock, DELIVERY_RETRY_SECONDS_MIN
         deadline = clock.seconds() + RESET_MAIL_SECONDS_MAX
         why = "too many other mails were being sent"

@@ -31,6 +31,7 @@ if TYPE_CHECKING:
         SubscriberDelivery,
         SuspensionAlert,
     )
+    from cartnet.shop.notifications.mail_logo import LogoCache
     from cartnet.shop.orders.feed import OrderFeed
     from cartnet.shop.settings.cache import SettingsCache
 
@@ -45,6 +46,7 @@ def make_subscribers(
     settings: SettingsCache,
     reactor: Any,
     environment: Environment,
+    logos: LogoCache,
 ) -> list[FeedSubscriber | MailSubscriber]:
     subscribers: list[FeedSubscriber | MailSubscriber] = [
         WebhookSubscriber(webhook, reactor, environment.wall)
@@ -52,7 +54,7 @@ def make_subscribers(
     ]
     mail = configuration.mail
     if mail is not None:
-        mailer = Mailer(mail, reactor, environment.clock)
+        mailer = Mailer(mail, reactor, environment.clock, logos)
         compose = partial(customer_mail, settings)
         subscribers.append(
             MailSubscriber(CUSTOMERS, compose, mailer, settings.when_loaded)

@@ -64,13 +64,23 @@ class ImageProcess:
         :raises RefusedPicture: if the picture is damaged or exceeds a limit.
         :raises ApiError: ``unavailable`` if the child process cannot run.
         """
+        if width is None:
+            return await self._call("prepare_upload", data)
+        return await self._call("make_thumbnail", data, width)
+
+    async def make_mail_logo(self, data: bytes) -> Converted:
+        """Make the PNG of a logo that mails carry. Raises like :meth:`convert`."""
+        return await self._call("make_mail_logo", data)
+
+    async def _call(self, function: str, *args: object) -> Converted:
+        """Call a function of ``images`` in the child process."""
         async with self._lock:
             self._cancel_timer()
             try:
                 if self._stopped:
                     raise ApiError("unavailable", "the console is stopping")
                 result: Converted = await self._environment.in_thread(
-                    self._exchange, data, width
+                    self._exchange, function, args
                 )
                 return result
             finally:
@@ -102,14 +112,14 @@ class ImageProcess:
             child.kill()
         return child.wait()
 
-    def _exchange(self, data: bytes, width: int | None) -> Converted:
+    def _exchange(self, function: str, args: tuple[object, ...]) -> Converted:
         if self._child is not None and self._child.poll() is not None:
             self._end_child()
         try:
             child = self._child = self._child or start_child(__name__)
             assert child.stdin is not None
             assert child.stdout is not None
-            pickle.dump((data, width), child.stdin)
+            pickle.dump((function, args), child.stdin)
             child.stdin.flush()
             result: Converted | RefusedPicture = pickle.load(child.stdout)  # noqa: S301 (our own child)
         except (OSError, EOFError, pickle.UnpicklingError) as error:
@@ -135,14 +145,11 @@ def serve() -> None:
     images.configure()
     limit_memory(PICTURE_MEMORY_BYTES_MAX)
     while True:
-        data, width = pickle.load(sys.stdin.buffer)  # noqa: S301 (our own parent)
+        function, args = pickle.load(sys.stdin.buffer)  # noqa: S301 (our own parent)
         signal.alarm(PICTURE_SECONDS_MAX)  # The signal ends the process.
         result: Converted | RefusedPicture
         try:
-            if width is None:
-                result = images.prepare_upload(data)
-            else:
-                result = images.make_thumbnail(data, width)
+            result = getattr(images, function)(*args)
         except RefusedPicture as error:
             result = error
         except MemoryError:

@@ -7,7 +7,7 @@ from contextlib import suppress
 from io import BytesIO
 from typing import Any, Final
 
-from PIL import AvifImagePlugin, ExifTags, Image, ImageOps
+from PIL import AvifImagePlugin, ExifTags, Image, ImageOps, ImageStat
 
 from cartnet.shop.pictures import metadata
 from cartnet.shop.pictures.image_process import (
@@ -32,6 +32,8 @@ _FORMATS: Final = {
     "gif": "GIF",
     "avif": "AVIF",
 }
+_MAIL_LOGO_SIZE: Final = (440, 112)
+_MAIL_LOGO_MARGIN: Final = 12
 _WEBP_SIDE_MAX: Final = 16_383
 _DAMAGED: Final = "the picture is incomplete or damaged: save or export it again"
 _TOO_MANY_PIXELS: Final = (
@@ -87,6 +89,29 @@ def make_thumbnail(data: bytes, width: int) -> Converted:
     image.thumbnail((width, _WEBP_SIDE_MAX), Image.Resampling.LANCZOS)
     encoded = _encode(image, extension, THUMBNAIL_QUALITY)
     return Converted(metadata.strip(encoded, extension))
+
+
+def make_mail_logo(data: bytes) -> Converted:
+    """Return a small, opaque PNG, because many mail clients show no WebP or AVIF.
+
+    A transparent logo could vanish in a client's light or dark mode. It is put on
+    white, or on black if it is nearly white itself.
+
+    :raises RefusedPicture: if it is damaged or has too many pixels.
+    """
+    extension = extension_of(data)
+    image = _decode(data, extension, max(_MAIL_LOGO_SIZE)) if extension else None
+    if image is None:
+        raise RefusedPicture(_DAMAGED)
+    image = ImageOps.contain(_to_rgb(image), _MAIL_LOGO_SIZE, Image.Resampling.LANCZOS)
+    if image.mode == "RGBA" and image.getchannel("A").getextrema() != (255, 255):
+        image = ImageOps.expand(image, _MAIL_LOGO_MARGIN)
+        is_light = (
+            ImageStat.Stat(image.convert("L"), image.getchannel("A")).mean[0] > 220
+        )
+        plate = Image.new("RGBA", image.size, "black" if is_light else "white")
+        image = Image.alpha_composite(plate, image)
+    return Converted(_encode(image.convert("RGB"), "png", THUMBNAIL_QUALITY))
 
 
 def _decode(data: bytes, extension: str, at_least: int = 0) -> Image.Image | None:

@@ -27,6 +27,9 @@ class Received(NamedTuple):
         text = self.content.decode()
         return email.message_from_string(text, policy=email.policy.default)
 
+    def body(self, subtype: str = "plain") -> str:
+        return self.message.get_body((subtype,)).get_content()
+
 
 class SmtpServer:
     """Accepts every mail, unless the test scripts another reply.

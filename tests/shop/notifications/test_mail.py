@@ -53,13 +53,13 @@ class MessageTests(SynchronousTestCase):
         self.assertEqual(
             self.text(ORDER),
             "Thank you for your order.\n\n"
-            "Order 12, placed on 2023-11-14 23:13 (Europe/Zurich)\n\n"
-            " 3.00  2 x Apple\n"
-            "10.00  1 x <b>=1+1\n"
+            "Order 12, placed on November 14, 2023, 11:13\u202fPM CET\n\n"
+            " 3.00  2 \xd7 Apple\n"
+            "10.00  1 \xd7 <b>=1+1\n"
             " 5.90  Shipping\n"
             "18.90  Total\n"
             " 1.42  Tax included\n\n"
-            "https://shop.example/#/orders/s1-3\n\n"
+            "View your order: https://shop.example/#/orders/s1-3\n\n"
             "Ännies Laden",
         )
 
@@ -98,9 +98,9 @@ class MessageTests(SynchronousTestCase):
         message = customer_mail(shop, UNPAID)
 
         assert message is not None
-        self.assertIn("until 2023-11-15 00:13 (Europe/Zurich).\n", message.text)
+        self.assertIn("until November 15, 2023, 12:13\u202fAM CET.\n", message.text)
         self.assertIn(
-            'pay 18.90 with the reference "order 12": IBAN CH93', message.text
+            'pay 18.90 with the reference "order 12".\n\nIBAN CH93', message.text
         )
 
     def test_cancellation_mail(self) -> None:

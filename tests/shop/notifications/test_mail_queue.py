@@ -18,6 +18,7 @@ from cartnet.shop.notifications.delivery import (
 )
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mail import MailSubscriber
+from cartnet.shop.notifications.mail_layout import MailMessage
 from cartnet.shop.notifications.mail_queue import (
     CONNECTIONS_MAX,
     FAILED_KEPT_SECONDS,
@@ -27,7 +28,7 @@ from cartnet.shop.notifications.mail_queue import (
     RETRY_SECONDS_MIN,
     UNRECORDED_SECONDS_MAX,
 )
-from cartnet.shop.notifications.mail_texts import MailMessage, customer_mail
+from cartnet.shop.notifications.mail_texts import customer_mail
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.shard_ids import ShardIds

@@ -31,8 +31,8 @@ def test_private_link_is_for_the_customer():
 
 def test_amounts_are_in_the_currency_of_the_order():
     text = customer_mail(SHOP, ORDER).text
-    assert "CHF 73.88" in text
-    assert "JPY" not in text
+    assert "CHF\xa073.88" in text
+    assert "¥" not in text
 
 
 def test_shipping_mail_has_the_message_but_not_the_internal_note():

@@ -88,18 +88,16 @@ def test_transfer_request_has_the_instructions_and_every_part_of_the_total(custo
     (mail,) = customer.new_mails()
 
     assert mail.subject == "Hudson: Please pay for your order 1"
-    deadline, request, _, table, _ = mail.text.split("\n\n")
-    assert deadline.endswith("reserved until 2023-11-28 17:13 (America/New_York).")
-    assert request == (
-        'Please pay USD 13.61 with the reference "order 1":\n'
-        "Hudson Bank\n100% %(total)s"
-    )
+    deadline, request, instructions, _, table, _ = mail.text.split("\n\n")
+    assert deadline.endswith("reserved until November 28, 2023, 5:13\u202fPM EST.")
+    assert request == 'Please pay $13.61 with the reference "order 1".'
+    assert instructions == "Hudson Bank\n100% %(total)s"
     assert table.splitlines() == [
-        " USD 5.00  2 x Item B",
-        "-USD 0.50  Discount (TEN)",
-        " USD 8.00  Shipping (Ground)",
-        " USD 1.11  Tax (8.875 %)",
-        "USD 13.61  Total",
+        " $5.00  2 \xd7 Item B",
+        "\u2212$0.50  Discount (TEN)",
+        " $8.00  Shipping (Ground)",
+        " $1.11  Tax (8.875\xa0%)",
+        "$13.61  Total",
     ]
 
 
@@ -109,8 +107,8 @@ def test_included_tax_follows_the_total(customer):
 
     (mail,) = customer.new_mails()
 
-    assert "USD 13.00  Total\n USD 1.06  Tax included (8.875 %)" in mail.text
-    assert "Please pay USD 13.00 when you receive it.\n\nCash only" in mail.text
+    assert "$13.00  Total\n $1.06  Tax included (8.875\xa0%)" in mail.text
+    assert "Please pay $13.00 when you receive it.\n\nCash only" in mail.text
 
 
 def test_order_that_is_paid_before_its_mail_goes_out_is_only_confirmed(customer):
@@ -126,7 +124,7 @@ def test_extended_deadline_is_announced(customer):
     customer.staff("extend_payment", pay_by=customer.order["pay_by"] + DAY)
 
     (mail,) = customer.new_mails()
-    assert "until 2023-11-15 17:43 (America/New_York)" in mail.text
+    assert "until November 15, 2023, 5:43\u202fPM EST" in mail.text
 
 
 def test_pickup_is_announced_when_it_is_packed(customer):
@@ -160,12 +158,12 @@ def test_each_refund_is_promised_once(customer):
 
     partial, cancellation = customer.new_mails()
     assert partial.text.startswith(
-        "We will refund USD 3.72 to you.\n\n"
-        "USD 2.72  1 x Item B\nUSD 1.00  Additional refund\n\nSorry\n\n"
+        "We will refund $3.72 to you.\n\n"
+        "$2.72  1 \xd7 Item B\n$1.00  Additional refund\n\nSorry\n\n"
     )
     assert "Rude" not in partial.text
     assert customer.order["total"] == 1415
-    assert cancellation.text.startswith("We will refund USD 10.43 to you.")
+    assert cancellation.text.startswith("We will refund $10.43 to you.")
 
 
 def test_cancellation_promises_nothing_after_a_full_refund(customer):

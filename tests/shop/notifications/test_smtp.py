@@ -29,7 +29,7 @@ from cartnet.config.shop import ShopConfig
 from cartnet.shop.notifications import smtp
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mail import Mailer
-from cartnet.shop.notifications.mail_texts import MailMessage
+from cartnet.shop.notifications.mail_layout import Letterhead, MailMessage
 from cartnet.shop.notifications.reset_mail import ResetMailer
 from cartnet.shop.notifications.subscribers import make_suspension_alert
 from cartnet.shop.settings.cache import SettingsCache
@@ -99,7 +99,7 @@ class SmtpTestCase(TestCase):
 
     async def send(self, to: str = ANN, **settings: Any) -> None:
         message = MailMessage(
-            to, "Ännie\r\nBcc: all@example.org", "Grüezi\n.\n..\nBye", 17
+            to, "Hi\r\nBcc: all@example.org", ["Grüezi\n.\n.."], 17, Letterhead("Ännie")
         )
         mailer = Mailer(replace(self.settings, **settings), reactor, self.clock)
         await mailer.send(message, "feed-7.customers")
@@ -127,9 +127,12 @@ class MessageTests(SmtpTestCase):
 
         first, again = (mail.message for mail in self.server.received)
         self.assertEqual((first["From"], first["To"]), (SENDER, ANN))
-        self.assertEqual(first["Subject"], "Ännie Bcc: all@example.org")
+        self.assertEqual(first["Subject"], "Ännie: Hi Bcc: all@example.org")
         self.assertNotIn("Bcc", first)
-        self.assertEqual(first.get_content().splitlines(), ["Grüezi", ".", "..", "Bye"])
+        self.assertEqual(
+            self.server.received[0].body().splitlines(),
+            ["Grüezi", ".", "..", "", "Ännie"],
+        )
         self.assertEqual(first["Message-ID"], again["Message-ID"])
         self.assertTrue(self.server.received[0].content.isascii())
 
@@ -189,7 +192,7 @@ class MessageTests(SmtpTestCase):
         [received] = self.server.received
         self.assertEqual(received.recipient, "me@shop")
         self.assertIn("webhook:books has been suspended", received.message["Subject"])
-        self.assertIn("is not accepting events: gone", received.message.get_content())
+        self.assertIn("is not accepting events: gone", received.body())
 
 
 class ReplyTests(SmtpTestCase):
@@ -391,7 +394,10 @@ class ResetLinkTests(SmtpTestCase):
         observer: Any = events.append
         logger = Logger(observer=observer)
         mail_link = ResetMailer(
-            SettingsCache(ShopConfig()), self.settings, reactor, environment, logger
+            SettingsCache(ShopConfig()),
+            Mailer(self.settings, reactor, self.clock),
+            environment,
+            logger,
         )
         self.server.replies["RCPT", ANN] = "554 5.7.1 Relay access denied"
         self.server.replies["RCPT", "bob@example.org"] = "550 5.1.1 bob@example.org?"

@@ -122,7 +122,8 @@ class Example:
         return str(Decimal(amount).scaleb(0 if self.shop is JAPAN else -2))
 
     def money(self, amount):
-        return f"{self.shop['currency']} {self.decimal(amount)}"
+        symbol = {"EUR": "€", "USD": "$", "JPY": "¥"}[self.shop["currency"]]
+        return f"{symbol}{Decimal(self.decimal(amount)):,}"
 
 
 EXAMPLES = {
@@ -448,13 +449,13 @@ def check_confirmation(lines, example):
     tax = "Tax" if example.shop is NEW_YORK else "Tax included"
     expected = {f"{money(example.total)}  Total"}
     for item, (quantity, price, _, _) in example.lines.items():
-        expected.add(f"{money(quantity * price)}  {quantity} x {item}")
+        expected.add(f"{money(quantity * price)}  {quantity} \xd7 {item}")
     for rate, (_, amount) in example.taxes.items():
-        expected.add(f"{money(amount)}  {tax} ({rate} %)")
+        expected.add(f"{money(amount)}  {tax} ({rate}\xa0%)")
     if example.discount:
-        expected.add(f"-{money(example.discount)}  Discount (CODE)")
+        expected.add(f"\u2212{money(example.discount)}  Discount (CODE)")
     shipping = [line for line in lines if "  Shipping (" in line or "  Pickup" in line]
-    amounts = {line for line in lines if line.lstrip("-")[:3] in {"EUR", "USD", "JPY"}}
+    amounts = {line for line in lines if line.startswith(tuple("\u2212€$¥"))}
     assert amounts - set(shipping) == expected
     assert [line.split("  ")[0] for line in shipping] == (
         [] if example.shipping is None else [money(example.shipping)]

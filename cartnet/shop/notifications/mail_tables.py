@@ -1,0 +1,79 @@
+"""Lists the parts of an order's total, and of a refund, for mails."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.base.i18n import _, format_money, format_percent
+from cartnet.shop.notifications.mail_layout import Row, isolate_bidi
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from cartnet.base.currencies import Currency
+    from cartnet.shop.orders.results import Order
+    from cartnet.shop.refunds.results import Refund
+
+
+def order_rows(order: Order, currency: Currency) -> list[Row]:
+    """List the parts of an order's total."""
+    parts = [
+        (
+            _line_label(line.quantity, line.name or line.item),
+            line.quantity * (line.price or 0),
+        )
+        for line in order.lines
+    ]
+    if order.discount:
+        code = isolate_bidi(order.discount_code or "")
+        parts.append((_("Discount (%(code)s)") % {"code": code}, -order.discount))
+    if order.shipping is not None:
+        parts.append((_shipping_label(order), order.shipping))
+    rows, taxes = _format(parts, currency), _format([*_taxes(order)], currency)
+    total = Row(_("Total"), format_money(order.total or 0, currency), is_total=True)
+    if order.prices_include_tax:
+        return [*rows, total, *taxes]
+    return [*rows, *taxes, total]
+
+
+def refund_rows(order: Order, refund: Refund, currency: Currency) -> list[Row]:
+    """List the parts of a refund, all with tax."""
+    names = {line.item: line.name for line in order.lines}
+    parts = [
+        (_line_label(line.quantity, names.get(line.item) or line.item), line.amount)
+        for line in refund.lines
+    ]
+    if refund.shipping:
+        parts.append((_("Shipping"), refund.shipping))
+    difference = refund.amount - sum([part[1] for part in parts])
+    if difference:
+        label = _("Additional refund") if difference > 0 else _("Already refunded")
+        parts.append((label, difference))
+    return _format(parts, currency)
+
+
+def _format(parts: list[tuple[str, int]], currency: Currency) -> list[Row]:
+    return [Row(label, format_money(amount, currency)) for label, amount in parts]
+
+
+def _line_label(quantity: int, name: str) -> str:
+    return f"{quantity} \N{MULTIPLICATION SIGN} {isolate_bidi(name)}"
+
+
+def _shipping_label(order: Order) -> str:
+    method = order.shipping_method
+    if method is None:
+        return _("Shipping")
+    name = isolate_bidi(method.name)
+    return name if method.pickup else _("Shipping (%(method)s)") % {"method": name}
+
+
+def _taxes(order: Order) -> Iterator[tuple[str, int]]:
+    if order.prices_include_tax:
+        label = _("Tax included (%(rate)s)")
+    else:
+        label = _("Tax (%(rate)s)")
+    for each in order.taxes:
+        yield label % {"rate": format_percent(each.rate)}, each.tax
+    if order.tax is not None and not order.taxes:
+        yield _("Tax included"), order.tax

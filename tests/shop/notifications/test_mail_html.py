@@ -1,0 +1,181 @@
+"""Mails carry the shop's brand and language, and go out even without the logo."""
+
+from __future__ import annotations
+
+import email
+import email.policy
+from html.parser import HTMLParser
+from types import SimpleNamespace
+from unittest.mock import patch
+
+import pytest
+from msgspec.structs import replace
+from PIL import Image
+from twisted.internet.defer import Deferred, fail, succeed
+from twisted.internet.task import Clock
+
+from cartnet.base.errors import ApiError
+from cartnet.base.translations import install_translations
+from cartnet.config.shop import ShopConfig
+from cartnet.shop.notifications.mail import _encode
+from cartnet.shop.notifications.mail_logo import (
+    LOGO_RETRY_SECONDS,
+    LOGO_WAIT_SECONDS,
+    Logo,
+    LogoCache,
+)
+from cartnet.shop.notifications.mail_texts import (
+    customer_mail,
+    owner_mail,
+    password_reset_mail,
+)
+from cartnet.shop.orders.results import Contact, ShownLine
+from cartnet.shop.pictures import images
+from cartnet.shop.pictures.image_process import ImageProcess
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.model import ShopPage
+from tests.shop.memory import counting_bytes, memory_seams, quiet
+from tests.shop.notifications.test_mail import ORDER
+from tests.shop.pictures.photos import decode, encode, result_of, small
+
+MARKUP = '"><script>&amp;{{ 7 * 7 }}'
+
+
+def shop(url="https://shop.example/", **settings):
+    cache = SettingsCache(ShopConfig(url=url))
+    cache.current = replace(cache.current, **settings)
+    return cache
+
+
+class Document(HTMLParser):
+    def __init__(self, html):
+        super().__init__()
+        self.text, self.tags, self.urls = "", [], []
+        self.feed(html)
+
+    def handle_starttag(self, tag, attrs):
+        self.tags.append(tag)
+        self.urls += [value for name, value in attrs if name in ("href", "src")]
+
+    def handle_data(self, data):
+        self.text += data
+
+
+def test_html_has_all_of_the_plain_text_and_no_markup_from_users():
+    page = ShopPage(MARKUP, f"https://a.example/{MARKUP}")
+    branded = shop(name=MARKUP, address=f"a\n{MARKUP}", footer=MARKUP, pages=(page,))
+    lines = (ShownLine("A", MARKUP, 1, 5),)
+    order = replace(ORDER, lines=lines, contact=Contact(MARKUP, "a@b", note=MARKUP))
+
+    for mail in (
+        customer_mail(branded, order),
+        owner_mail(branded, "owner@b", order),
+        password_reset_mail(branded, "a@b", MARKUP, "https://shop.example/#/r", 0),
+    ):
+        html = Document(mail.html())
+        assert "script" not in html.tags
+        shown = html.text + " ".join(html.urls)
+        assert [
+            word for word in mail.text.split() if word.rstrip(":") not in shown
+        ] == []
+
+
+@pytest.mark.parametrize("url", ["https://shop.example/", None])
+def test_links_into_the_shop_need_its_address(url):
+    pages = ShopPage("Terms", "/pages/terms"), ShopPage("Blog", "https://blog.example")
+    html = Document(customer_mail(shop(url, pages=pages), ORDER).html())
+    own = [f"{url}#/orders/s1-3", f"{url}pages/terms"] if url else []
+    assert html.urls == [*own, "https://blog.example"]
+
+
+def test_only_customers_get_the_language_of_the_shop(tmp_path, request):
+    (tmp_path / "da.po").write_text(
+        'msgid "Total"\nmsgstr "I alt"\n\n'
+        'msgid "Reset your password"\nmsgstr "Ny kode"\n'
+    )
+    install_translations(tmp_path)
+    request.addfinalizer(lambda: install_translations(None))
+    danish, order = shop(language="da"), replace(ORDER, currency="EUR", decimals=2)
+
+    mail = customer_mail(danish, order)
+
+    assert "18,90\xa0€  I alt" in mail.text
+    assert "14. november 2023" in mail.text
+    assert '<html lang="da">' in mail.html()
+    assert password_reset_mail(danish, "a@b", "a", "link", 0).title == "Ny kode"
+    assert "€18.90  Total" in owner_mail(danish, "owner@b", order).text
+
+
+def test_logo_is_an_inline_part_that_the_html_refers_to():
+    mail = customer_mail(shop(name="Änne " * 40, accent="#b3402a"), ORDER)
+    content = _encode(mail, Logo(small(0), 6, 6), "a@b", "c@d", "id")
+
+    parts = [*email.message_from_bytes(content, policy=email.policy.default).walk()]
+
+    assert [part.get_content_subtype() for part in parts] == [
+        "alternative",
+        "plain",
+        "related",
+        "html",
+        "png",
+    ]
+    html, logo = parts[3].get_content(), parts[4]
+    assert Document(html).urls[0] == f"cid:{logo['Content-ID'].strip('<>')}"
+    assert logo.get_content() == small(0)
+    assert 'bgcolor="#b3402a"' in html
+    assert content.isascii()
+    assert max(map(len, content.split(b"\r\n"))) <= 78
+
+
+@pytest.mark.parametrize(("ink", "plate"), [("navy", 255), ("white", 0)])
+def test_transparent_logo_stands_out_from_an_opaque_plate(ink, plate):
+    image = Image.new("RGBA", (900, 300), (255, 255, 255, 0))
+    image.paste(ink, (300, 100, 600, 200))
+
+    logo = decode(images.make_mail_logo(encode(image, "WEBP", lossless=True)).data)
+
+    assert (logo.format, logo.mode, logo.size) == ("PNG", "RGB", (360, 136))
+    assert logo.getpixel((20, 20)) == (plate,) * 3
+
+
+@pytest.fixture
+def logos():
+    """A cache whose store gives the responses in ``responses``, one after the other."""
+
+    async def convert(_, data):
+        return images.make_mail_logo(data)
+
+    clock, responses = Clock(), []
+    store = SimpleNamespace(get=lambda _: responses.pop(0))
+    cache = LogoCache(store, memory_seams(clock, counting_bytes()), quiet())
+    with patch.object(ImageProcess, "make_mail_logo", convert):
+        yield SimpleNamespace(get=cache.get, clock=clock, responses=responses)
+
+
+def test_slow_logo_delays_only_the_first_mail(logos):
+    logos.responses.append(slow := Deferred())
+    first = Deferred.fromCoroutine(logos.get("a"))
+    assert not first.called
+
+    logos.clock.advance(LOGO_WAIT_SECONDS)
+
+    assert first.result is None
+    assert result_of(logos.get("a")) is None
+    slow.callback(small(0))
+    assert result_of(logos.get("a")).height == 56
+
+
+@pytest.mark.parametrize(
+    "bad",
+    [None, small(0)[:60], ApiError("unavailable", "down")],
+    ids=["missing", "damaged", "down"],
+)
+def test_unusable_logo_is_left_out_and_tried_again_later(logos, bad):
+    logos.responses.append(fail(bad) if isinstance(bad, ApiError) else succeed(bad))
+    logos.responses += [succeed(small(0)), succeed(small(1))]
+    assert [result_of(logos.get("a")) for _ in range(2)] == [None, None]
+
+    logos.clock.advance(LOGO_RETRY_SECONDS)
+
+    first, second = result_of(logos.get("a")), result_of(logos.get("b"))
+    assert first.png != second.png
