@@ -240,7 +240,7 @@ def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | N
     customer = "\n".join(isolate_bidi(each) for each in details)
     with use_language("en"):
         blocks: list[Block] = [
-            f"From\n{customer}",
+            f"Customer:\n{customer}",
             _order_table(shop, order),
             *_link(shop, "Open the order", f"/operator#/orders/{order.id}"),
         ]

@@ -103,7 +103,10 @@ def make_mail_logo(data: bytes) -> Converted:
     image = _decode(data, extension, max(_MAIL_LOGO_SIZE)) if extension else None
     if image is None:
         raise RefusedPicture(_DAMAGED)
-    image = ImageOps.contain(_to_rgb(image), _MAIL_LOGO_SIZE, Image.Resampling.LANCZOS)
+    image = _to_rgb(image)
+    if image.mode == "RGBA":
+        image = image.crop(image.getbbox())  # Removes transparent margins.
+    image = ImageOps.contain(image, _MAIL_LOGO_SIZE, Image.Resampling.LANCZOS)
     if image.mode == "RGBA" and image.getchannel("A").getextrema() != (255, 255):
         image = ImageOps.expand(image, _MAIL_LOGO_MARGIN)
         is_light = (

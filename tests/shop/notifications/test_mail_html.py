@@ -10,7 +10,7 @@ from unittest.mock import patch
 
 import pytest
 from msgspec.structs import replace
-from PIL import Image
+from PIL import Image, ImageDraw
 from twisted.internet.defer import Deferred, fail, succeed
 from twisted.internet.task import Clock
 
@@ -130,7 +130,7 @@ def test_logo_is_an_inline_part_that_the_html_refers_to():
 @pytest.mark.parametrize(("ink", "plate"), [("navy", 255), ("white", 0)])
 def test_transparent_logo_stands_out_from_an_opaque_plate(ink, plate):
     image = Image.new("RGBA", (900, 300), (255, 255, 255, 0))
-    image.paste(ink, (300, 100, 600, 200))
+    ImageDraw.Draw(image).ellipse((300, 100, 599, 199), ink)
 
     logo = decode(images.make_mail_logo(encode(image, "WEBP", lossless=True)).data)
 
