@@ -9,6 +9,7 @@ Read in this order::
     search/         search and listing, from an index of the catalogue
     carts/          shopping carts
     settings/       the shop's settings
+    pages/          the shop's own pages, such as its terms
     addresses/      postal addresses
     discounts/      discount codes
     pricing/        totals, shipping, tax and currencies

@@ -459,7 +459,7 @@ def test_round_trip_with_refunds_and_codes(shop: CopiedShop) -> None:
     shop.copy_back()
 
     for replica, tables in (
-        ("it0", ("settings", "discounts", "unmatched_payments")),
+        ("it0", ("settings", "discounts", "pages", "unmatched_payments")),
         ("s1r0", ("payment_sessions", "payments")),
     ):
         before, after = (

@@ -51,6 +51,7 @@ NEWER_CALLS = {
     "catalogue/size.py": 1,
     "discounts/rules.py": 2,
     "orders/fulfilment.py": 2,
+    "pages/rules.py": 2,
     "pricing/declines.py": 1,
     "refunds/rules.py": 8,
     "settings/rules.py": 1,

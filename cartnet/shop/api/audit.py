@@ -61,7 +61,7 @@ AUDITED: Final = (
 
 _LOGGED_ARGUMENTS: Final = frozenset(
     {"item", "name", "batch", "order", "delivery", "user", "username", "rights"}
-    | {"replica", "command", "group", "to", "addresses"}
+    | {"replica", "command", "group", "to", "addresses", "slug"}
 )
 """The non-numeric arguments that are safe to log. Any other could hold a secret."""
 

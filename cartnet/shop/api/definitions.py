@@ -35,6 +35,7 @@ from cartnet.shop.discounts import calls as discounts
 from cartnet.shop.notifications import calls as notifications
 from cartnet.shop.orders import calls as orders
 from cartnet.shop.overview import calls as overview
+from cartnet.shop.pages import calls as pages
 from cartnet.shop.payments import calls as payments
 from cartnet.shop.pictures import calls as pictures
 from cartnet.shop.pricing import calls as pricing
@@ -98,7 +99,7 @@ CATALOGUE: Final = catalogue.CALLS | search.CALLS
 ORDERS: Final = (
     orders.CALLS | payments.CALLS | refunds.CALLS | overview.CALLS | notifications.CALLS
 )
-SETTINGS: Final = settings.CALLS | discounts.CALLS
+SETTINGS: Final = settings.CALLS | discounts.CALLS | pages.CALLS
 
 INTERNAL: Final = (
     accounts.INTERNAL_CALLS

@@ -20,6 +20,7 @@ from cartnet.shop.checkout.handlers import AllocationHandlers
 from cartnet.shop.discounts.handlers import DiscountHandlers
 from cartnet.shop.notifications.handlers import SubscriberHandlers
 from cartnet.shop.orders.feed_handlers import OffsetHandlers
+from cartnet.shop.pages.handlers import PageHandlers
 from cartnet.shop.payments.handlers import UnmatchedPaymentHandlers
 from cartnet.shop.pricing.handlers import PricingHandlers
 from cartnet.shop.pricing.shop_currency import CurrencyRecorder, ShopCurrency
@@ -111,6 +112,7 @@ class InventoryHandlers:
         StaffHandlers(dispatcher)
         AllocationHandlers(dispatcher)
         DiscountHandlers(dispatcher)
+        PageHandlers(dispatcher)
         UnmatchedPaymentHandlers(dispatcher)
         from_file = settings_from_file(shop)
         currency = ShopCurrency(shop, self._first_version)

@@ -55,6 +55,7 @@ _decode_versions = msgspec.json.Decoder(Versions).decode
 GATED: Final[Mapping[str, Callable[[Any], bool]]] = {
     "change_settings": lambda _: True,
     "put_discount": lambda _: True,
+    "put_page": lambda _: True,
     "refund_order": lambda _: True,
     "extend_payment": lambda _: True,
     "confirm_refund": lambda args: args.refund is not None,

@@ -33,6 +33,7 @@ from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.routes import OrderRoutes
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.overview.routes import OverviewRoutes
+from cartnet.shop.pages.routes import PageRoutes
 from cartnet.shop.payments.records import PaymentRecords
 from cartnet.shop.payments.routes import PaymentRoutes
 from cartnet.shop.payments.stripe.service import make_stripe_service
@@ -152,6 +153,7 @@ class Router:
             **staff.handlers,
             **overview.handlers,
             **SearchRoutes(forwarder.inventory, rights, settings).handlers,
+            **PageRoutes(forwarder, rights, environment).handlers,
             **QuoteRoutes(forwarder).handlers,
             "add_to_cart": self._add_items,
             "set_quantity": self._add_items,

@@ -73,6 +73,8 @@ from cartnet.shop.notifications.commands import (
 )
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders.commands import AssignOffsets
+from cartnet.shop.pages import rules as pages
+from cartnet.shop.pages.commands import PutPage, RemovePage
 from cartnet.shop.payments import unmatched
 from cartnet.shop.payments.commands import (
     RecordUnmatchedPayment,
@@ -99,7 +101,7 @@ __all__ = [
 CatalogueCommand = PutItem | ChangeItem | RemoveItem | ChangeStock | ResetInventory
 """The catalogue changes whose outcome is stored under an idempotency key."""
 
-SettingsCommand = SaveSettings | PutDiscount | RemoveDiscount
+SettingsCommand = SaveSettings | PutDiscount | RemoveDiscount | PutPage | RemovePage
 """The commands that need the right ``settings``, which a balancer has checked."""
 
 ITEM_UNKNOWN: Final = stored_rejection(
@@ -171,7 +173,13 @@ class InventoryMachine:
                 | ResetInventory()
             ):
                 return _apply_once(tables, index, now, command)
-            case SaveSettings() | PutDiscount() | RemoveDiscount():
+            case (
+                SaveSettings()
+                | PutDiscount()
+                | RemoveDiscount()
+                | PutPage()
+                | RemovePage()
+            ):
                 return _change_settings_once(tables, index, now, command)
             case RecordUnmatchedPayment():
                 return unmatched.record(tables, now, command)
@@ -313,7 +321,7 @@ def _change_catalogue(
 def _change_settings_once(
     tables: Tables, index: int, now: int, command: SettingsCommand
 ) -> CommandResult:
-    """Change the settings or a discount code, and return its current state."""
+    """Change the settings or a discount code and return them, or change a page."""
 
     def change() -> CommandRejected | None:
         match command:
@@ -323,6 +331,10 @@ def _change_settings_once(
                 return discounts.put(tables, command)
             case RemoveDiscount():
                 return discounts.remove(tables, command)
+            case PutPage():
+                return pages.put(tables, command)
+            case RemovePage():
+                return pages.remove(tables, command)
             case _:
                 assert_never(command)
 

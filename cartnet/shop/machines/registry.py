@@ -67,6 +67,7 @@ from cartnet.shop.orders.commands import (
     ExtendPayment,
     MarkOrder,
 )
+from cartnet.shop.pages.commands import PutPage, RemovePage
 from cartnet.shop.payments.commands import (
     ClosePaymentSession,
     OpenPaymentSession,
@@ -152,6 +153,8 @@ InventoryCommand = (
     | SaveSettings
     | PutDiscount
     | RemoveDiscount
+    | PutPage
+    | RemovePage
     | RecordUnmatchedPayment
     | ResolveUnmatchedPayment
 )

@@ -51,6 +51,7 @@ from cartnet.shop.orders.tables import (
     PaymentRow,
     ShardCountersRow,
 )
+from cartnet.shop.pages.tables import PageRow
 from cartnet.shop.payments.tables import PaymentSessionRow, UnmatchedPaymentRow
 from cartnet.shop.pricing.tables import CurrencyRow
 from cartnet.shop.refunds.tables import RefundRow
@@ -134,6 +135,7 @@ INVENTORY_TABLES: Final = (
     ReloadRow,
     ImportJobRow,
     ImportedItemRow,
+    PageRow,
 )
 
 TABLES: Final = {

@@ -14,6 +14,7 @@ from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call, by_name
 from cartnet.shop.api.field_types import Flag, Price, Quantity, SingleLine, Stock, Total
 from cartnet.shop.discounts.calls import Positive
+from cartnet.shop.pages.calls import SLUG
 from cartnet.shop.pictures.calls import PictureName
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.languages import Languages
@@ -64,6 +65,15 @@ Url = Annotated[
         pattern=r"\Ahttps?://[!-~]+\Z",
         max_length=SETTING_TEXT_CHARACTERS_MAX,
         description="a URL that starts with https:// or http:// and has no spaces",
+    ),
+]
+PageUrl = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A(https?://[!-~]+|/pages/{SLUG})\Z",
+        max_length=SETTING_TEXT_CHARACTERS_MAX,
+        description="/pages/SLUG, or a URL that starts with https:// or http:// and has"
+        " no spaces",
     ),
 ]
 Rate = Annotated[
@@ -136,7 +146,7 @@ Destinations = Annotated[
 
 class PageArgs(Arguments, frozen=True):
     name: SingleLine
-    url: Url
+    url: PageUrl
 
 
 class TaxRateArgs(Arguments, frozen=True):

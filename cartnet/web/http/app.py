@@ -151,6 +151,7 @@ class HttpApp:
             ("/categories", storefront.categories),
             ("/categories/{path:levels}", storefront.category),
             ("/items/{item}", storefront.item),
+            ("/pages/{slug}", storefront.content),
             ("/sitemap.xml", sitemap.index),
             ("/sitemap-{name}.xml", sitemap.part),
         ):

@@ -7,6 +7,7 @@ from html import escape
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.pages.results import PageList
 from cartnet.shop.search.results import Categories, ItemIdPage
 from cartnet.shop.search.text import category_levels
 from cartnet.web.http.requests import HttpCaller, header
@@ -14,7 +15,7 @@ from cartnet.web.http.responses import respond
 from cartnet.web.pages.catalogue import CatalogueReader
 from cartnet.web.pages.static_files import StaticFile
 from cartnet.web.pages.storefront import outage_response
-from cartnet.web.pages.urls import category_url, item_url, origin
+from cartnet.web.pages.urls import category_url, item_url, origin, page_url
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
@@ -42,7 +43,7 @@ Sitemap: {origin}/sitemap.xml
 
 
 class Sitemap:
-    """Tells search engines the addresses of all items and categories."""
+    """Tells search engines the addresses of all items, categories and other pages."""
 
     def __init__(
         self, calls: CallDispatcher, config: ShopConfig, clock: IReactorTime
@@ -61,6 +62,8 @@ class Sitemap:
     async def part(self, request: HttpRequest, params: Mapping[str, str]) -> bytes:
         if params["name"] == "categories":
             return await self._serve(request, "urlset", "url", _category_paths)
+        if params["name"] == "pages":
+            return await self._serve(request, "urlset", "url", _page_paths)
         items = _ITEMS_PART.fullmatch(params["name"])
         if items is None:
             raise _no_such_part()
@@ -99,7 +102,18 @@ async def _part_paths(reader: CatalogueReader) -> list[str]:
     # A sitemap must have at least one address, so an empty shop lists no item parts.
     parts = first.parts if first.ids or first.parts > 1 else 0
     names = ["categories", *(f"items-{part}" for part in range(parts))]
+    # An inventory of an older release does not know this call.
+    own = await reader.read_optional(PageList, "list_pages")
+    if own and own.pages:
+        names.append("pages")
     return [f"/sitemap-{name}.xml" for name in names]
+
+
+async def _page_paths(reader: CatalogueReader) -> list[str]:
+    found = await reader.read(PageList, "list_pages")
+    if not found.pages:
+        raise _no_such_part()
+    return [page_url(each.slug) for each in found.pages]
 
 
 async def _category_paths(reader: CatalogueReader) -> list[str]:

@@ -14,6 +14,7 @@ from cartnet.web.http.requests import HttpCaller, header
 from cartnet.web.http.responses import respond
 from cartnet.web.pages import urls
 from cartnet.web.pages.catalogue import CatalogueReader, RecentResults
+from cartnet.web.pages.content_page import content_page
 from cartnet.web.pages.item_page import item_page
 from cartnet.web.pages.listings import category_index, category_page, search_page
 from cartnet.web.pages.rendered import PageInputs, RenderedPages
@@ -110,6 +111,10 @@ class Storefront:
     async def item(self, request: HttpRequest, params: Mapping[str, str]) -> bytes:
         item = urls.decode_segment(params["item"])
         return await self._serve(request, lambda visit: item_page(visit, item), "item")
+
+    async def content(self, request: HttpRequest, params: Mapping[str, str]) -> bytes:
+        slug = params["slug"]
+        return await self._serve(request, lambda v: content_page(v, slug), "page")
 
     async def not_found(
         self, request: HttpRequest, _params: Mapping[str, str]

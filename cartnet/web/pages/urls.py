@@ -36,6 +36,10 @@ def item_url(item: str) -> str:
     return f"/items/{_encode_segment(item)}"
 
 
+def page_url(slug: str) -> str:
+    return f"/pages/{slug}"
+
+
 def category_url(levels: Sequence[str]) -> str:
     """Return the path of a category, or of the home page if there are no levels."""
     return f"/categories/{'/'.join(map(_encode_segment, levels))}" if levels else "/"

@@ -61,6 +61,7 @@ class GatedMarket(Market):
     [
         ("change_settings", {"expected_version": 0, "name": "Shop"}, True),
         ("put_discount", CODE, True),
+        ("put_page", {"slug": "terms", "title": "Terms", "text": ""}, True),
         ("refund_order", ORDER | {"amount": 1}, True),
         ("extend_payment", ORDER | {"pay_by": 1}, True),
         ("confirm_refund", ORDER | {"refund": "5"}, True),

@@ -427,6 +427,7 @@ def test_backup_keeps_the_newest_tables(tmp_path: Path) -> None:
     unchanged: Mapping[str, str] = {
         "SELECT id, settings FROM settings": "it0",
         "SELECT * FROM discounts": "it0",
+        "SELECT * FROM pages": "it0",
         "SELECT * FROM unmatched_payments": "it0",
         "SELECT * FROM payment_sessions": "s1r0",
         "SELECT refund, credit, status, history FROM refunds": "s1r0",

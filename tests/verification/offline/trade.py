@@ -19,6 +19,7 @@ from cartnet.shop.checkout.commands import BeginCheckout, FinishRestock, Request
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.orders.commands import CancelOrder, ConfirmPayment
+from cartnet.shop.pages.commands import PutPage
 from cartnet.shop.payments.commands import OpenPaymentSession, RecordUnmatchedPayment
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.refunds.commands import RefundOrder
@@ -143,6 +144,7 @@ def add_trade(files: ClusterFiles) -> None:
     trade = Trade({name: group.propose for name, group in files.groups.items()})
     trade.open_shop()
     trade.put_code("TEN")
+    trade.inventory(PutPage(None, None, "terms", "Terms", "# § 1\nNone.", "boss"))
     units = {"A": 3, "B": 2}
     trade.restock(trade.refund(trade.pay(trade.buy(units, "TEN")), {"A": 1}))
     cancelled = trade.pay(trade.buy(units, "TEN"))

@@ -28,6 +28,7 @@ SAMPLES = {
     "{user}": "ann",
     "{country}": "DE",
     "{code}": "SPRING",
+    "{slug}": "terms",
 }
 BODIES: dict[str, Any] = {
     "create_account": {"username": "ann", "password": PASSWORD},
@@ -41,6 +42,8 @@ BODIES: dict[str, Any] = {
     "change_settings": {"expected_version": 0},
     "resolve_unmatched_payment": {"order": "s1-1", "reference": "r"},
     "put_discount": {"percent": "10"},
+    "put_page": {"title": "Terms", "text": "None."},
+    "preview_page": {"text": "None."},
     "refund_order": {"amount": 1},
     "extend_payment": {"pay_by": 1},
     "transfer": {"to": "s1r1"},

@@ -12,7 +12,7 @@ from xml.etree import ElementTree
 
 from typing_extensions import override
 
-_VOID = {"img", "input", "link", "meta"}
+_VOID = {"br", "hr", "img", "input", "link", "meta"}
 _SITEMAP = "{http://www.sitemaps.org/schemas/sitemap/0.9}"
 
 

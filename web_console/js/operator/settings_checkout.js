@@ -1,7 +1,6 @@
-// The sections of the Settings view for the checkout form and the legal pages.
+// The section of the Settings view for the checkout form.
 
 import { h, setText } from "../lib/dom.js";
-import { FieldGroup, FieldList, SelectField } from "./fields.js";
 import { CheckboxField, TextField } from "./form_dialog.js";
 
 /** The labels of the details that the checkout can ask for. */
@@ -63,42 +62,6 @@ class ContactDetailsField {
   }
 
   find() {}
-}
-
-export function legalSection() {
-  const pages = new FieldList("pages", {
-    addLabel: "Add page",
-    removeLabel: "Remove page",
-    createRow: pageRow,
-  });
-  const accept = new SelectField("accept", "Page that customers must accept at checkout", []);
-  return {
-    title: "Legal pages",
-    description:
-      "Most countries require a legal notice, terms and a privacy policy. The links appear in " +
-      "the shop's footer.",
-    fields: [pages, accept],
-    content: [pages.element, accept.element],
-    update() {
-      // A page that was renamed or removed stays selected, so that saving asks for another.
-      const names = pages.value.map(({ name }) => name);
-      const choices = [...new Set([...names, accept.value].filter(Boolean))];
-      accept.setChoices([[undefined, "None"], ...choices.map((name) => [name, name])]);
-      accept.element.hidden = choices.length === 0;
-    },
-  };
-}
-
-function pageRow(removeButton) {
-  const fields = [
-    new TextField("name", "Page name", { placeholder: "Terms", missing: "Enter a name." }),
-    linkField("url", "Link", { missing: "Enter the page's address." }),
-  ];
-  const elements = fields.map(({ element }) => element);
-  return new FieldGroup(
-    fields,
-    h("div", { class: "removable" }, h("div", { class: "field-row" }, elements), removeButton),
-  );
 }
 
 /** Create a field for the address of a web page. */

@@ -9,8 +9,9 @@ import { areValid, findField } from "./fields.js";
 import { showFieldError } from "./form_dialog.js";
 import { IdempotencyKeys } from "./idempotency.js";
 import { loadCountries } from "./place_fields.js";
-import { checkoutSection, legalSection } from "./settings_checkout.js";
+import { checkoutSection } from "./settings_checkout.js";
 import { currencySection, detailsSection, stockSection } from "./settings_general.js";
+import { legalSection } from "./settings_legal.js";
 import { paymentSection } from "./settings_payment.js";
 import { shippingSection } from "./settings_shipping.js";
 import { taxSection } from "./settings_tax.js";
@@ -21,8 +22,9 @@ import { formatList } from "./words.js";
  *
  * Each is a function that takes `{ countries, draft }`, where `draft` has the current value of every
  * field. It returns `title`, `description`, `content`, and `fields` that are named after their
- * settings. It may also return `update(saved)`, which runs after every edit, and
- * `complete(changes)`, which returns further settings to save.
+ * settings. It may also return `update(saved)`, which runs after every edit;
+ * `complete(changes)`, which returns further settings to save; and `afterSave(entered)`, which
+ * stores anything that is not a setting.
  */
 const SECTIONS = {
   details: detailsSection,
@@ -225,12 +227,20 @@ export class SettingsPage {
   }
 
   async #send(edited) {
-    const changes = Object.fromEntries(edited.map(({ name, value }) => [name, value ?? null]));
+    const entered = Object.fromEntries(edited.map(({ name, value }) => [name, value ?? null]));
+    const changes = { ...entered };
     for (const section of this.#sections) Object.assign(changes, section.complete?.(changes));
     const body = { ...changes, expected_version: this.#saved.version };
     const sent = new Map(this.#fields.map((field) => [field, toJson(field.value)]));
     const { key } = this.#idempotency.keyFor(body);
     const settings = await api("PATCH", "/settings", { body, key });
+    try {
+      for (const section of this.#sections) await section.afterSave?.(entered);
+    } catch (error) {
+      this.#saved = settings; // The edits stay unsaved, and the next attempt needs this version.
+      this.shop.applySettings(settings);
+      throw error;
+    }
     this.#unedited = sent; // Keep what was typed during the request.
     this.#merge(settings, this.#editedFields());
     this.shop.applySettings(settings);

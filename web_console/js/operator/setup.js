@@ -41,7 +41,7 @@ const SETTINGS_STEPS = {
     ({ ask }) => ask.includes("email"),
   ],
   legal: [
-    "Link your legal pages",
+    "Add your legal pages",
     "Legal notice, terms and privacy policy.",
     ({ pages }) => pages.length > 0,
   ],

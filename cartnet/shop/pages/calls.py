@@ -1,0 +1,99 @@
+"""API calls and their arguments for the shop's own pages."""
+
+from __future__ import annotations
+
+from typing import Annotated, Final
+
+from msgspec import Meta
+
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.arguments import NoArguments, arguments_for
+from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.field_types import SingleLine
+from cartnet.shop.pages.commands import PutPage, RemovePage
+from cartnet.shop.pages.results import ContentPage, PageList, PagePreview
+
+PAGE_CHARACTERS_MAX: Final = 50_000
+"""The longest text of one of the shop's own pages. It must also fit in one request."""
+
+SLUG: Final = "[a-z0-9][a-z0-9-]{0,63}"
+"""The pattern of the last segment of a page's address."""
+
+Slug = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A{SLUG}\Z",
+        description="1 to 64 characters of a-z 0-9 -, such as terms, and no - first",
+    ),
+]
+Markdown = Annotated[
+    str,
+    Meta(
+        pattern=r"\A[^\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]*\Z",
+        max_length=PAGE_CHARACTERS_MAX,
+        description=f"Markdown of at most {PAGE_CHARACTERS_MAX} characters, without"
+        " control characters",
+    ),
+]
+
+
+class GetPage(Arguments, frozen=True):
+    slug: Slug
+
+
+class PreviewPage(Arguments, frozen=True):
+    text: Markdown
+
+
+CALLS: Final = by_name(
+    Call(
+        "list_pages",
+        NoArguments,
+        "anyone",
+        "List the shop's own pages",
+        PageList,
+        http="GET /pages",
+        is_read=True,
+    ),
+    Call(
+        "get_page",
+        GetPage,
+        "anyone",
+        "Get a page's `text` in Markdown, and the same as `html`",
+        ContentPage,
+        http="GET /pages/{slug}",
+        errors=("not_found",),
+        is_read=True,
+        is_large=True,
+    ),
+    Call(
+        "put_page",
+        arguments_for(PutPage, slug=Slug, title=SingleLine, text=Markdown),
+        "staff",
+        "Create or replace the page at `/pages/SLUG`",
+        http="PUT /pages/{slug}",
+        errors=("conflict", "too_large"),
+        via="inventory",
+        right="settings",
+    ),
+    Call(
+        "remove_page",
+        arguments_for(RemovePage, slug=Slug),
+        "staff",
+        "Remove a page. Links to it in the setting `pages` stay",
+        http="DELETE /pages/{slug}",
+        errors=("not_found", "conflict"),
+        via="inventory",
+        right="settings",
+    ),
+    Call(
+        "preview_page",
+        PreviewPage,
+        "staff",
+        "Render Markdown as a page would show it, and save nothing",
+        PagePreview,
+        http="POST /page-preview",
+        right="settings",
+        is_large=True,
+    ),
+)

@@ -1,0 +1,43 @@
+"""Log commands for the shop's own pages."""
+
+from __future__ import annotations
+
+from hashlib import sha256
+from typing import Any
+
+from typing_extensions import override
+
+from cartnet.base import versions
+from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.machines.locks import Lock
+
+
+class PutPage(KeyedCommand, frozen=True, tag="put_page"):
+    """Create a page, or replace it."""
+
+    since = versions.V7
+    call = "put_page"
+    key_fields = ("slug", "title", "text")
+    locks = (Lock.SETTINGS,)
+
+    slug: str
+    title: str
+    text: str
+    by: str | None = None
+
+    @override
+    def key_arguments(self) -> list[Any]:
+        """Hash the text, so that an idempotency key does not store a copy of it."""
+        return [self.slug, self.title, sha256(self.text.encode()).hexdigest()]
+
+
+class RemovePage(KeyedCommand, frozen=True, tag="remove_page"):
+    """Remove a page."""
+
+    since = versions.V7
+    call = "remove_page"
+    key_fields = ("slug",)
+    locks = (Lock.SETTINGS,)
+
+    slug: str
+    by: str | None = None

@@ -1,0 +1,79 @@
+"""Turns Markdown into HTML that is safe, and obeys the content security policy.
+
+The dialect is CommonMark with tables. A line break stays one, as postal addresses need.
+"""
+
+from __future__ import annotations
+
+import re
+from html import escape
+from typing import TYPE_CHECKING, Final
+
+from markdown_it import MarkdownIt
+from typing_extensions import override
+
+if TYPE_CHECKING:
+    from markdown_it.token import Token
+
+TABLE_CELLS_MAX: Final = 20_000
+"""A text's tables stay plain text if they could have more cells than this. The parser
+pads short rows, so a short text could otherwise produce millions of cells.
+"""
+
+PAGE_HTML_BYTES_MAX: Final = 400_000
+"""A page whose HTML would be longer is shown as plain text, so that it fits a response.
+"""
+
+_SCHEME: Final = re.compile(r"([a-z][a-z0-9+.-]*):", re.IGNORECASE)
+
+
+class _Parser(MarkdownIt):
+    @override
+    def validateLink(self, url: str) -> bool:
+        return _scheme(url) in (None, "https", "http", "mailto", "tel")
+
+
+def render(text: str) -> str:
+    """Return the HTML of a page's text. HTML in the text is shown as text."""
+    parser = _Parser("commonmark", {"html": False, "breaks": True, "xhtmlOut": False})
+    # Pasted text is often indented, and references can repeat a long URL without limit.
+    parser.disable(["code", "reference"])
+    lines = re.split(r"\r\n?|\n", text)
+    if len(lines) * max(line.count("|") for line in lines) <= TABLE_CELLS_MAX:
+        parser.enable("table")
+    tokens = parser.parse(text)
+    _number_headings(tokens)
+    for token in tokens:
+        _fit_policy(token)
+    html: str = parser.renderer.render(tokens, parser.options, {})
+    if len(html.encode()) > PAGE_HTML_BYTES_MAX:
+        return f"<pre>{escape(text, quote=False)}</pre>"
+    return html
+
+
+def _number_headings(tokens: list[Token]) -> None:
+    """Start the headings at ``h2``, below the page's title, and skip no level."""
+    outline: list[str] = []
+    for token in tokens:
+        if token.type == "heading_open":
+            outline = [*(tag for tag in outline if tag < token.tag), token.tag]
+        if token.type in ("heading_open", "heading_close"):
+            token.tag = f"h{min(len(outline) + 1, 6)}"
+
+
+def _fit_policy(token: Token) -> None:
+    """Replace the inline styles and the pictures that a browser would block."""
+    if style := token.attrs.pop("style", None):
+        token.attrs["class"] = str(style).replace("text-align:", "align-")
+    if token.type == "table_open":
+        token.attrs["tabindex"] = "0"  # A wide table scrolls, also by keyboard.
+    for child in token.children or ():
+        source = str(child.attrs.get("src", ""))
+        if child.type == "image" and _scheme(source) not in (None, "https"):
+            child.type = "text"  # Its content is the picture's description.
+
+
+def _scheme(url: str) -> str | None:
+    """Return the scheme of a percent-encoded URL, or None if the URL is relative."""
+    found = _SCHEME.match(url)
+    return found[1].lower() if found else None

@@ -1,0 +1,37 @@
+"""API responses for the shop's own pages."""
+
+from __future__ import annotations
+
+import msgspec
+
+
+class PageSummary(msgspec.Struct, frozen=True):
+    """One of the shop's own pages. The storefront shows it at ``/pages/SLUG``."""
+
+    slug: str
+    title: str
+
+
+class PageList(msgspec.Struct, frozen=True, omit_defaults=True):
+    """All of the shop's own pages, sorted by slug."""
+
+    pages: tuple[PageSummary, ...]
+    stale: bool = False
+
+
+class ContentPage(PageSummary, frozen=True, omit_defaults=True):
+    """A page with its content.
+
+    :ivar text: The content in Markdown.
+    :ivar html: The content as HTML, which is safe to embed below an ``h1``.
+    """
+
+    text: str
+    html: str
+    stale: bool = False
+
+
+class PagePreview(msgspec.Struct, frozen=True):
+    """The HTML of a text that is not saved."""
+
+    html: str

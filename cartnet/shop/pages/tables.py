@@ -1,0 +1,16 @@
+"""The table of the shop's own pages."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.replication.objects.layout import stored
+
+
+@stored("pages", "slug")
+class PageRow(msgspec.Struct, frozen=True, gc=False):
+    """A page. Its ``text`` is Markdown, exactly as the owner wrote it."""
+
+    slug: str
+    title: str
+    text: str

@@ -1,0 +1,25 @@
+"""Builds one of the shop's own pages, such as its terms."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.shop.pages.results import ContentPage
+from cartnet.web.pages.templates import Page
+from cartnet.web.pages.urls import page_url
+
+if TYPE_CHECKING:
+    from cartnet.web.pages.storefront import Visit
+
+
+async def content_page(visit: Visit, slug: str) -> Page:
+    found = await visit.catalogue.read(ContentPage, "get_page", slug=slug)
+    path = page_url(slug)
+    return Page(
+        "content.html",
+        found.title,
+        {"html": found.html},
+        canonical=path,
+        preview=visit.preview("website", found.title, visit.shop.name)
+        | visit.preview_url(path),
+    )

@@ -1,0 +1,70 @@
+"""Tests of the shop's own pages through a balancer."""
+
+from __future__ import annotations
+
+import pytest
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.pages.calls import PAGE_CHARACTERS_MAX
+from cartnet.shop.pages.commands import PutPage, RemovePage
+from cartnet.shop.pages.rules import OWN_PAGES_MAX, TOO_MANY, UNKNOWN
+from tests.shop.log_fixture import LogFixture
+from tests.shop.market import Market
+
+
+@pytest.fixture
+def market():
+    market = Market()
+    yield market
+    market.stop()
+
+
+def test_anyone_reads_what_staff_write(market):
+    for slug, text in (("terms", "old"), ("about", ""), ("terms", "*new*")):
+        market.ask("put_page", market.operator, slug=slug, title="T", text=text)
+        assert market.ask("get_page", None, slug=slug)["text"] == text
+
+    assert market.ask("get_page", None, slug="terms")["html"] == "<p><em>new</em></p>\n"
+    market.ask("remove_page", market.operator, slug="terms")
+    assert market.ask("list_pages", None) == {
+        "pages": [{"slug": "about", "title": "T"}]
+    }
+    with pytest.raises(ApiError) as raised:
+        market.ask("get_page", None, slug="terms")
+    assert raised.value.code == "not_found"
+
+
+def test_invalid_page_is_refused(market):
+    page = {"slug": "terms", "title": "Terms", "text": "🪔" * PAGE_CHARACTERS_MAX}
+    market.ask("put_page", market.operator, **page)
+
+    for field, value in (
+        ("slug", "../x"),
+        ("text", "\x1b"),
+        ("text", page["text"] + "x"),
+    ):
+        with pytest.raises(ApiError) as raised:
+            market.ask("put_page", market.operator, **page | {field: value})
+        assert raised.value.details == {"field": field}
+
+
+def test_retry_does_not_undo_a_later_edit():
+    inventory = LogFixture("inventory")
+    first = PutPage(None, "key", "terms", "Terms", "first")
+    inventory.do(first)
+    inventory.do(RemovePage(None, None, "terms"))
+
+    inventory.do(first)
+
+    assert inventory.do(RemovePage(None, None, "terms")) == UNKNOWN
+    assert inventory.do(PutPage(None, "key", "terms", "Terms", "b")).code == "conflict"
+
+
+def test_limit_applies_only_to_new_pages():
+    inventory = LogFixture("inventory")
+    slugs = [*map(str, range(OWN_PAGES_MAX)), "0"]
+
+    assert TOO_MANY not in [
+        inventory.do(PutPage(None, None, s, "T", "")) for s in slugs
+    ]
+    assert inventory.do(PutPage(None, None, "more", "T", "")) == TOO_MANY
