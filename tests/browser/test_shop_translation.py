@@ -18,6 +18,7 @@ from babel.messages.catalog import Catalog
 from babel.messages.pofile import write_po
 from playwright.sync_api import Browser, Page
 
+from cartnet.base.resources import resource
 from cartnet.tools.translations import source_messages
 from tests.browser import scenes, shops
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers
@@ -27,9 +28,10 @@ MARK = "\N{SOFT HYPHEN}"
 WORD = "[A-Za-z]{2,}"
 
 RECORD_TEXTS = """
+const untranslatable = "script, kbd, .mono, #address-region-list *";
 const attributes = ["aria-label", "alt", "title", "placeholder"];
 new MutationObserver(() => {
-  const texts = [...document.querySelectorAll(":not(script, kbd, .mono)")]
+  const texts = [...document.querySelectorAll(`:not(${untranslatable})`)]
     .flatMap((element) => [
       ...[...element.childNodes].filter((n) => n instanceof Text).map((n) => n.data),
       ...attributes.map((name) => element.getAttribute(name) ?? ""),
@@ -125,6 +127,22 @@ def own_shop(translations: Path) -> Iterator[ShopHelper]:
     with translated_shop(translations / "cluster", translations) as shop:
         scenes.add_sample_items(shop)
         yield shop
+
+
+def test_every_marked_text_is_extracted() -> None:
+    """Babel can mistake a regular expression for a division, and skip what follows."""
+    call = re.compile(r'\b(?:n?gettext\(|pgettext\(\s*"[^"]*",)\s*"([^"\\]*)"')
+    marked = {
+        text
+        for path in resource("web_console").rglob("*.js")
+        if path.name != "i18n.js"  # It has examples in a comment.
+        for text in call.findall(path.read_text(encoding="utf-8"))
+    }
+    extracted = {
+        each.id[0] if each.pluralizable else each.id for each in source_messages()
+    }
+    assert marked
+    assert marked - extracted == set()
 
 
 @pytest.mark.parametrize("name", [*scenes.MAIN, *scenes.STATES])

@@ -41,7 +41,7 @@ const BY_REASON = {
 
 /** Return the argument that an error refers to, such as `address.postcode`, or null. */
 export function fieldOf(error) {
-  return error.details.field ?? /^contact\.\w+/.exec(error.message)?.[0] ?? null;
+  return error.details.field ?? error.message.match(/^contact\.\w+/)?.[0] ?? null;
 }
 
 /** Return the message for an error's reason, or undefined if it has no message of its own. */
