@@ -68,4 +68,4 @@ def test_copy_reports_missing_pictures(shop: CopiedShop) -> None:
     shop.files.close()
 
     for report in (shop.copy(), shop.copy_back()):
-        assert f"lacks pictures that items use, 1 in all: {lost} (item b)" in report
+        assert f"lacks pictures that are in use, 1 in all: {lost} (item b)" in report

@@ -33,7 +33,7 @@ _STILL_RUNNING: Final = (
 
 
 class _PictureCheck:
-    """Compares the pictures that items use with the pictures that were copied."""
+    """Compares the pictures that are in use with the pictures that were copied."""
 
     def __init__(self) -> None:
         self._users: dict[str, str] = {}

@@ -1,4 +1,4 @@
-"""Finds the pictures that items refer to, but that a backup or a copy lacks."""
+"""Finds the pictures that are in use, but that a backup or a copy lacks."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 from cartnet.ops.backups.format import MISSING_PICTURES
 from cartnet.shop.catalogue import rules, view
 from cartnet.shop.pictures.names import NAME
+from cartnet.shop.settings.rules import saved
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -19,15 +20,18 @@ EXAMPLES_MAX: Final = 10
 
 
 def pictures_in_use(inventory: GroupCopy) -> dict[str, str]:
-    """Map the name of each uploaded picture in use to the first item that uses it."""
+    """Map the name of each uploaded picture in use to the first of its users."""
     tables, after = inventory.objects, ""
     users: dict[str, str] = {}
     tables.flush()
+    if settings := saved(tables):
+        brand = {"logo": settings.logo, "home page": settings.home_picture}
+        users = {name: user for user, name in brand.items() if name}
     while rows := view.page(tables, after, PAGE_ITEMS):
         for item in map(rules.to_response, rows):
             for name in item.pictures or [item.picture]:
                 if name and NAME.fullmatch(name):
-                    users.setdefault(name, item.id)
+                    users.setdefault(name, f"item {item.id}")
         after = rows[-1].item
         tables.clear_cache()
     return users
@@ -36,7 +40,7 @@ def pictures_in_use(inventory: GroupCopy) -> dict[str, str]:
 def describe_missing_from_backup(
     contents: Contents, inventory: GroupCopy
 ) -> str | None:
-    """Return a warning if the backup lacks pictures that its items use."""
+    """Return a warning if the backup lacks pictures that are in use."""
     if contents.missing_pictures == ():
         return None
     users = pictures_in_use(inventory)
@@ -47,6 +51,6 @@ def describe_missing_from_backup(
 
 def describe_users(users: Mapping[str, str]) -> str:
     """Return the end of a warning: the number of pictures, and the first few."""
-    examples = [f"{name} (item {users[name]})" for name in list(users)[:EXAMPLES_MAX]]
+    examples = [f"{name} ({users[name]})" for name in list(users)[:EXAMPLES_MAX]]
     more = ", ..." if len(users) > EXAMPLES_MAX else ""
-    return f"that items use, {len(users):,} in all: {', '.join(examples)}{more}"
+    return f"that are in use, {len(users):,} in all: {', '.join(examples)}{more}"

@@ -151,7 +151,7 @@ class ScheduleTests(SynchronousTestCase):
 
     def test_missing_pictures(self) -> None:
         """The command's warning about missing pictures reaches the status."""
-        warning = f"{MISSING_PICTURES} that items use"
+        warning = f"{MISSING_PICTURES} that are in use"
         errors = f"cartnet: waiting for it\ncartnet: {warning}\n".encode()
         self.outcome = succeed((b"", errors, 0))
         self.task.on_elected()

@@ -78,7 +78,7 @@ def test_missing_picture_is_reported(tmp_path: Path) -> None:
     target = Configuration(topology(), data=tmp_path / "there")
     report = restore(target, file, quiet, os.urandom, NOW)
 
-    expected = f"the backup lacks pictures that items use, 1 in all: {lost} (item b)"
+    expected = f"the backup lacks pictures that are in use, 1 in all: {lost} (item b)"
     assert warnings == [expected, expected]
     assert f"Warning: {expected}\n" in report
     with archive.open_backup(file) as opened:

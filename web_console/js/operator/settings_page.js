@@ -9,6 +9,7 @@ import { areValid, findField } from "./fields.js";
 import { showFieldError } from "./form_dialog.js";
 import { IdempotencyKeys } from "./idempotency.js";
 import { loadCountries } from "./place_fields.js";
+import { brandSection, languageSection } from "./settings_brand.js";
 import { checkoutSection } from "./settings_checkout.js";
 import { currencySection, detailsSection, stockSection } from "./settings_general.js";
 import { legalSection } from "./settings_legal.js";
@@ -28,6 +29,8 @@ import { formatList } from "./words.js";
  */
 const SECTIONS = {
   details: detailsSection,
+  brand: brandSection,
+  language: languageSection,
   currency: currencySection,
   shipping: shippingSection,
   tax: taxSection,

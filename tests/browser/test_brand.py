@@ -1,0 +1,73 @@
+"""An owner gives the shop a brand and a language, and a customer sees them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+from PIL import Image
+from playwright.sync_api import Browser, Page, expect
+
+from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
+from tests.browser.operator_page import open_page
+from tests.browser.shops import change_settings
+from tests.browser.test_operator_settings import GROUPS, field, fill, save, saved
+from tests.shop.pictures.photos import encode
+from tests.system.clusters import temporary_cluster
+
+YELLOW = "rgb(255, 204, 0)"
+
+
+@pytest.fixture(scope="module")
+def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
+    """Run a cluster of its own, because saved settings would affect other tests."""
+    folder = tmp_path_factory.mktemp("brand") / "cluster"
+    with temporary_cluster(folder, GROUPS, console=True) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            yield ShopHelper(cluster, operator)
+
+
+@pytest.fixture
+def browsers(chromium: Browser, shop: ShopHelper) -> Iterator[Browsers]:
+    with open_browsers(chromium, shop.cluster) as browsers:
+        yield browsers
+
+
+def upload(page: Page, label: str, data: bytes) -> None:
+    field(page, label).locator("[type=file]").set_input_files(
+        {"name": "picture.png", "mimeType": "image/png", "buffer": data}
+    )
+
+
+def test_brand(browsers: Browsers, shop: ShopHelper) -> None:
+    browsers.allow_error("415")
+    page = open_page(browsers, shop, "settings?show=brand")
+    upload(page, "Logo", b"not a picture")
+    expect(field(page, "Logo")).to_contain_text("Expected a picture")
+    for label, size in (("Logo", (300, 60)), ("Home page picture", (1200, 500))):
+        upload(page, label, encode(Image.new("RGB", size, "teal"), "PNG"))
+        expect(page.get_by_role("img", name=label)).to_be_visible()
+    fill(page, {"Accent colour": "FC0", "Headline": "Hello", "Footer text": "Open"})
+    for button in page.locator(".brand-preview .primary").all():
+        expect(button).to_have_css("background-color", YELLOW)
+    field(page, "Shop language").select_option(label="English")
+    field(page, "Formats").select_option("en-IE")
+    assert violations(page) == []
+    save(page)
+    assert (saved(shop)["accent"], saved(shop)["language"]) == ("#ffcc00", "en-IE")
+    change_settings(shop, {"name": "Lumen"})
+
+    for theme in ("light", "dark"):
+        visitor = browsers.page(theme)
+        visitor.goto("/")
+        expect(visitor.get_by_text("Hello")).to_have_css("background-color", YELLOW)
+        expect(visitor.locator(".logo")).to_have_attribute("data-shape", "wide")
+        expect(visitor.locator("#brand span")).to_be_hidden()
+        assert violations(visitor) == []
+
+    search = visitor.get_by_role("searchbox")
+    before = search.bounding_box()
+    search.fill("nothing")
+    expect(visitor.get_by_text("No products found")).to_be_visible()
+    assert search.bounding_box() == before
