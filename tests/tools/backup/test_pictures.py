@@ -11,6 +11,7 @@ import pytest
 from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.shop.catalogue.commands import ImportItems, StagedItem, StageItems
+from cartnet.shop.settings.commands import SaveSettings
 from cartnet.tools.backup import archive, backup
 from cartnet.tools.backup.picture_sources import replica_folders
 from cartnet.tools.backup.restore import restore
@@ -70,6 +71,9 @@ def test_missing_picture_is_reported(tmp_path: Path) -> None:
     shop.data.mkdir()
     files = ClusterFiles(shop.data)
     kept, lost = add_pictured_items(files, shop)
+    logo = name_of(small(2))
+    settings = f'{{"logo": "{logo}"}}'
+    files.groups["it"].propose(SaveSettings(None, None, 0, settings, "", "boss"))
     files.close()
     file, warnings = tmp_path / "shop.backup", list[str]()
 
@@ -78,12 +82,16 @@ def test_missing_picture_is_reported(tmp_path: Path) -> None:
     target = Configuration(topology(), data=tmp_path / "there")
     report = restore(target, file, quiet, os.urandom, NOW)
 
-    expected = f"the backup lacks pictures that are in use, 1 in all: {lost} (item b)"
+    expected = (
+        "the backup lacks pictures that are in use, 2 in all:"
+        f" {logo} (logo), {lost} (item b)"
+    )
     assert warnings == [expected, expected]
     assert f"Warning: {expected}\n" in report
     with archive.open_backup(file) as opened:
         contents = opened.contents
-    assert (contents.pictures, contents.missing_pictures) == ((kept,), (lost,))
+    assert contents.pictures == (kept,)
+    assert set(contents.missing_pictures or ()) == {logo, lost}
     assert contents.format == 1, "release 0.5.0 can read it"
 
 

@@ -9,7 +9,12 @@ const PICKING_PAUSE_MS = 80;
 
 export class BrandPreview {
   #panes = ["light", "dark"].map((theme) =>
-    h("div", { class: `branded ${theme}`, role: "img", "aria-label": `Preview, ${theme} theme` }),
+    h("div", {
+      class: "branded",
+      "data-theme": theme,
+      role: "img",
+      "aria-label": `Preview in the ${theme} theme`,
+    }),
   );
   #styles = h("link", { rel: "stylesheet" });
   #timer = null;
