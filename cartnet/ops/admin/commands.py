@@ -141,8 +141,8 @@ class AdminCommandRunner:
                 shards = await self._cluster.shards.fetch()
                 return AdminReply(tuple(format_shards(shards)), shards)
             case ["add-shard", name, *addresses] if addresses:
-                added = await self._cluster.shards.add(name, addresses)
-                return _shard_reply(added, *_replica_count_warning(added))
+                shard = await self._cluster.shards.add(name, addresses)
+                return _shard_reply(shard, *_replica_count_warning(shard))
             case ["close-shard" | "open-shard" | "lose-shard" as command, name]:
                 verb = command.removesuffix("-shard")
                 await self._cluster.shards.change(verb, name)
