@@ -26,6 +26,8 @@ TEXT = """\
 # Scope
 These terms apply to **all** orders. <b>Read</b> [more](/pages/about).
 
+1. Numbered clause
+
 | Country | Fee |
 |---|--:|
 | Germany | 5.90 |
@@ -92,6 +94,7 @@ def test_owner_writes_a_page(browsers: Browsers, shop: ShopHelper) -> None:
     page.get_by_role("contentinfo").get_by_role("link", name="Größe & Co").click()
     expect(page.get_by_role("heading", name="Größe & Co")).to_be_focused()
     expect(page.get_by_role("cell", name="5.90")).to_have_css("text-align", "right")
+    expect(page.locator("article li")).to_have_css("list-style-type", "decimal")
     assert violations(page) == []
 
 

@@ -27,6 +27,8 @@ from cartnet.shop.orders.commands import (
     ExtendPayment,
 )
 from cartnet.shop.orders.results import Order
+from cartnet.shop.pages import rules as pages
+from cartnet.shop.pages.commands import PutPage, RemovePage
 from cartnet.shop.payments.commands import (
     ClosePaymentSession,
     OpenPaymentSession,
@@ -268,6 +270,9 @@ class TermsAndRefundTests(TwoProcessTestCase):
 
         self.assertEqual(await race(save(GERMAN_SHOP)), ["conflict"] * 7)
         self.assertEqual(await race(put_code()), [])
+        self.assertEqual(await race(PutPage(None, None, "a", "A", "§ 1")), [])
+        self.assertEqual(len((await self.inventory.read(pages.list_all)).pages), 1)
+        self.assertEqual(await race(RemovePage(None, None, "a")), ["not_found"] * 7)
         self.assertEqual(await race(RecordUnmatchedPayment("o", "pi", 1, "x")), [])
         self.assertEqual(await race(ResolveUnmatchedPayment(None, None, "o", "pi")), [])
         rows = await self.inventory.read(
