@@ -1,0 +1,131 @@
+"""Translations, the owner's own catalogues, and the formats of each locale."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from twisted.internet.defer import Deferred
+
+from cartnet.base.currencies import Currency
+from cartnet.base.i18n import _, format_money, ngettext, pgettext, use_language
+from cartnet.base.translations import install_translations, translated_languages
+
+
+@pytest.fixture(autouse=True)
+def _uninstall() -> Iterator[None]:
+    yield
+    install_translations(None)
+
+
+def install(folder: Path, **files: str) -> list[str]:
+    for name, text in files.items():
+        (folder / f"{name}.po").write_text(text, "utf-8")
+    return install_translations(folder)
+
+
+def entry(english: str, translation: str) -> str:
+    return f'msgid "{english}"\nmsgstr "{translation}"\n\n'
+
+
+def plural_rule(rule: str) -> str:
+    return entry("", f"Plural-Forms: nplurals=2; plural={rule};\\n")
+
+
+def test_one_file_adds_a_language(tmp_path: Path) -> None:
+    days = 'msgid "%(count)s day"\nmsgid_plural "%(count)s days"\n' + "".join(
+        f'msgstr[{n}] "{form}"\n' for n, form in enumerate(("dzień", "kilka", "wiele"))
+    )
+    verb = 'msgctxt "verb"\n' + entry("Order", "Zamów")
+    fuzzy = "#, fuzzy\n" + entry("Cart", "Wózek")
+
+    assert install(tmp_path, pl=f"{verb}{fuzzy}{days}") == []
+
+    assert "pl" in translated_languages()
+    with use_language("pl-PL"):
+        forms = [ngettext("%(count)s day", "%(count)s days", n) for n in (1, 22, 12)]
+        assert forms == ["dzień", "kilka", "wiele"]
+        assert (pgettext("verb", "Order"), _("Order")) == ("Zamów", "Order")
+        assert _("Cart") == "Cart"
+
+
+def test_own_and_regional_files_override_single_texts(tmp_path: Path) -> None:
+    install(tmp_path, de=entry("Cart", "Korb"), de_CH=entry("Cart", "Chörbli"))
+
+    for tag, cart in {"de-AT": "Korb", "de-CH": "Chörbli"}.items():
+        with use_language(tag):
+            assert (_("Cart"), _("Sold out")) == (cart, "Ausverkauft")
+
+
+@pytest.mark.parametrize(
+    ("translation", "problem"),
+    [
+        ("Ciao", "lacks %(name)s"),
+        ("Ciao %(name)s %(nome)s", "has no %(nome)s"),
+        ("Ciao %(name)d", "write a placeholder as"),
+        ("Ciao %(name)s, 100 %", "a percent sign as %%"),
+    ],
+)
+def test_wrong_placeholders_fall_back(
+    tmp_path: Path, translation: str, problem: str
+) -> None:
+    text = entry("Cart", "Carrello") + entry("Hi %(name)s", translation)
+
+    [warning] = install(tmp_path, it=text)
+
+    assert "it.po, line 4" in warning
+    assert problem in warning
+    with use_language("it"):
+        assert (_("Cart"), _("Hi %(name)s")) == ("Carrello", "Hi %(name)s")
+
+
+@pytest.mark.parametrize(
+    ("name", "start"),
+    [
+        ("it", "nonsense\n"),
+        ("it", plural_rule("alert(1)")),
+        ("it", plural_rule("n")),
+        ("it", plural_rule("1/n")),
+        ("italian", ""),
+    ],
+)
+def test_broken_file_is_ignored(tmp_path: Path, name: str, start: str) -> None:
+    [warning] = install(tmp_path, **{name: start + entry("Cart", "Carrello")})
+
+    assert f"{name}.po is ignored" in warning
+    assert name not in translated_languages()
+
+
+def test_language_stays_with_its_coroutine() -> None:
+    """A request that is waiting neither loses its language nor passes it on."""
+    resumed: Deferred[None] = Deferred()
+    texts = []
+
+    async def serve() -> None:
+        with use_language("de"):
+            await resumed
+            texts.append(_("Cart"))
+
+    Deferred.fromCoroutine(serve())
+    texts.append(_("Cart"))
+    resumed.callback(None)
+
+    assert texts == ["Cart", "Warenkorb"]
+
+
+@pytest.mark.parametrize(
+    ("tag", "currency", "expected"),
+    [
+        ("en", Currency("EUR", 2), "€1,234.50"),
+        ("en", Currency("CHF", 2), "CHF\u00a01,234.50"),
+        ("en", Currency("JPY", 2), "¥1,234.50"),
+        ("de", Currency("EUR", 0), "123.450\u00a0€"),
+        ("fr", Currency(None, 3), "123,450"),
+    ],
+)
+def test_money_has_the_shops_decimals(
+    tag: str, currency: Currency, expected: str
+) -> None:
+    with use_language(tag):
+        assert format_money(123_450, currency) == expected

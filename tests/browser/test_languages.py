@@ -1,0 +1,104 @@
+"""The scripts' side of the shop's language: formats, changes and printed invoices."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+from playwright.sync_api import Browser, expect
+
+from cartnet.base.currencies import Currency
+from cartnet.base.i18n import format_money, format_percent, ngettext, use_language
+from tests.browser.browsers import UNREPLICATED, Browsers, ShopHelper, open_browsers
+from tests.browser.shops import change_settings
+from tests.browser.test_operator_orders import open_order
+from tests.browser.test_operator_refunds import SETTINGS, place_order
+from tests.browser.test_server_pages import IMPORT
+from tests.system.clusters import temporary_cluster
+
+ITALIAN = 'msgid "Invoice %(number)s"\nmsgstr "Fattura <b>%(number)s"\n'
+
+
+@pytest.fixture(scope="module")
+def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
+    """Run a shop whose owner has added a little Italian."""
+    folder = tmp_path_factory.mktemp("languages")
+    (folder / "it.po").write_text(ITALIAN)
+    extra = f"[shop]\ntranslations = {folder}\n"
+    with temporary_cluster(
+        folder / "cluster", UNREPLICATED, console=True, extra=extra
+    ) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            operator.call("change_settings", {"expected_version": 0, **SETTINGS})
+            operator.call("put_discount", {"code": "TEN", "percent": "10"})
+            yield ShopHelper(cluster, operator)
+
+
+@pytest.fixture
+def browsers(chromium: Browser, shop: ShopHelper) -> Iterator[Browsers]:
+    with open_browsers(chromium, shop.cluster) as browsers:
+        yield browsers
+
+
+@pytest.mark.parametrize("tag", ["de", "de-AT", "fr", "fr-CA", "es", "es-MX", "en-IN"])
+def test_server_and_scripts_agree(
+    browsers: Browsers, shop: ShopHelper, tag: str
+) -> None:
+    """A price or a count does not change when a script draws it again."""
+    prices = [(code, n) for code in ("EUR", "USD", "CHF") for n in (5, -123_450, 10**9)]
+    plural = ("%(count)s product", "%(count)s products")
+    change_settings(shop, {"language": tag})
+    page = browsers.page()
+    page.goto("/")
+
+    formatted = page.evaluate_handle(IMPORT, "../lib/format.js").evaluate(
+        """(module, prices) => [module.formatPercent("8.875"), ...prices.map(
+          ([currency, sum]) => module.formatMoney(sum, { currency, decimals: 2 }))]""",
+        prices,
+    )
+    forms = page.evaluate_handle(IMPORT, "../lib/i18n.js").evaluate(
+        "(module, texts) => [0, 1, 2].map((n) => module.ngettext(...texts, n))", plural
+    )
+
+    with use_language(tag):
+        money = [format_money(amount, Currency(code, 2)) for code, amount in prices]
+        assert formatted == [format_percent("8.875"), *money]
+        assert forms == [ngettext(*plural, n) for n in range(3)]
+
+
+def test_open_page_changes_its_language_as_a_whole(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    change_settings(shop, {"language": "fr"})
+    page = browsers.page()
+    page.goto("/")
+    expect(page.locator(".footer-tools button").first).to_be_visible()
+
+    change_settings(shop, {"language": "de"})
+    page.locator(".item-name").first.click()
+
+    expect(page.locator("article .item-buy")).to_contain_text("In den Warenkorb")
+    expect(page.locator("#cart-link")).to_contain_text("Warenkorb")
+
+    change_settings(shop, {"language": "es"})
+    page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
+
+    expect(page.locator("#cart-link")).to_contain_text("Carrito")
+
+
+@pytest.mark.parametrize(("tag", "title"), [("de", "Rechnung "), ("it", "Fattura <b>")])
+def test_staff_print_invoices_in_the_shops_language(
+    browsers: Browsers, shop: ShopHelper, tag: str, title: str
+) -> None:
+    change_settings(shop, {"language": tag})
+    order = place_order(shop)
+    page = open_order(browsers, shop, order)
+
+    page.get_by_role("button", name="Print invoice").click()
+
+    expect(page.locator(".printout h2")).to_have_text(f"{title}{order['number']}")
+    expect(page.locator(".printout")).to_contain_text("68,87\u00a0€")
+    page.get_by_role("button", name="Refund …").click()
+    page.get_by_role("button", name="Select everything").click()
+    expect(page.get_by_role("dialog").get_by_role("status")).to_contain_text("€68.87")

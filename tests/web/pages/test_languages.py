@@ -1,0 +1,44 @@
+"""The shop's pages in other languages."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+from cartnet.base.translations import install_translations
+from tests.web.pages.shop_fixture import PagesTestCase
+
+
+class LanguageTests(PagesTestCase):
+    def choose(self, language: str) -> None:
+        version = self.call("get_settings")["version"]
+        self.call("change_settings", expected_version=version, language=language)
+
+    def test_cached_page_and_cards_follow_the_language(self) -> None:
+        self.put("lamp", price=123_450, stock=0)
+        self.assertIn("€1,234.50", self.get("/").decode())
+
+        self.choose("de-DE")
+
+        page = self.get("/").decode()
+        for text in ('lang="de-DE"', "1.234,50\u00a0€", "Ausverkauft", "Warenkorb"):
+            self.assertIn(text, page)
+
+    def test_own_language_is_offered_and_stays_text(self) -> None:
+        folder = Path(self.mktemp())
+        folder.mkdir()
+        (folder / "it.po").write_text('msgid "Cart"\nmsgstr "<b>\\"Carrello"\n')
+        install_translations(folder)
+        self.addCleanup(install_translations, None)
+
+        self.choose("it")
+
+        self.assertIn(b"&lt;b&gt;&quot;Carrello", self.get("/"))
+        self.assertIn(
+            {
+                "tag": "it-CH",
+                "name": "italiano (Svizzera)",
+                "english_name": "Italian (Switzerland)",
+            },
+            json.loads(self.get("/api/v1/languages"))["languages"],
+        )
