@@ -5,14 +5,16 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from cartnet.base.translations import install_translations
 from tests.web.pages.shop_fixture import PagesTestCase
 
 
 class LanguageTests(PagesTestCase):
     def choose(self, language: str) -> None:
-        version = self.call("get_settings")["version"]
-        self.call("change_settings", expected_version=version, language=language)
+        settings = self.console.settings
+        settings.current = replace(settings.current, language=language)
 
     def test_cached_page_and_cards_follow_the_language(self) -> None:
         self.put("lamp", price=123_450, stock=0)

@@ -85,8 +85,6 @@ export function totalParts(order) {
   return parts.length > 0 ? [[gettext("Subtotal"), subtotal], ...parts] : [];
 }
 
-export { formatPercent as formatRate };
-
 // --- Parts of a document -------------------------------------------------------------------------
 
 function sheet(title, content) {
