@@ -1,0 +1,1 @@
+"""Draws the sample catalogue's pictures: ``python -m tests.artwork [NAME...]``."""
