@@ -15,6 +15,7 @@ Read in this order::
     catalogue.py           cartnet import-catalog and export-catalog
     catalogue_options.py   the options of those two commands
     catalogue_upload.py    uploads a catalogue to the inventory
+    sample.py              cartnet sample
     operator_client.py     calls the shop as its operator, with retries
     line_client.py         connects that client to a balancer
     http_client.py         connects that client to a console

@@ -89,25 +89,38 @@ class ConsoleSession:
             placeholder: quote(other_args.pop(argument), safe="")
             for placeholder, argument in route.path_fields.items()
         }
-        url = self.url + PREFIX + route.path.format(**segments)
-        headers: dict[str | bytes, str | bytes] = {"Accept": "application/json"}
-        if self._session is not None:
-            headers["Authorization"] = f"Bearer {self._session}"
-        if key is not None:
-            headers["Idempotency-Key"] = key
+        path = PREFIX + route.path.format(**segments)
         body = None
         if other_args and route.is_write:
-            headers["Content-Type"] = "application/json"
             body = msgspec.json.encode(other_args)
         elif other_args:
             flags = {
                 n: str(v).lower() for n, v in other_args.items() if isinstance(v, bool)
             }
-            url += f"?{urlencode(other_args | flags, doseq=True)}"
+            path += f"?{urlencode(other_args | flags, doseq=True)}"
+        return await self.request(route.method, path, body, key, name == "login")
+
+    async def request(
+        self,
+        method: str,
+        path: str,
+        body: bytes | None = None,
+        key: str | None = None,
+        is_login: bool = False,
+    ) -> Any:
+        """Make a request. Its result and its errors are those of :meth:`call`."""
+        url = self.url + path
+        headers: dict[str | bytes, str | bytes] = {"Accept": "application/json"}
+        if self._session is not None:
+            headers["Authorization"] = f"Bearer {self._session}"
+        if key is not None:
+            headers["Idempotency-Key"] = key
+        if body is not None:
+            headers["Content-Type"] = "application/json"
 
         async def exchange() -> tuple[int, bytes]:
             response = await self._http.request(
-                route.method, url, headers=headers, data=body, allow_redirects=False
+                method, url, headers=headers, data=body, allow_redirects=False
             )
             return response.code, await response.content()
 
@@ -122,7 +135,7 @@ class ConsoleSession:
             result = None if status == 204 else msgspec.json.decode(content)
             if status >= 400:
                 raise _to_api_error(result)
-            if name == "login":
+            if is_login:
                 self._session = cast("Any", result)["session"]
         except (msgspec.MsgspecError, KeyError, TypeError):
             raise ConnectionError("the server is not a cartnet console") from None

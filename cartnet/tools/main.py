@@ -297,6 +297,18 @@ def _parser() -> argparse.ArgumentParser:
     tool.set_defaults(run=_export_catalog)
 
     tool = tools.add_parser(
+        "sample",
+        parents=[common, data, console],
+        help="load a sample catalogue with pictures",
+        description="Load a sample catalogue through the shop's web server. Your own "
+        "products stay as they are. In a new shop, it replaces the demo items A, B and C.",
+    )
+    tool.add_argument(
+        "--remove", action="store_true", help="remove the sample catalogue instead"
+    )
+    tool.set_defaults(run=_sample)
+
+    tool = tools.add_parser(
         "translations",
         help="create, update and check the .po file of a language",
         description="Add the shop's current texts to each FILE, remove the texts that "
@@ -623,6 +635,17 @@ def _import_catalog(parsed: argparse.Namespace, configuration: Configuration) ->
     finally:
         _progress("")
     sys.stdout.write("".join(f"{line}\n" for line in lines))
+    return 0
+
+
+def _sample(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.server import command_reactor
+    from cartnet.tools import sample
+
+    url = parsed.url or sample.console_url(configuration)
+    password = operator_password(parsed.password_file, configuration)
+    job = partial(sample.run, url=url, password=password, remove=parsed.remove)
+    print(command_reactor.run_reactor(job))
     return 0
 
 

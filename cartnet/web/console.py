@@ -148,17 +148,10 @@ class Console:
         bind_address = parse_endpoint(self._endpoint)
         if bind_address.port is None or self._port is None:
             return self._endpoint
-        scheme = "https" if bind_address.encrypted else "http"
-        host = (
-            bind_address.host
-            if bind_address.host not in (None, "0.0.0.0", "::")  # noqa: S104
-            else "127.0.0.1"
-        )
-        url_host = f"[{host}]" if ":" in str(host) else host
         # Read the port from the socket, because the operating system may have chosen
         # it.
         address: Any = self._port.getHost()
-        return f"{scheme}://{url_host}:{address.port}/"
+        return bind_address.local_url(address.port)
 
     def configure(self, configuration: Configuration) -> None:
         """Apply the settings that can be reloaded at run time."""

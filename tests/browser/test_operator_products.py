@@ -281,7 +281,7 @@ def test_sale_price_untracked_stock_and_category(
 
 @pytest.mark.standard
 def test_import_export_and_reset(browsers: Browsers, shop: ShopHelper) -> None:
-    """An import is previewed, replaces the sample items, and can be exported again.
+    """An import is previewed, replaces the demo items, and can be exported again.
 
     A file with errors cannot be imported, and a reset needs a typed confirmation.
     """
@@ -291,7 +291,7 @@ def test_import_export_and_reset(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.get_by_role("button", name=re.compile("^Import"))).to_have_count(0)
     assert violations(page) == []
     choose_files(page, {"export.csv": SHOPIFY.format(price="89.00").encode()})
-    expect(page.get_by_text("The sample products A, B and C will be")).to_be_visible()
+    expect(page.get_by_text("The demo products A, B and C will be")).to_be_visible()
     page.get_by_label("Stock for new products").fill("3")
     page.get_by_label("Stock for new products").press("Tab")
     expect(page.get_by_text("Used if the file gives no stock.")).to_be_visible()
@@ -310,7 +310,7 @@ def test_import_export_and_reset(browsers: Browsers, shop: ShopHelper) -> None:
     assert stocks == {"SH-S": "4", "SH-M": "3", "BOWL": "7"}
     assert rows["SH-S"]["description"] == "Stonewashed."
 
-    page.get_by_role("button", name="Reset to sample products …").click()
+    page.get_by_role("button", name="Reset to demo products …").click()
     modal = dialog(page, "Reset the inventory?")
     modal.get_by_role("button", name="Reset").click(force=True)
     assert shop.price("BOWL")

@@ -47,6 +47,14 @@ class ListenEndpoint:
     def encrypted(self) -> bool:
         return self.kind in _TLS_KINDS
 
+    def local_url(self, port: int) -> str:
+        """Return the URL at which this machine reaches a web server on the endpoint."""
+        host = self.host
+        if host is None or host in _EVERY_INTERFACE:
+            host = "127.0.0.1"
+        scheme = "https" if self.encrypted else "http"
+        return f"{scheme}://{f'[{host}]' if ':' in host else host}:{port}/"
+
     def occupies(self, host: str, port: int) -> bool:
         """Return whether this endpoint occupies ``host:port``."""
         if self.port != port:

@@ -96,6 +96,11 @@ class CatalogueFileHandlers:
             finally:
                 status.end_response()
 
+    async def import_own_file(self, request: HttpRequest, file: IO[bytes]) -> Report:
+        """Import a file that the server has made, for a user who has the permission."""
+        status = _ImportStatus(request, self._environment.clock, needs_client=False)
+        return await self._import(request, file, "the file", ImportOptions(), status)
+
     async def _import(
         self,
         request: HttpRequest,
@@ -103,11 +108,11 @@ class CatalogueFileHandlers:
         name: str,
         options: ImportOptions,
         status: _ImportStatus,
-        check: bool,
-        replace: bool,
+        check: bool = False,
+        replace: bool = False,
     ) -> Report:
         environment = self._environment
-        shop = _StaffShop(self._calls, environment.clock, request)
+        shop = StaffShop(self._calls, environment.clock, request)
         # One child process at a time bounds the memory that imports need.
         lock = self._one_child if needs_child(file) else DeferredLock()
         await lock.acquire()
@@ -147,7 +152,7 @@ class CatalogueFileHandlers:
         decimal = _one_of("decimal", query.get("decimal", "."), DECIMALS)
         clock = self._environment.clock
         await require_catalogue_permission(self._calls, clock, request)
-        shop = _StaffShop(self._calls, clock, request)
+        shop = StaffShop(self._calls, clock, request)
         export = CsvExport((await shop.currency()).decimals, separator, decimal)
 
         def format_page(response: bytes) -> tuple[bytes, str | None]:
@@ -220,7 +225,7 @@ class _ImportStatus:
             self._request.write(line + b"\n")
 
 
-class _StaffShop:
+class StaffShop:
     """Calls the shop with the session of a request whose permission has been checked.
 
     Implements :class:`~cartnet.shop.catalogue.spreadsheets.importer.Shop`.

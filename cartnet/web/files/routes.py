@@ -16,6 +16,7 @@ from cartnet.shop.catalogue.spreadsheets.writer import DECIMALS, SEPARATORS
 from cartnet.shop.pictures.library import Uploaded
 from cartnet.shop.pictures.names import TYPES
 from cartnet.web.files import upload_limits as uploads
+from cartnet.web.files.sample import SAMPLE, SampleStatus
 
 _FLAG: Final = {"type": "boolean", "default": False}
 _WORKBOOK: Final = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
@@ -23,7 +24,7 @@ _WORKBOOK: Final = "application/vnd.openxmlformats-officedocument.spreadsheetml.
 
 @dataclass(frozen=True)
 class FileRoute:
-    """One staff-only route that accepts or returns a file.
+    """One staff-only route that accepts or returns a file, or handles the sample.
 
     :ivar response_type: the response struct, or None for a CSV file.
     :ivar content_types: the accepted media types of the body. Empty if there is no
@@ -116,5 +117,13 @@ FILE_ROUTES: Final = (
         201,
         content_types=tuple(TYPES.values()),
         size=f"at most {UPLOADED_PICTURE_BYTES_MAX} bytes",
+    ),
+    *(
+        FileRoute(method, SAMPLE, f"{verb}_sample", summary, SampleStatus)
+        for method, verb, summary in (
+            ("get", "count", "Count the sample catalogue's items in the shop"),
+            ("post", "load", "Add the sample catalogue's missing items"),
+            ("delete", "remove", "Remove the sample catalogue's items"),
+        )
     ),
 )

@@ -27,6 +27,7 @@ from cartnet.web.files import upload_limits as uploads
 from cartnet.web.files.catalogue import CatalogueFileHandlers
 from cartnet.web.files.order_export import OrderExport
 from cartnet.web.files.pictures import PictureHandlers
+from cartnet.web.files.sample import SAMPLE, SampleHandlers
 from cartnet.web.http.cookies import Cookie, cookie_name, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of
 from cartnet.web.http.openapi import document
@@ -140,6 +141,10 @@ class HttpApp:
             self._pictures = handlers = PictureHandlers(calls, environment, pictures)
             self._add_route("POST", uploads.PICTURES, handlers.upload)
             self._add_route("GET", "/pictures/{name}", handlers.download)
+            sample = SampleHandlers(calls, environment, catalogue, pictures)
+            self._add_route("GET", SAMPLE, sample.count)
+            self._add_route("POST", SAMPLE, sample.load)
+            self._add_route("DELETE", SAMPLE, sample.remove)
         self._add_route("GET", f"{PREFIX}/openapi.json", self._openapi_document)
         self._add_route("POST", STRIPE_WEBHOOK, self._stripe_webhook)
         storefront = Storefront(calls, Templates(pages), settings, environment.clock)

@@ -142,7 +142,7 @@ def document(*, secure: bool) -> dict[str, Any]:
         paths.setdefault(f"{PREFIX}{route.path}", {})[route.method.lower()] = operation
     paths[f"{PREFIX}/orders.csv"] = {"get": _order_export_operation()}
     for each in FILE_ROUTES:
-        paths[each.path] = {each.method: _file_operation(each)}
+        paths.setdefault(each.path, {})[each.method] = _file_operation(each)
     paths[f"{PREFIX}/openapi.json"] = {"get": _openapi_operation()}
     for body in bodies:
         schemas.pop(body.__name__, None)
@@ -248,7 +248,7 @@ def _order_export_operation() -> dict[str, Any]:
 def _file_operation(route: FileRoute) -> dict[str, Any]:
     """Describe a route that accepts or returns a file."""
     codes: set[Code] = {*_COMMON_ERRORS, "unauthenticated"}
-    if route.content_types:
+    if route.response_type:
         codes |= {"too_large", "not_found", "conflict"}
     by_status: dict[int, list[str]] = {}
     for code in sorted(codes):

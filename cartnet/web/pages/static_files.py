@@ -109,6 +109,7 @@ class StaticFiles:
             if path.is_file()
             and not path.name.startswith(".")
             and not path.is_relative_to(self.templates)
+            and not path.is_relative_to(folder / "sample")
             and path.suffix not in (".po", ".pot")
         }
         pages = [name for name in found if name.endswith(".html")]

@@ -271,7 +271,7 @@ export class ImportPage {
           : h(
               "p",
               { class: "hint" },
-              "The sample products A, B and C will be removed automatically.",
+              "The demo products A, B and C will be removed automatically.",
             )),
     );
   }

@@ -17,7 +17,7 @@ import { loginView, logOut, noAccessView } from "./login.js";
 import { Model, usesPostgres } from "./model.js";
 import { Navigation } from "./navigation.js";
 import { PackingSlips } from "./packing_slips.js";
-import { SAMPLE_IDS } from "./samples.js";
+import { DEMO_IDS } from "./demo_items.js";
 import { SetupChecklist } from "./setup.js";
 import { Shop } from "./shop.js";
 import { Views } from "./views.js";
@@ -156,7 +156,7 @@ class OperatorPage {
     const stops = [
       socket.watch(
         "watch_items",
-        () => ({ ids: SAMPLE_IDS, ...all }),
+        () => ({ ids: DEMO_IDS, ...all }),
         (event) => model.applyInventory(event),
         undefined,
         { ignoreState: true },

@@ -1,7 +1,7 @@
 // The page's data: the inventory's status, the latest cluster report, the timeline and 15 minutes
 // of metrics.
 
-import { isSample } from "./samples.js";
+import { isDemoItem } from "./demo_items.js";
 
 export const HISTORY_SECONDS = 15 * 60;
 const TIMELINE_MAX = 2000;
@@ -35,7 +35,7 @@ export class TimeSeries {
 export class Model {
   report = null;
   timeline = [];
-  sampleItems = new Map();
+  demoItems = new Map();
   inventory = { revision: null, stale: false, received: false, currentAt: null };
   #stockAt = 0;
   samples = new Map();
@@ -80,12 +80,12 @@ export class Model {
     this.#schedule();
   }
 
-  /** Apply an event of the watch on the sample items, which also reports the inventory's status. */
+  /** Apply an event of the watch on the demo items, which also reports the inventory's status. */
   applyInventory(event) {
-    for (const id of event.removed ?? []) this.sampleItems.delete(id);
+    for (const id of event.removed ?? []) this.demoItems.delete(id);
     for (const item of event.items) {
-      if (isSample(item)) this.sampleItems.set(item.id, item);
-      else this.sampleItems.delete(item.id);
+      if (isDemoItem(item)) this.demoItems.set(item.id, item);
+      else this.demoItems.delete(item.id);
     }
     const stale = Boolean(event.stale);
     this.inventory = {
@@ -104,8 +104,8 @@ export class Model {
   }
 
   /** Return whether a shop with this stock summary has no products of its own yet. */
-  hasOnlySamples(summary) {
-    return this.inventory.received && summary.items === this.sampleItems.size;
+  hasOnlyDemoItems(summary) {
+    return this.inventory.received && summary.items === this.demoItems.size;
   }
 
   /** The server's current Unix time, or null before the first report. */

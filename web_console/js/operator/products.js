@@ -15,6 +15,7 @@ import { usesPostgres } from "./model.js";
 import { Poller } from "./poller.js";
 import { ProductFilters } from "./product_filters.js";
 import { ProductTable } from "./product_table.js";
+import { SampleCatalogue } from "./sample_catalogue.js";
 
 /**
  * The Products view. It repeats its query to learn which items are on the page, and its table
@@ -36,6 +37,7 @@ export class Products {
     this.notice = h("div", { class: "notice warn", role: "status", hidden: true });
     this.problem = h("div", { role: "alert" });
     this.loadProblem = h("div", { role: "alert" });
+    this.sample = new SampleCatalogue();
     this.welcome = importInvitation();
     this.filters = new ProductFilters(shop, () => this.#showPage([]));
     this.emptyMessage = h("p", {}, "Loading products …");
@@ -56,6 +58,7 @@ export class Products {
       this.notice,
       this.problem,
       this.loadProblem,
+      this.sample.element,
       this.welcome,
       h("div", { class: "card list" }, this.filters.element, this.table.element, this.emptyState),
       this.#footer(),
@@ -90,7 +93,7 @@ export class Products {
       h(
         "button",
         { type: "button", class: "link-button small", onclick: () => this.#reset() },
-        "Reset to sample products …",
+        "Reset to demo products …",
       ),
     );
   }
@@ -113,7 +116,9 @@ export class Products {
     const { inventory, report } = this.model;
     const group = report?.groups.find(({ kind }) => kind === "inventory");
     this.#drawStale(Boolean(report && (inventory.stale || (group && !group.leader))));
-    if (this.#summary) this.welcome.hidden = !this.model.hasOnlySamples(this.#summary);
+    if (!this.#summary) return;
+    this.welcome.hidden = !this.model.hasOnlyDemoItems(this.#summary);
+    this.sample.update(this.model, this.#summary);
   }
 
   #showPage(cursors) {
@@ -191,7 +196,7 @@ export class Products {
     const confirmed = await confirmDialog({
       title: "Reset the inventory?",
       text:
-        "The sample products A, B and C will be restored with 100 units each, " +
+        "The demo products A, B and C will be restored with 100 units each, " +
         `at ${formatMoney(100)}, ${formatMoney(250)} and ${formatMoney(999)}. All other ` +
         "products will be removed.",
       confirmLabel: "Reset",
@@ -224,7 +229,7 @@ function importInvitation() {
         "p",
         { class: "muted" },
         "Drop a spreadsheet or an export from another shop here. You can preview the changes " +
-          "before you import. The import replaces the sample products A, B and C.",
+          "before you import. The import replaces the demo products A, B and C.",
       ),
     ],
   });

@@ -7,6 +7,7 @@ import { plural } from "../lib/format.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { icon } from "./icons.js";
 import { getStockSummary } from "./item_api.js";
+import { SampleCatalogue } from "./sample_catalogue.js";
 
 /** The steps on the Settings page, by section, each as `[title, explanation, isDone(settings)]`. */
 const SETTINGS_STEPS = {
@@ -56,6 +57,8 @@ owner = you@example`;
 
 /** The setup guide, which updates itself. */
 export class SetupChecklist {
+  #sample = new SampleCatalogue();
+  #guide = h("div", {});
   #settings = null;
   #hasMail = false;
   #summary = null;
@@ -66,7 +69,7 @@ export class SetupChecklist {
 
   constructor(model, shop) {
     this.model = model;
-    this.element = h("div", {});
+    this.element = h("div", {}, this.#sample.element, this.#guide);
     model.subscribe(() => this.#draw());
     shop.subscribe(() => this.#load());
     this.#load();
@@ -106,6 +109,7 @@ export class SetupChecklist {
     if (this.#isDismissed || this.#isComplete || !this.model.inventory.received) return;
     this.#loadSummary();
     if (this.#settings === null || this.#summary === null) return;
+    this.#sample.update(this.model, this.#summary);
     const links = [
       productsStep(this.model, this.#summary),
       ...Object.entries(SETTINGS_STEPS).map(
@@ -119,7 +123,8 @@ export class SetupChecklist {
     const steps = links.map(([href, ...texts]) => h("a", { href }, label(...texts), icon("arrow")));
     if (!this.#hasMail) steps.push(mailStep());
     this.#isComplete = steps.length === 0;
-    setChildren(this.element, !this.#isComplete && this.#card(steps));
+    if (this.#isComplete) this.element.replaceChildren();
+    else setChildren(this.#guide, this.#card(steps));
   }
 
   #card(steps) {
@@ -159,12 +164,12 @@ export class SetupChecklist {
 
 /** Return the step for products as `[href, title, explanation]`, or null if it is done. */
 function productsStep(model, summary) {
-  if (model.hasOnlySamples(summary))
-    return ["#import", "Import your products", "They replace the samples."];
-  const onSale = [...model.sampleItems.values()].filter(({ hidden }) => !hidden);
+  if (model.hasOnlyDemoItems(summary))
+    return ["#import", "Import your products", "They replace the demo products."];
+  const onSale = [...model.demoItems.values()].filter(({ hidden }) => !hidden);
   if (onSale.length === 0) return null;
   const names = onSale.map(({ name }) => name).join(", ");
-  return ["#items", "Remove the sample products", `Customers can still buy ${names}.`];
+  return ["#items", "Remove the demo products", `Customers can still buy ${names}.`];
 }
 
 function label(title, explanation) {

@@ -1,0 +1,58 @@
+"""``cartnet sample``: asks the web server to load or remove the sample catalogue."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.base.escapes import one_line
+from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.endpoint_strings import parse_endpoint
+from cartnet.tools.http_client import ConsoleSession
+from cartnet.web.files.sample import SAMPLE, SampleStatus
+
+if TYPE_CHECKING:
+    from cartnet.config.configuration import Configuration
+
+_RESPONSE_SECONDS: Final = 120.0
+
+
+def console_url(configuration: Configuration) -> str:
+    """Return the URL of the web server that is configured for this machine."""
+    listen = configuration.console_listen
+    endpoint = parse_endpoint(listen) if listen else None
+    if endpoint is None or not endpoint.port:
+        raise ToolError(
+            "[console] listen names no port; name the web server with --url"
+        )
+    return endpoint.local_url(endpoint.port)
+
+
+async def run(reactor: Any, url: str, password: str, remove: bool) -> str:
+    """Load or remove the sample catalogue, and return a line that says what changed.
+
+    :raises ToolError: if that fails.
+    """
+    console = ConsoleSession(reactor, url, _RESPONSE_SECONDS)
+    try:
+        await console.call("login", {"username": "operator", "password": password})
+        response = await console.request("DELETE" if remove else "POST", SAMPLE)
+    except ApiError as error:
+        raise ToolError(one_line(error.message)) from None
+    except OSError as error:
+        raise ToolError(
+            f"no answer from the console at {console.url}: {error}; is it running?"
+        ) from None
+    finally:
+        await console.close()
+    status = msgspec.convert(response, SampleStatus)
+    count = status.removed if remove else status.added
+    items = f"{count} sample item{'' if count == 1 else 's'}"
+    if remove:
+        return f"removed {items}"
+    if not count:
+        return "the sample catalogue is already loaded"
+    replaced = ", which replace the demo items A, B and C" if status.removed else ""
+    return f"added {items}{replaced}; the shop is at {console.url}/"

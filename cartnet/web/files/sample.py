@@ -1,0 +1,127 @@
+"""``/api/v1/catalogue/sample``: loads and removes the sample catalogue."""
+
+from __future__ import annotations
+
+from io import BytesIO
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.base.i18n import use_language
+from cartnet.base.resources import resource
+from cartnet.shop.api.responses import ShopInfo
+from cartnet.shop.catalogue.results import DescribedItems, Item, SelectedItems
+from cartnet.shop.catalogue.spreadsheets.writer import CsvExport
+from cartnet.shop.pictures.names import is_intact
+from cartnet.web.files.catalogue import StaffShop, require_catalogue_permission
+from cartnet.web.files.sample_items import sample_items
+from cartnet.web.http.requests import reject_cross_origin
+from cartnet.web.http.responses import respond
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from cartnet.base.environment import Environment
+    from cartnet.shop.pictures.library import PictureLibrary
+    from cartnet.web.files.catalogue import CatalogueFileHandlers
+    from cartnet.web.http.channel import HttpRequest
+    from cartnet.web.http.requests import CallDispatcher
+
+SAMPLE: Final = "/api/v1/catalogue/sample"
+
+
+class SampleStatus(msgspec.Struct, frozen=True):
+    """The number of sample items in the shop, and the changes that a request made.
+
+    :ivar removed: After loading, this counts the demo items A, B and C.
+    """
+
+    items: int
+    added: int = 0
+    removed: int = 0
+
+
+class SampleHandlers:
+    """The HTTP handlers for the sample catalogue. Only staff may use them.
+
+    An item counts as a sample while it has a sample's id and picture. Any other item is
+    the owner's, and is left alone.
+    """
+
+    def __init__(
+        self,
+        calls: CallDispatcher,
+        environment: Environment,
+        catalogue: CatalogueFileHandlers,
+        pictures: PictureLibrary,
+    ) -> None:
+        self._calls = calls
+        self._environment = environment
+        self._catalogue = catalogue
+        self._pictures = pictures
+
+    async def count(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+        """Respond with the number of sample items in the shop."""
+        *_found, samples = await self._look_up(request)
+        return respond(request, msgspec.json.encode(SampleStatus(len(samples))))
+
+    async def load(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+        """Import the sample items whose ids are free, in the shop's language."""
+        shop, taken, samples = await self._look_up(request)
+        info = msgspec.json.decode(await shop.call("get_shop", {}), type=ShopInfo)
+        with use_language(info.language):
+            missing = [item for item in sample_items() if item.id not in taken]
+        added = removed = 0
+        if missing:
+            items = []
+            for item in missing:
+                uploaded = await self._pictures.add(await self._read_picture(item))
+                items.append(msgspec.structs.replace(item, picture=uploaded.picture))
+            file = CsvExport(info.decimals).format(DescribedItems(tuple(items), None))
+            report = await self._catalogue.import_own_file(request, BytesIO(file))
+            added, removed = report.added, report.removed
+        status = SampleStatus(len(samples) + added, added, removed)
+        return respond(request, msgspec.json.encode(status))
+
+    async def remove(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+        """Remove the sample items."""
+        shop, _taken, samples = await self._look_up(request)
+        for item in samples:
+            try:
+                await shop.call("remove_item", {"item": item})
+            except ApiError as error:
+                if error.code != "not_found":  # A retry finds the item gone.
+                    raise
+        status = SampleStatus(0, removed=len(samples))
+        return respond(request, msgspec.json.encode(status))
+
+    async def _look_up(
+        self, request: HttpRequest
+    ) -> tuple[StaffShop, set[str], list[str]]:
+        """Check the user's permission, and find the sample's ids in the shop.
+
+        :return: the shop, the ids that are in use, and those used by sample items.
+        """
+        reject_cross_origin(request)
+        clock = self._environment.clock
+        await require_catalogue_permission(self._calls, clock, request)
+        shop = StaffShop(self._calls, clock, request)
+        originals = {item.id: item for item in sample_items()}
+        response = await shop.call("get_items", {"ids": list(originals), "all": True})
+        found = msgspec.json.decode(response, type=SelectedItems)
+        if found.stale:
+            raise ApiError("unavailable", "the inventory has no leader; try again")
+        samples = [
+            item.id
+            for item in found.items
+            if is_intact(
+                item.picture or "", await self._read_picture(originals[item.id])
+            )
+        ]
+        return shop, {item.id for item in found.items}, samples
+
+    async def _read_picture(self, item: Item) -> bytes:
+        path = resource("web_console") / f"sample/{item.picture}"
+        data: bytes = await self._environment.in_thread(path.read_bytes)
+        return data
