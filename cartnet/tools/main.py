@@ -301,7 +301,8 @@ def _parser() -> argparse.ArgumentParser:
         parents=[common, data, console],
         help="load a sample catalogue with pictures",
         description="Load a sample catalogue through the shop's web server. Your own "
-        "products stay as they are. In a new shop, it replaces the demo items A, B and C.",
+        "products stay as they are. In a new shop, it replaces the demo items "
+        "A, B and C.",
     )
     tool.add_argument(
         "--remove", action="store_true", help="remove the sample catalogue instead"

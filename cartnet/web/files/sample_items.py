@@ -40,7 +40,8 @@ def sample_items() -> Iterator[DescribedItem]:
 
     name = _("Stoneware mug")
     text = _(
-        "A speckled glaze above a foot of bare clay. Holds 350 ml and is dishwasher safe."
+        "A speckled glaze above a foot of bare clay. Holds 350 ml and is dishwasher"
+        " safe."
     )
     for key, stock in (("sage", 48), ("clay", 35), ("ink", 22)):
         yield item(
@@ -56,7 +57,8 @@ def sample_items() -> Iterator[DescribedItem]:
 
     name = _("Cast iron casserole")
     text = _(
-        "Enamelled cast iron for stews and bread. Holds 4 litres and works on every hob."
+        "Enamelled cast iron for stews and bread. Holds 4 litres and works on every"
+        " hob."
     )
     for key, stock in (("clay", 14), ("ink", 9)):
         yield item(

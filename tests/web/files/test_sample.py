@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.resources import resource
@@ -58,6 +59,7 @@ class SampleTests(SynchronousTestCase):
         )
         self.assertEqual(self.api("GET")["items"], COUNT)
 
+    @pytest.mark.full
     def test_owners_items_are_left_alone(self) -> None:
         """Neither loading, repeating nor removing touches what the owner has made."""
         self.api("PUT", "/inventory/sample-jug", name="My jug", price=5, stock=1)

@@ -14,6 +14,7 @@ from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.files.routes import FILE_ROUTES
 from cartnet.web.http.openapi import document
 from cartnet.web.http.routes import PREFIX, ROUTES
+from tests.shop.pictures.replicas import PictureGroup
 from tests.web.http_harness import PASSWORD, ConsoleHarness, asset_folder
 
 SAMPLES = {
@@ -79,7 +80,11 @@ class DocumentTests(SynchronousTestCase):
     """The contents of the OpenAPI document."""
 
     def setUp(self) -> None:
-        self.console = ConsoleHarness(asset_folder(Path(self.mktemp())))
+        library = PictureGroup(Path(self.mktemp())).library
+        self.addCleanup(library.stop)
+        self.console = ConsoleHarness(
+            asset_folder(Path(self.mktemp())), pictures=library
+        )
         self.addCleanup(self.console.stop)
         self.document: Any = self.console.api("GET", "/openapi.json").json
         self.operations = {

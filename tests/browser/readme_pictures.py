@@ -1,0 +1,94 @@
+"""Retakes the pictures in ``docs/images``, on a cluster of its own."""
+
+from __future__ import annotations
+
+import tempfile
+from io import BytesIO
+from pathlib import Path
+
+from PIL import Image, ImageDraw
+from playwright.sync_api import Page, sync_playwright
+
+from tests.artwork import scenes
+from tests.artwork.studio import photograph
+from tests.browser.browsers import Browsers, ShopHelper
+from tests.browser.conftest import launch
+from tests.browser.operator_page import log_in_operator, run_command, wait_until_loaded
+from tests.system.clusters import temporary_cluster
+
+FOLDER = Path(__file__).parents[2] / "docs" / "images"
+
+
+def _logo() -> Image.Image:
+    """Draw a bowl under a sun."""
+    logo = Image.new("RGBA", (640, 640))
+    pen = ImageDraw.Draw(logo)
+    pen.pieslice((20, 10, 620, 610), 0, 180, scenes.CLAY)
+    pen.ellipse((200, 30, 440, 270), scenes.OCHRE)
+    return logo.reduce(4)
+
+
+def _set_up_shop(page: Page, shop: ShopHelper) -> None:
+    def upload(picture: Image.Image) -> str:
+        picture.save(file := BytesIO(), "WEBP", quality=92)
+        response = page.request.post("/api/v1/pictures", data=file.getvalue())
+        return response.json()["picture"]
+
+    home = photograph(scenes.shelf(), scenes.SAND, 12, 610, (1700, 720))
+    settings = {
+        "expected_version": 0,
+        "name": "Alder & Clay",
+        "currency": "EUR",
+        "accent": scenes.FOREST,
+        "headline": "Good things for every day",
+        "logo": upload(_logo()),
+        "home_picture": upload(home),
+    }
+    shop.operator.call("change_settings", settings)
+    assert page.request.post("/api/v1/catalogue/sample").ok
+
+
+def _save(page: Page, name: str) -> None:
+    """Save the page in both themes."""
+    page.mouse.move(0, 0)
+    for theme, suffix in (("light", ""), ("dark", "-dark")):
+        page.emulate_media(color_scheme=theme)
+        picture = Image.open(BytesIO(page.screenshot()))
+        picture.save(FOLDER / f"{name}{suffix}.webp", quality=88, method=6)
+
+
+def main() -> None:
+    with (
+        tempfile.TemporaryDirectory() as temporary,
+        temporary_cluster(Path(temporary) / "cluster", console=True) as cluster,
+        sync_playwright() as playwright,
+    ):
+        cluster.start_all()
+        cluster.wait_until_upgraded()
+        browsers = Browsers(
+            launch(playwright), f"http://127.0.0.1:{cluster.console_port}"
+        )
+        page = browsers.page(height=900)
+        with cluster.operator() as operator:
+            shop = ShopHelper(cluster, operator)
+            log_in_operator(page, shop)
+            _set_up_shop(page, shop)
+
+        shopper = browsers.page(height=1060)
+        shopper.goto("/", wait_until="networkidle")
+        _save(shopper, "shop")
+        shopper.close()
+
+        page.goto("/operator#overview")
+        wait_until_loaded(page)
+        run_command(page, "Kill", "s1r0")
+        page.locator(
+            '.node[aria-label*="leader of s1"]:not([data-replica=s1r0])'
+        ).wait_for()
+        page.locator(".toast").wait_for(state="hidden")
+        _save(page, "cluster")
+        browsers.close()
+
+
+if __name__ == "__main__":
+    main()
