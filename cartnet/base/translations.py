@@ -29,12 +29,14 @@ class Catalogue(NamedTuple):
     :ivar plural_rule: the C expression that chooses a form for the count ``n``.
     :ivar plural: that rule as a function.
     :ivar problems: a sentence on each translation that was left out as unusable.
+    :ivar server_only: the messages that no script uses, going by the file's comments.
     """
 
     messages: dict[str, tuple[str, ...]]
     plural_rule: str = "n != 1"
     plural: Callable[[int], int] = lambda n: int(n != 1)
     problems: tuple[str, ...] = ()
+    server_only: frozenset[str] = frozenset()
 
 
 def install_translations(folder: Path | None) -> list[str]:
@@ -92,7 +94,7 @@ def read_catalogue(path: Path) -> Catalogue:
             raise ValueError("the plural rule chooses a form beyond nplurals")
     except Exception as error:  # Babel raises many types for a malformed file.
         return Catalogue({}, problems=(f"{path} is ignored: {error}",))
-    messages, problems = {}, []
+    messages, problems, server_only = {}, [], set()
     for message in po:
         sources, forms = _as_tuple(message.id), _as_tuple(message.string or "")
         if not message.id or message.fuzzy or not all(forms):
@@ -102,7 +104,12 @@ def read_catalogue(path: Path) -> Catalogue:
         else:
             context = message.context + CONTEXT_SEPARATOR if message.context else ""
             messages[context + sources[0]] = forms
-    return Catalogue(messages, po.plural_expr, plural, tuple(problems))
+            files = [name for name, _line in message.locations]
+            if files and not any(name.endswith(".js") for name in files):
+                server_only.add(context + sources[0])
+    return Catalogue(
+        messages, po.plural_expr, plural, tuple(problems), frozenset(server_only)
+    )
 
 
 def _placeholder_problem(sources: Sequence[str], forms: Sequence[str]) -> str | None:

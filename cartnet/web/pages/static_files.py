@@ -159,7 +159,8 @@ class StaticFiles:
 def _catalogue_module(tag: str) -> StaticFile:
     """Return a language's translations as the module that ``js/lib/i18n.js`` loads."""
     catalogue = catalogue_for(tag)
-    messages = json.dumps(list(catalogue.messages.items()), ensure_ascii=False)
+    used = [m for m in catalogue.messages.items() if m[0] not in catalogue.server_only]
+    messages = json.dumps(used, ensure_ascii=False, separators=(",", ":"))
     source = (
         f"export const messages = new Map({messages});\n"
         f"export const plural = (n) => Number({catalogue.plural_rule});\n"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -44,3 +45,10 @@ class LanguageTests(PagesTestCase):
             },
             json.loads(self.get("/api/v1/languages"))["languages"],
         )
+
+    def test_scripts_download_only_their_own_texts(self) -> None:
+        self.choose("de")
+        [url] = re.findall(r'modulepreload" href="(.*/de.js)"', self.get("/").decode())
+
+        self.assertIn(b"Zur Kasse", self.get(url))
+        self.assertNotIn(b"Sendungsnummer", self.get(url))
