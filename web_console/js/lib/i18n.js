@@ -60,6 +60,8 @@ export function interpolate(message, values) {
 export function interpolateNodes(message, values) {
   return message
     .split(/%\((\w+)\)s/)
-    .map((part, index) => (index % 2 ? (values[part] ?? `%(${part})s`) : part.replaceAll("%%", "%")))
+    .map((part, index) =>
+      index % 2 ? (values[part] ?? `%(${part})s`) : part.replaceAll("%%", "%"),
+    )
     .filter((part) => part !== "");
 }

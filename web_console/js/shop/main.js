@@ -265,7 +265,7 @@ function focusView() {
   else current.element.querySelector("h1")?.focus({ preventScroll: true });
 }
 
-/** Reload the page if the shop's currency settings have changed, unless that would lose input. */
+/** Reload the page if the shop's currency or language has changed, unless that would lose input. */
 function reloadIfOutdated() {
   // The search filters are in the URL, so they survive a reload.
   const fields = [
