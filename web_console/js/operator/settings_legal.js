@@ -129,7 +129,13 @@ class PageRow extends FieldGroup {
       hint: "In Markdown: # Heading, **bold**, - list item, [link](https://example.com).",
       check: (markdown) => this.#checkText(markdown),
     });
-    text.element.append(h("div", {}, button("Preview", () => this.#preview(), "small")));
+    text.element.append(
+      h(
+        "div",
+        {},
+        button("Preview", () => this.#preview(), "small"),
+      ),
+    );
     const content = h("div", { class: "stack" }, fieldRow(name, link, address), text.element);
     super([name, link, address, text], h("div", { class: "removable" }, content, removeButton));
     Object.assign(this, { list, title: name, link, address, text });
