@@ -59,6 +59,8 @@ class ShardControl(Protocol):
 
     async def change(self, verb: str, name: str, /) -> ShardSummary: ...
 
+    async def wait_until_open(self, name: str, /) -> ShardSummary: ...
+
 
 class ClusterControl(Protocol):
     """The cluster operations that admin commands need.
