@@ -259,11 +259,11 @@ def watering_can():
 def shelf():
     """Arrange several products for a home page's picture."""
     return [
-        *place(snake_plant(), -560, 90, scale=0.85),
-        *place(teapot(), -240, -90, scale=0.6),
-        *place(vase(), 70, 130, scale=0.85),
-        *place(mug(SAGE), 190, -190, scale=0.36),
-        *place(lamp(), 520, 60, scale=0.85),
+        *place(snake_plant(), -500, 90, scale=0.85),
+        *place(teapot(), -220, -110, scale=0.6),
+        *place(vase(), 50, 130, scale=0.85),
+        *place(mug(SAGE), 190, -210, scale=0.36),
+        *place(lamp(), 470, 60, scale=0.85),
     ]
 
 

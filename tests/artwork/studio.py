@@ -193,7 +193,7 @@ def _backdrop(
     image = image.resize(size, Image.BICUBIC)
     shade = Image.new("RGB", size, tuple(int(each**2 / 255 * 0.3) for each in base))
     # Each layer is (lowest point, highest point, slant, blur, opacity).
-    cast = [(0, 60, 1, 5, 0.36), (40, 200, 1, 11, 0.32), (160, 999, 1, 22, 0.28)]
+    cast = [(0, 60, 1, 5, 0.3), (40, 200, 1, 11, 0.3), (160, 999, 1, 22, 0.3)]
     contact = [(0, 330, 0, 34, 0.2), (0, 50, 0, 12, 0.35), (0, 9, 0, 3, 0.7)]
     for layers, combine in ((cast, ImageChops.lighter), (contact, ImageChops.screen)):
         mask = Image.new("L", size)
@@ -258,18 +258,18 @@ def photograph(
                 colours = _shade(each.material, each.original[i][j], normal, eye, floor)
                 cells.append((z * up - y * level, corners, colours, is_lit))
 
-    # Everything is painted at twice the size, which smooths the edges.
-    double = 2 * size[0], 2 * size[1]
-    dark, lit = Image.new("RGBA", double), Image.new("RGBA", double)
-    extra = Image.new("RGB", double, (255, 0, 0))
+    # Everything is painted at four times the size, which smooths the edges.
+    large = 4 * size[0], 4 * size[1]
+    dark, lit = Image.new("RGBA", large), Image.new("RGBA", large)
+    extra = Image.new("RGB", large, (255, 0, 0))
     pens = [ImageDraw.Draw(each) for each in (dark, lit, extra)]
     for depth, corners, colours, is_lit in sorted(cells, key=lambda cell: cell[0]):
-        outline = [(2 * x, 2 * y) for x, y in corners]
+        outline = [(4 * x, 4 * y) for x, y in corners]
         fills = (*colours, (255 * is_lit, int(110 + depth / 3), 0))
         for pen, fill in zip(pens, fills, strict=True):
             pen.polygon(outline, fill)
-    light, depths, _ = extra.reduce(2).split()
-    objects = Image.composite(lit.reduce(2), dark.reduce(2), _blur(light, 6))
+    light, depths, _ = extra.reduce(4).split()
+    objects = Image.composite(lit.reduce(4), dark.reduce(4), _blur(light, 6))
     outlines = objects.getchannel("A")
     # Darken whatever lies deeper than its surroundings.
     hollows = ImageChops.subtract(_blur(depths, 12), depths)

@@ -34,7 +34,7 @@ def _set_up_shop(page: Page, shop: ShopHelper) -> None:
         response = page.request.post("/api/v1/pictures", data=file.getvalue())
         return response.json()["picture"]
 
-    home = photograph(scenes.shelf(), scenes.SAND, 12, 610, (1700, 720))
+    home = photograph(scenes.shelf(), scenes.SAND, 12, 660, (1500, 800))
     settings = {
         "expected_version": 0,
         "name": "Alder & Clay",
@@ -68,25 +68,27 @@ def main() -> None:
         browsers = Browsers(
             launch(playwright), f"http://127.0.0.1:{cluster.console_port}"
         )
-        page = browsers.page(height=900)
+        page = browsers.page(height=1290)
         with cluster.operator() as operator:
             shop = ShopHelper(cluster, operator)
             log_in_operator(page, shop)
             _set_up_shop(page, shop)
 
-        shopper = browsers.page(height=1060)
+        shopper = browsers.page(height=1104)
         shopper.goto("/", wait_until="networkidle")
         _save(shopper, "shop")
         shopper.close()
 
         page.goto("/operator#overview")
         wait_until_loaded(page)
-        run_command(page, "Kill", "s1r0")
-        page.locator(
-            '.node[aria-label*="leader of s1"]:not([data-replica=s1r0])'
-        ).wait_for()
-        page.locator(".toast").wait_for(state="hidden")
-        _save(page, "cluster")
+        with cluster.crowd(8) as crowd:
+            crowd.wait_for_progress()
+            run_command(page, "Kill", "s1r0")
+            page.locator(
+                '.node[aria-label*="leader of s1"]:not([data-replica=s1r0])'
+            ).wait_for()
+            page.locator(".toast").wait_for(state="hidden")
+            _save(page, "cluster")
         browsers.close()
 
 
