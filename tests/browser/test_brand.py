@@ -51,11 +51,11 @@ def test_brand(browsers: Browsers, shop: ShopHelper) -> None:
     fill(page, {"Accent colour": "FC0", "Headline": "Hello", "Footer text": "Open"})
     for button in page.locator(".brand-preview .primary").all():
         expect(button).to_have_css("background-color", YELLOW)
-    field(page, "Shop language").select_option(label="English")
-    field(page, "Formats").select_option("en-IE")
+    field(page, "Shop language").select_option(label="German")
+    field(page, "Formats").select_option("de-CH")
     assert violations(page) == []
     save(page)
-    assert (saved(shop)["accent"], saved(shop)["language"]) == ("#ffcc00", "en-IE")
+    assert (saved(shop)["accent"], saved(shop)["language"]) == ("#ffcc00", "de-CH")
     change_settings(shop, {"name": "Lumen"})
 
     for theme in ("light", "dark"):
@@ -69,5 +69,5 @@ def test_brand(browsers: Browsers, shop: ShopHelper) -> None:
     search = visitor.get_by_role("searchbox")
     before = search.bounding_box()
     search.fill("nothing")
-    expect(visitor.get_by_text("No products found")).to_be_visible()
+    expect(visitor.locator("#results .empty")).to_be_visible()
     assert search.bounding_box() == before
