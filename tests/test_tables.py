@@ -58,14 +58,14 @@ def shape(form: Any) -> str:
         for kind, word in EXPLAINED.items():
             if issubclass(form, kind):
                 return word
-        return "{" + ", ".join(form.__struct_fields__) + "}"
+        return "{" + ", ".join(form.__struct_encode_fields__) + "}"
     inner = next(filter(None, map(shape, get_args(form))), "")
     return f"[{inner}]" if inner and get_origin(form) in (list, tuple) else inner
 
 
 def named(field: FieldInfo) -> str:
     inner = shape(field.type)
-    return f"`{field.name}: {inner}`" if inner else f"`{field.name}`"
+    return f"`{field.encode_name}: {inner}`" if inner else f"`{field.encode_name}`"
 
 
 def argument(field: FieldInfo) -> str:
