@@ -179,7 +179,7 @@ def test_data_download_and_account_deletion(
     shop.operator.call("mark_order", {"order": order, "delivery": "shipped"})
     dialog.get_by_role("button", name="Permanently delete account").click()
     expect(page.locator(".toast")).to_contain_text("Your account has been deleted")
-    expect(page.get_by_role("link", name="Log in")).to_be_visible()
+    expect(page.locator("#account-link")).to_have_accessible_name("Log in")
 
     credentials = {"username": user, "password": PASSWORD}
     response = page.context.request.post("/api/v1/session", data=credentials)

@@ -87,7 +87,7 @@ def test_checkout_validates_the_address(
     field = page.get_by_label("Email address")
     field.fill("a..b@example.org")
     page.locator("#confirm:not([aria-disabled])").click()
-    expect(page.locator("#contact")).to_contain_text("before the @ is not valid")
+    expect(page.locator("#contact")).to_contain_text("Enter a valid email address")
     before = len(smtp.received)
 
     field.clear()

@@ -4,7 +4,7 @@ import { api } from "../lib/api.js";
 import { h, KeyedList } from "../lib/dom.js";
 import { gettext } from "../lib/i18n.js";
 import { EMAIL_INPUT, normaliseEmail } from "../lib/input.js";
-import { emailError } from "./credentials.js";
+import { emailError, INVALID_EMAIL } from "./credentials.js";
 import { field, textOf } from "./field.js";
 
 const LINE_MAX = 200;
@@ -112,7 +112,8 @@ export function contactFields(draft) {
       if (!shown.includes(name)) return null;
       const { input, setError } = fields.get(name);
       const missing = textOf(input) === "" && FIELDS[name].missing;
-      setError(missing || gettext("The shop cannot accept this entry. Check it."));
+      const invalid = gettext("The shop cannot accept this entry. Check it.");
+      setError(missing || (name === "email" ? INVALID_EMAIL : invalid));
       return input;
     },
   };

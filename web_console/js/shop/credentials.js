@@ -13,9 +13,11 @@ const PASSWORD_MAX = 128;
 // only way to reach a guest, so a typo matters.
 const EMAIL = /^[^\s@<>,;:"()[\]\\]{1,64}@(?=[^.]+(\.[^.]+)+$)[^\s@<>,;:"()[\]\\]{1,189}$/;
 
+export const INVALID_EMAIL = gettext("Enter a valid email address, such as ann@example.org.");
+
 /** Return the validation error for an email address, or "" if it is valid. */
 export function emailError(text) {
-  return EMAIL.test(text) ? "" : gettext("Enter a valid email address, such as ann@example.org.");
+  return EMAIL.test(text) ? "" : INVALID_EMAIL;
 }
 
 /**
