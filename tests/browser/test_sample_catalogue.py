@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.browsers import Browsers, ShopHelper, violations
@@ -30,6 +31,7 @@ def test_one_click_loads_it(browsers: Browsers, shop: ShopHelper) -> None:
     assert [item["id"] for item in items] == ["mug"]
 
 
+@pytest.mark.engines("replicas", "postgresql")
 def test_command(shop: ShopHelper) -> None:
     for options, output in (
         ((), "added 20 sample items, which replace the demo items A, B and C;"),

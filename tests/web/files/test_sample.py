@@ -77,6 +77,16 @@ class SampleTests(SynchronousTestCase):
         self.assertEqual(self.api("DELETE")["removed"], COUNT - 1)
         self.assertEqual(self.items(), own)
 
+    @pytest.mark.full
+    def test_language_and_currency(self) -> None:
+        self.api(
+            "PATCH", "/settings", expected_version=0, language="de", currency="JPY"
+        )
+        self.api("POST")
+
+        teapot = self.items()["sample-teapot"]
+        self.assertEqual((teapot["name"], teapot["price"]), ("Teekanne", 5800))
+
     def test_only_staff_on_this_site(self) -> None:
         customer = {"Authorization": f"Bearer {self.console.token()}"}
         elsewhere = {"Authorization": self.bearer, "Origin": "https://other.example"}
