@@ -184,9 +184,9 @@ class ShardAdmin:
             if address != VACANT:
                 require_usable_address(self._plan.configuration, address)
         await self._call_directory("add_shard", name=name, addresses=addresses)
-        return await self.wait_until_open(name) if wait else self._find(name)
+        return await self._wait_until_open(name) if wait else self._find(name)
 
-    async def wait_until_open(self, name: str) -> ShardSummary:
+    async def _wait_until_open(self, name: str) -> ShardSummary:
         """Give a joining shard some time to open, and return it in any state."""
         deadline = self._clock.seconds() + OPENING_SECONDS_MAX
         while self._find(name).state == "joining" and self._clock.seconds() < deadline:
@@ -195,14 +195,15 @@ class ShardAdmin:
                 await self._call_directory("get_shard_map")
         return self._find(name)
 
-    async def change(self, verb: str, name: str) -> ShardSummary:
+    async def change(self, verb: str, name: str, *, wait: bool = True) -> ShardSummary:
         """Run ``close``, ``open`` or ``lose`` on a shard.
 
+        :param wait: whether to give a lost shard some time to open again.
         :raises ApiError: ``not_found``, or ``conflict`` if its state forbids that.
         """
         self._require_map()
         await self._call_directory(f"{verb}_shard", name=name)
-        return self._find(name)
+        return await self._wait_until_open(name) if wait else self._find(name)
 
     def _find(self, name: str) -> ShardSummary:
         for shard in self.known():

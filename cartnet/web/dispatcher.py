@@ -250,9 +250,8 @@ class ConsoleDispatcher:
 
     async def _control_shard(self, context: RequestContext) -> object:
         await self._authorize(context)
-        return await self._cluster.shards.change(
-            context.args.command, context.args.name
-        )
+        args = context.args
+        return await self._cluster.shards.change(args.command, args.name, wait=False)
 
     async def _get_history(self, context: RequestContext) -> object:
         await self._authorize(context)

@@ -102,3 +102,7 @@ def test_console_serves_without_a_lost_shard(tmp_path: Path) -> None:
         cluster.admin_command("start s2r0")
         cluster.wait_for_leader("s2")
         assert cluster.admin_command("open-shard s2") == "s2 is open\n"
+
+        url = f"http://127.0.0.1:{cluster.console_port}"
+        closed = cluster.tool("ctl", "--url", url, "close-shard", "s2")
+        assert closed.stdout == "s2 is closed\n", closed.stderr

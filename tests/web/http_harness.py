@@ -109,7 +109,7 @@ class FakeShards:
     async def add(self, name: str, addresses: Any, *, wait: bool) -> ShardSummary:
         return ShardSummary(name, "joining", addresses)
 
-    async def change(self, verb: str, name: str) -> ShardSummary:
+    async def change(self, verb: str, name: str, *, wait: bool) -> ShardSummary:
         return self.known()[0]
 
 

@@ -59,8 +59,6 @@ class ShardControl(Protocol):
 
     async def change(self, verb: str, name: str, /) -> ShardSummary: ...
 
-    async def wait_until_open(self, name: str, /) -> ShardSummary: ...
-
 
 class ClusterControl(Protocol):
     """The cluster operations that admin commands need.
@@ -147,8 +145,7 @@ class AdminCommandRunner:
                 return _shard_reply(shard, *_replica_count_warning(shard))
             case ["close-shard" | "open-shard" | "lose-shard" as command, name]:
                 verb = command.removesuffix("-shard")
-                await self._cluster.shards.change(verb, name)
-                return _shard_reply(await self._cluster.shards.wait_until_open(name))
+                return _shard_reply(await self._cluster.shards.change(verb, name))
             case ["status"]:
                 return await self._status(None)
             case ["status", what]:
