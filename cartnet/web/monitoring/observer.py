@@ -175,7 +175,7 @@ class ClusterObserver:
         if self._poll_timer is not None and self._poll_timer.active():
             self._poll_timer.cancel()
         seconds = OBSERVE_SECONDS if has_subscribers else OBSERVE_UNWATCHED_SECONDS
-        self._poll_timer = self._clock.callLater(seconds, self._poll)
+        self._poll_timer = self._clock.callLater(seconds, self._poll_soon)
         self._current_poll_waiters, self._next_poll_waiters = (
             self._next_poll_waiters,
             [],

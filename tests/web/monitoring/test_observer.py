@@ -257,6 +257,21 @@ class ObserverTests(SynchronousTestCase):
 
         self.assertEqual(self.states(self.successResultOf(pending))["lb0"], "alive")
 
+    def test_stall_during_a_poll(self) -> None:
+        """A report arrives even if the next poll is due before its own has ended."""
+        self.pass_time(OBSERVE_SECONDS)
+
+        async def stall(*_: object, **__: object) -> None:
+            self.clock.rightNow += OBSERVE_UNWATCHED_SECONDS
+            await Deferred()
+
+        stalling = self.patch(self.ports, "call_member", stall)
+        pending = Deferred.fromCoroutine(self.observer.report())
+        stalling.restore()
+        self.pass_time(2 * OBSERVE_TIMEOUT_SECONDS)
+
+        self.successResultOf(pending)
+
     def test_stop(self) -> None:
         """A pending report fails with ``unavailable`` when the console stops."""
         self.pass_time(OBSERVE_SECONDS)
