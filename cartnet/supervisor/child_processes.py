@@ -49,6 +49,7 @@ class ChildProtocol(ProcessProtocol):
         with :class:`~cartnet.base.errors.ApiError` if the child exits first.
     :ivar ended: fires when the child has exited, for any reason.
     :ivar exit_expected: whether the supervisor has told the child to exit.
+    :ivar timed_out: whether the child is killed because it has not started in time.
     """
 
     def __init__(self, name: str, logger: Logger) -> None:
@@ -56,6 +57,7 @@ class ChildProtocol(ProcessProtocol):
         self.started: Deferred[None] = Deferred()
         self.ended: Deferred[None] = Deferred()
         self.exit_expected = False
+        self.timed_out = False
         self._logger = logger
         self._has_started = False
         self._unfinished: dict[int, bytes] = {}
@@ -113,6 +115,8 @@ class ChildProtocol(ProcessProtocol):
         if not self._has_started:
             self._has_started = True
             line = self._last_lines[0] if self._last_lines else cause
+            if self.timed_out:
+                line = f"it was not ready after {CHILD_START_SECONDS_MAX:g} s"
             self.started.errback(
                 ApiError("unavailable", f"{self.name} did not start: {line}")
             )
@@ -311,6 +315,7 @@ class ChildProcessSupervisor:
         self._logger.error(
             "{name} did not start in time, and is being killed", name=child.name
         )
+        child.timed_out = True
         child.terminate()
 
     async def _kill_child(self, slot: _ChildSlot) -> None:

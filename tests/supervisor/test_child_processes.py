@@ -10,13 +10,17 @@ from pathlib import Path
 from twisted.internet import reactor
 from twisted.internet.defer import Deferred, succeed
 from twisted.internet.protocol import ProcessProtocol
+from twisted.internet.task import Clock
 from twisted.logger import Logger, capturedLogs
 from twisted.trial.unittest import SynchronousTestCase, TestCase
 from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.supervisor import child
-from cartnet.supervisor.child_processes import ChildProcessSupervisor
+from cartnet.supervisor.child_processes import (
+    CHILD_START_SECONDS_MAX,
+    ChildProcessSupervisor,
+)
 from cartnet.supervisor.lifeline import STARTED_FD, SUPERVISED
 from tests.supervisor.replicas import topology
 
@@ -127,6 +131,27 @@ class ChildProcessesTests(TestCase):
             raised.exception.message, "s1r1 did not start: the port is in use"
         )
         self.assertTrue(self.is_dead("s1r1"))
+
+    async def test_slow_child(self) -> None:
+        """The start error of a child that is killed for being slow says so."""
+        clock = Clock()
+        children = ChildProcessSupervisor(
+            clock,
+            reactor,
+            topology(),
+            ("s1r0",),
+            lambda _: [sys.executable, "-c", "import sys; sys.stdin.read()"],
+            lambda *_: succeed([]),
+            Logger(),
+        )
+        starting = children.start("s1r0")
+
+        clock.advance(CHILD_START_SECONDS_MAX)
+
+        self.assertEqual(
+            await self.error_of(starting),
+            ("unavailable", "s1r0 did not start: it was not ready after 30 s"),
+        )
 
     async def test_kill_during_the_first_start(self) -> None:
         """Killing one child during the first start does not fail ``start_all``."""
