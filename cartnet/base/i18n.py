@@ -95,7 +95,10 @@ def format_money(amount: int, currency: Currency) -> str:
     """Format an amount in minor units as browsers do: ``€1,234.50``, ``1.234,50 €``."""
     number = Decimal(f"{abs(amount)}e-{currency.decimals}")
     pattern = _money_pattern(_language.get(), currency)
-    text = pattern.apply(number, current_locale(), currency.code, currency_digits=False)
+    text = _apply(pattern, number, is_money=currency.code is not None)
+    if currency.code is not None:
+        symbol = numbers.get_currency_symbol(currency.code, current_locale())
+        text = text.replace("¤", symbol)
     return f"\N{MINUS SIGN}{text}" if amount < 0 else text
 
 
@@ -119,9 +122,23 @@ def _money_pattern(tag: str, currency: Currency) -> numbers.NumberPattern:
 
 def format_number(number: int | str) -> str:
     """Format an integer, or a decimal number such as ``"8.875"``."""
-    return numbers.format_decimal(
-        number, locale=current_locale(), decimal_quantization=False
-    )
+    return _apply(current_locale().decimal_formats[None], Decimal(number))
+
+
+def _apply(
+    pattern: numbers.NumberPattern, number: Decimal, *, is_money: bool = False
+) -> str:
+    """Format a number without rounding it, and put in the locale's separators.
+
+    Babel would drop Swiss apostrophes in pairs, and ignore the separators for money.
+    """
+    symbols = current_locale().number_symbols["latn"]
+    group, point = symbols["group"], symbols["decimal"]
+    if is_money:
+        group = symbols.get("currencyGroup", group)
+        point = symbols.get("currencyDecimal", point)
+    text: str = pattern.apply(number, _locale("en"), decimal_quantization=False)
+    return text.translate({ord(","): group, ord("."): point})
 
 
 def format_percent(rate: str) -> str:
