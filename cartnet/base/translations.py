@@ -66,14 +66,23 @@ def translated_languages() -> list[str]:
     return sorted({"en", *map(_tag_of, catalogue_files())})
 
 
+def closest_translation(tag: str) -> str:
+    """Return the longest translated tag that ``tag`` starts with, or else ``""``."""
+    found = [each for each in translated_languages() if _is_within(tag, each)]
+    return max(found, key=len, default="")
+
+
 @lru_cache(32)
 def catalogue_for(tag: str) -> Catalogue:
     """Return the translations for a tag such as ``de-CH``, which may be none."""
-    paths = [p for p in catalogue_files() if f"{tag}-".startswith(f"{_tag_of(p)}-")]
+    paths = [p for p in catalogue_files() if _is_within(tag, _tag_of(p))]
     merged = Catalogue({})
     for path in sorted(paths, key=lambda path: len(path.stem)):
         layer = read_catalogue(path)
-        merged = layer._replace(messages=merged.messages | layer.messages)
+        merged = layer._replace(
+            messages=merged.messages | layer.messages,
+            server_only=merged.server_only or layer.server_only,
+        )
     return merged
 
 
@@ -133,5 +142,12 @@ def _as_tuple(texts: str | Sequence[str]) -> tuple[str, ...]:
     return (texts,) if isinstance(texts, str) else tuple(texts)
 
 
+def _is_within(tag: str, language: str) -> bool:
+    return f"{tag}-".startswith(f"{language}-")
+
+
 def _tag_of(path: Path) -> str:
-    return path.stem.replace("_", "-")
+    """Return a file's tag as the setting spells it: ``pt-BR`` for ``pt_br.po``."""
+    language, *rest = re.split("[-_]", path.stem)
+    parts = [part.title() if len(part) == 4 else part.upper() for part in rest]
+    return "-".join([language.lower(), *parts])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -9,7 +10,14 @@ import pytest
 from twisted.internet.defer import Deferred
 
 from cartnet.base.currencies import Currency
-from cartnet.base.i18n import _, format_money, ngettext, pgettext, use_language
+from cartnet.base.i18n import (
+    _,
+    format_money,
+    format_number,
+    ngettext,
+    pgettext,
+    use_language,
+)
 from cartnet.base.translations import install_translations, translated_languages
 
 
@@ -56,6 +64,14 @@ def test_own_and_regional_files_override_single_texts(tmp_path: Path) -> None:
     for tag, cart in {"de-AT": "Korb", "de-CH": "Chörbli"}.items():
         with use_language(tag):
             assert (_("Cart"), _("Sold out")) == (cart, "Ausverkauft")
+
+
+def test_file_name_may_use_any_case(tmp_path: Path) -> None:
+    assert install(tmp_path, pt_br=entry("Cart", "Carrinho")) == []
+
+    assert "pt-BR" in translated_languages()
+    with use_language("pt-BR"):
+        assert _("Cart") == "Carrinho"
 
 
 @pytest.mark.parametrize(
@@ -129,3 +145,12 @@ def test_money_has_the_shops_decimals(
 ) -> None:
     with use_language(tag):
         assert format_money(123_450, currency) == expected
+
+
+def test_swiss_separators() -> None:
+    """Swiss French writes a comma in numbers, but a point in prices."""
+    with use_language("fr-CH"):
+        texts = [format_money(123_456_750, Currency("CHF", 2)), format_number("8.1")]
+
+    # The character between the groups depends on the version of Babel.
+    assert re.fullmatch(r"1\D234\D567\.50\sCHF 8,1", " ".join(texts))

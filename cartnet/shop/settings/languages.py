@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
+
 import msgspec
 from babel import Locale
 from babel.localedata import locale_identifiers
@@ -23,9 +25,14 @@ class Languages(msgspec.Struct, frozen=True):
 
 async def list_languages(_context: object) -> Languages:
     """Return each translated language, followed by its countries' variants."""
+    return _describe(*translated_languages())
+
+
+@lru_cache(1)
+def _describe(*tags: str) -> Languages:
     english = Locale("en")
     languages: dict[str, Language] = {}
-    for tag in translated_languages():
+    for tag in tags:
         locale = Locale.parse(tag, sep="-")
         name, english_name = locale.display_name or tag, locale.english_name or tag
         languages[tag] = Language(tag, name, english_name)

@@ -10,13 +10,17 @@ import gzip
 import json
 import re
 from dataclasses import dataclass
-from functools import lru_cache
+from functools import cache
 from hashlib import sha256
 from html import escape
 from pathlib import Path
 from typing import Final
 
-from cartnet.base.translations import catalogue_files, catalogue_for
+from cartnet.base.translations import (
+    catalogue_files,
+    catalogue_for,
+    closest_translation,
+)
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.pages.accent_styles import accent_styles
@@ -119,7 +123,7 @@ class StaticFiles:
             digest.update(sha256(name.encode()).digest() + sha256(found[name]).digest())
         for path in catalogue_files():
             digest.update(sha256(path.name.encode() + path.read_bytes()).digest())
-        self._catalogue = lru_cache(8)(_catalogue_module)
+        self._catalogue = cache(_catalogue_module)
         self.version = digest.hexdigest()[:16]
         self._assets = {
             name: StaticFile.build(name, found[name], _CACHE_FOREVER) for name in assets
@@ -152,8 +156,10 @@ class StaticFiles:
         if accent := _ACCENT.fullmatch(name):
             styles = accent_styles(f"#{accent[1]}")
             return StaticFile.build(name, styles.encode(), _CACHE_FOREVER)
-        language = _CATALOGUE.fullmatch(name)
-        return self._catalogue(language[1]) if language else self._assets.get(name)
+        if language := _CATALOGUE.fullmatch(name):
+            # Anyone can make up tags, but there are only a few translations to build.
+            return self._catalogue(closest_translation(language[1]))
+        return self._assets.get(name)
 
 
 def _catalogue_module(tag: str) -> StaticFile:

@@ -5,10 +5,12 @@ from __future__ import annotations
 import json
 import re
 from pathlib import Path
+from unittest.mock import patch
 
 from msgspec.structs import replace
 
 from cartnet.base.translations import install_translations
+from cartnet.web.pages.static_files import StaticFile
 from tests.web.pages.shop_fixture import PagesTestCase
 
 
@@ -16,6 +18,13 @@ class LanguageTests(PagesTestCase):
     def choose(self, language: str) -> None:
         settings = self.console.settings
         settings.current = replace(settings.current, language=language)
+
+    def install(self, name: str, text: str) -> None:
+        folder = Path(self.mktemp())
+        folder.mkdir()
+        (folder / name).write_text(text)
+        install_translations(folder)
+        self.addCleanup(install_translations, None)
 
     def test_cached_page_and_cards_follow_the_language(self) -> None:
         self.put("lamp", price=123_450, stock=0)
@@ -28,11 +37,7 @@ class LanguageTests(PagesTestCase):
             self.assertIn(text, page)
 
     def test_own_language_is_offered_and_stays_text(self) -> None:
-        folder = Path(self.mktemp())
-        folder.mkdir()
-        (folder / "it.po").write_text('msgid "Cart"\nmsgstr "<b>\\"Carrello"\n')
-        install_translations(folder)
-        self.addCleanup(install_translations, None)
+        self.install("it.po", 'msgid "Cart"\nmsgstr "<b>\\"Carrello"\n')
 
         self.choose("it")
 
@@ -47,8 +52,17 @@ class LanguageTests(PagesTestCase):
         )
 
     def test_scripts_download_only_their_own_texts(self) -> None:
+        self.install("de.po", 'msgid "Cart"\nmsgstr "Korb"\n')
         self.choose("de")
         [url] = re.findall(r'modulepreload" href="(.*/de.js)"', self.get("/").decode())
 
         self.assertIn(b"Zur Kasse", self.get(url))
         self.assertNotIn(b"Sendungsnummer", self.get(url))
+
+    def test_made_up_tags_share_one_catalogue(self) -> None:
+        self.choose("de")
+        [url] = re.findall(r'modulepreload" href="(.*/de.js)"', self.get("/").decode())
+        german = self.get(url)
+
+        with patch.object(StaticFile, "build", side_effect=AssertionError("rebuilt")):
+            self.assertEqual(self.get(url.replace("de.js", "de-xy.js")), german)
