@@ -42,6 +42,22 @@ def pause(clock: IReactorTime, seconds: float) -> Deferred[None]:
     return paused
 
 
+def observe(deferred: Deferred[T]) -> Deferred[T]:
+    """Return a new Deferred with the same result, leaving ``deferred`` unchanged."""
+    observer: Deferred[T] = Deferred()
+
+    def succeeded(result: T) -> T:
+        observer.callback(result)
+        return result
+
+    def failed(failure: Failure) -> Failure:
+        observer.errback(failure)
+        return failure
+
+    deferred.addCallbacks(succeeded, failed)
+    return observer
+
+
 class IterativeSemaphore(DeferredSemaphore):
     """A ``DeferredSemaphore`` that resumes its waiters without recursion.
 

@@ -20,6 +20,7 @@ import cartnet
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import CONSOLE_DRAIN_SECONDS_MAX
 from cartnet.base.logs.terminal import exit_with_error, print_error, print_line
+from cartnet.base.timeouts import observe
 from cartnet.config.configuration import reload_configuration
 from cartnet.config.sections import ConfigurationError
 from cartnet.replication.cluster.address import split
@@ -29,7 +30,6 @@ from cartnet.replication.storage.owner import StartError
 from cartnet.shop.api.rate_limits import unknown_calls
 from cartnet.supervisor.child_processes import ChildProcessSupervisor
 from cartnet.supervisor.in_process import InProcessSupervisor
-from cartnet.supervisor.interfaces import observe
 from cartnet.supervisor.lifeline import report_started
 
 if TYPE_CHECKING:

@@ -20,8 +20,9 @@ from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import STOP_SECONDS_MAX
+from cartnet.base.timeouts import observe
 from cartnet.replication.replica.status import Status, not_alive
-from cartnet.supervisor.interfaces import ReadLog, observe, require_hosted
+from cartnet.supervisor.interfaces import ReadLog, require_hosted
 from cartnet.supervisor.lifeline import STARTED, STARTED_FD, SUPERVISED
 
 if TYPE_CHECKING:

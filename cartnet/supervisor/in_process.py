@@ -20,12 +20,12 @@ from cartnet.base.limits import (
     STOP_SECONDS_MAX,
     SUPERVISE_REPLY_SECONDS,
 )
+from cartnet.base.timeouts import observe
 from cartnet.replication.replica.fault_gate import FAULTS, Fault, require_chaos
 from cartnet.replication.replica.status import Status, not_alive
 from cartnet.supervisor.interfaces import (
     HostedReplica,
     ReadLog,
-    observe,
     require_hosted,
 )
 

@@ -3,20 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any, Protocol, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 
 if TYPE_CHECKING:
-    from twisted.python.failure import Failure
-
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.replica.fault_gate import Fault, FaultGate
     from cartnet.replication.replica.status import Status
-
-T = TypeVar("T")
 
 ReadLog: TypeAlias = Callable[[str, int], Deferred[list[str]]]
 """A function that reads the last lines of a replica's log file in a thread.
@@ -144,19 +140,3 @@ def require_hosted(name: str, names: Sequence[str]) -> None:
         raise ApiError(
             "not_found", f"this process has no replica called {name}; it runs {listed}"
         )
-
-
-def observe(deferred: Deferred[T]) -> Deferred[T]:
-    """Return a new Deferred with the same result, leaving ``deferred`` unchanged."""
-    observer: Deferred[T] = Deferred()
-
-    def succeeded(result: T) -> T:
-        observer.callback(result)
-        return result
-
-    def failed(failure: Failure) -> Failure:
-        observer.errback(failure)
-        return failure
-
-    deferred.addCallbacks(succeeded, failed)
-    return observer

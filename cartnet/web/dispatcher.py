@@ -9,13 +9,12 @@ from twisted.internet.defer import Deferred, DeferredLock
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError, Code
-from cartnet.base.timeouts import with_timeout
+from cartnet.base.timeouts import observe, with_timeout
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
 from cartnet.shop.api.audit import Audit
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
-from cartnet.supervisor.interfaces import observe
 from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.monitoring.report import ShardsReport
 

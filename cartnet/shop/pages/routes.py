@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from functools import lru_cache
+from functools import lru_cache, partial
 from typing import TYPE_CHECKING
 
 import msgspec
 
+from cartnet.base.timeouts import observe
 from cartnet.shop.pages.markdown import render
 from cartnet.shop.pages.results import ContentPage, PagePreview
 from cartnet.shop.pages.rules import OWN_PAGES_MAX
@@ -31,8 +32,9 @@ class PageRoutes:
     ) -> None:
         self._forwarder = forwarder
         self._rights = rights
-        self._in_thread = environment.in_thread
-        self._render_cached = lru_cache(OWN_PAGES_MAX)(render)
+        self._render = partial(environment.in_thread, render)
+        # This caches Deferreds, so visitors also share a rendering that is under way.
+        self._render_once = lru_cache(OWN_PAGES_MAX)(self._render)
         self.handlers: Mapping[str, Handler] = {
             "list_pages": self._forward,
             "get_page": self._get,
@@ -44,10 +46,10 @@ class PageRoutes:
 
     async def _get(self, context: RequestContext) -> object:
         page = msgspec.json.decode(await self._forward(context))
-        page["html"] = await self._in_thread(self._render_cached, page["text"])
+        page["html"] = await observe(self._render_once(page["text"]))
         return msgspec.convert(page, ContentPage)
 
     async def _preview(self, context: RequestContext) -> object:
         session = context.request.session
         await self._rights.require(session, "settings", context.deadline)
-        return PagePreview(await self._in_thread(render, context.args.text))
+        return PagePreview(await self._render(context.args.text))

@@ -9,11 +9,10 @@ import msgspec
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
-from cartnet.base.timeouts import with_timeout
+from cartnet.base.timeouts import observe, with_timeout
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.api.rate_limits import FollowUpCaller
 from cartnet.shop.search.results import Product
-from cartnet.supervisor.interfaces import observe
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
+from twisted.internet.defer import Deferred, succeed
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.pages.calls import PAGE_CHARACTERS_MAX
 from cartnet.shop.pages.commands import PutPage, RemovePage
+from cartnet.shop.pages.routes import PageRoutes
 from cartnet.shop.pages.rules import OWN_PAGES_MAX, TOO_MANY, UNKNOWN
 from tests.shop.log_fixture import LogFixture
 from tests.shop.market import Market
@@ -32,6 +36,25 @@ def test_anyone_reads_what_staff_write(market):
     with pytest.raises(ApiError) as raised:
         market.ask("get_page", None, slug="terms")
     assert raised.value.code == "not_found"
+
+
+def test_visitors_share_one_rendering():
+    """Otherwise a crowd would fill the thread pool, which logins need too."""
+    page = b'{"slug": "terms", "title": "T", "text": "long"}'
+    forwarder = SimpleNamespace(inventory=None, forward=lambda *_: succeed(page))
+    threads = []
+
+    def in_thread(*_):
+        threads.append(Deferred())
+        return threads[-1]
+
+    routes = PageRoutes(forwarder, None, SimpleNamespace(in_thread=in_thread))
+    visits = [Deferred.fromCoroutine(routes.handlers["get_page"](None)) for _ in "ab"]
+    threads[0].callback("html")
+    visits.append(Deferred.fromCoroutine(routes.handlers["get_page"](None)))
+
+    assert len(threads) == 1
+    assert [visit.result.html for visit in visits] == ["html"] * 3
 
 
 def test_invalid_page_is_refused(market):
