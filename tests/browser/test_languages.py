@@ -47,7 +47,7 @@ def test_server_and_scripts_agree(
 ) -> None:
     """A price or a count does not change when a script draws it again."""
     prices = [(code, n) for code in ("EUR", "USD", "CHF") for n in (5, -123_450, 10**9)]
-    plural = ("%(count)s product", "%(count)s products")
+    plural = ("%(count)s day left", "%(count)s days left")
     change_settings(shop, {"language": tag})
     page = browsers.page()
     page.goto("/")
