@@ -155,4 +155,14 @@ def format_datetime(moment: datetime) -> str:
     """Format a date and a time of day, with the name of the moment's time zone."""
     day = format_date(moment)
     time = dates.format_time(moment, "short", locale=current_locale())
-    return f"{day}, {time} {moment.tzname() or ''}".rstrip()
+    return f"{day}, {time} {_zone_abbreviation(moment)}".rstrip()
+
+
+def _zone_abbreviation(moment: datetime) -> str:
+    """Return the language's abbreviation, such as ``MEZ``, or else the English one."""
+    english, locale = moment.tzname() or "", current_locale()
+    # Babel can confuse Ireland's summer and winter time, which are IST and GMT.
+    if locale.language == "en" or english in ("", "UTC", "GMT", "IST"):
+        return english
+    name = dates.get_timezone_name(moment, "short", locale=locale)
+    return name if name.isalpha() and name.isupper() else english

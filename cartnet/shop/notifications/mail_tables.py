@@ -70,9 +70,9 @@ def _shipping_label(order: Order) -> str:
 
 def _taxes(order: Order) -> Iterator[tuple[str, int]]:
     if order.prices_include_tax:
-        label = _("Tax included (%(rate)s)")
+        label = _("Includes %(rate)s tax")
     else:
-        label = _("Tax (%(rate)s)")
+        label = _("Tax %(rate)s")
     for each in order.taxes:
         yield label % {"rate": format_percent(each.rate)}, each.tax
     if order.tax is not None and not order.taxes:

@@ -6,7 +6,14 @@ from datetime import datetime
 from typing import TYPE_CHECKING, NamedTuple
 from zoneinfo import ZoneInfo
 
-from cartnet.base.i18n import _, format_datetime, format_money, use_language
+from cartnet.base.i18n import (
+    _,
+    current_locale,
+    format_datetime,
+    format_money,
+    use_language,
+)
+from cartnet.shop.accounts.deletion import is_guest
 from cartnet.shop.notifications.mail_layout import (
     Letterhead,
     Link,
@@ -51,6 +58,7 @@ def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
         blocks: list[Block] = [
             *announcement.blocks,
             _order_table(shop, order),
+            *(_shipping_address(order) if announcement.has_address else ()),
             *_link(shop, _("View your order"), page),
         ]
     return MailMessage(address, title, blocks, _change_time(order), _letterhead(shop))
@@ -60,10 +68,12 @@ class _Announcement(NamedTuple):
     """The part of a customer's mail that depends on the order's latest change.
 
     :ivar title: a template for the order's ``number``.
+    :ivar has_address: whether the mail shows the shipping address.
     """
 
     title: str
     blocks: list[Block]
+    has_address: bool = False
 
 
 def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
@@ -71,9 +81,18 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
     match latest_change(order):
         case ("unpaid" | "extended", "unpaid"):
             return _payment_request(shop, order)
-        case ("placed" | "paid", "placed"):
+        case ("placed", "placed"):
             return _Announcement(
-                _("Your order %(number)s"), [*_confirmation(shop, order)]
+                _("Your order %(number)s"),
+                [*_confirmation(shop, order)],
+                has_address=True,
+            )
+        case ("paid", "placed"):
+            thanks = _("Thank you for your order. We have received your payment.")
+            return _Announcement(
+                _("Your order %(number)s is paid and confirmed"),
+                [thanks, *_shipping_instructions(order)],
+                has_address=True,
             )
         case ("paid", "cancelled"):
             apology = _(
@@ -151,7 +170,9 @@ def _payment_request(shop: SettingsCache, order: Order) -> _Announcement | None:
         return None
     thanks = _("Thank you for your order. Your items are reserved until %(deadline)s.")
     return _Announcement(
-        _("Please pay for your order %(number)s"), [thanks % values, *requests]
+        _("Please pay for your order %(number)s"),
+        [thanks % values, *requests],
+        has_address=True,
     )
 
 
@@ -170,6 +191,22 @@ def _confirmation(shop: SettingsCache, order: Order) -> Iterator[str]:
 def _shipping_instructions(order: Order) -> Iterator[str]:
     if order.shipping_method and order.shipping_method.instructions:
         yield isolate_bidi(order.shipping_method.instructions)
+
+
+def _shipping_address(order: Order) -> Iterator[str]:
+    """Yield the recipient's name and address, if the order is to be shipped."""
+    contact, method = order.contact, order.shipping_method
+    is_shipped = not method.pickup if method else order.shipping is not None
+    if not is_shipped or contact is None or not contact.address:
+        return
+    lines = contact.address.split("\n")
+    locale = current_locale()
+    if order.address is not None and locale.language != "en":
+        # The stored address ends in an English country name.
+        lines[-1] = locale.territories.get(order.address.country, lines[-1])
+    if contact.name and contact.name not in lines:
+        lines.insert(0, contact.name)
+    yield "\n".join([_("Shipping address:"), *map(isolate_bidi, lines)])
 
 
 def _note(order: Order) -> Iterator[str]:
@@ -199,11 +236,16 @@ def _partial_refund(shop: SettingsCache, order: Order) -> _Announcement | None:
 
 
 def _cancellation_reason(order: Order) -> Iterator[str]:
-    """Yield the reason for an order's cancellation, if it is known."""
+    """Say that an order was cancelled or returned, and why, if that is known."""
     change = (order.changes or ())[-1]
     if change.by is None:
         yield _("We did not receive your payment in time.")
-    elif change.note:
+        return
+    if order.delivery == "returned":
+        yield _("We have received the items that you returned.")
+    else:
+        yield _("Your order has been cancelled.")
+    if change.note:
         yield _("Reason: %(reason)s") % {"reason": isolate_bidi(change.note)}
 
 
@@ -229,7 +271,8 @@ def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | N
     if latest_change(order) not in (("placed", "placed"), ("paid", "placed")):
         return None
     contact = order.contact
-    details = [order.user or ""]
+    user = order.user or ""
+    details = ["Guest" if is_guest(user) else user]
     if contact is not None:
         fields = (contact.name, contact.email, contact.phone, contact.address)
         details += [each for each in fields if each]

@@ -93,10 +93,10 @@ async def search_page(visit: Visit) -> Page:
     links = await _category_links(visit.catalogue, (), filters)
     return Page(
         "listing.html",
-        _("Search for “%(text)s”") % {"text": text} if text else _("Search"),
+        _("Search for “%(text)s”") % {"text": text} if text else _("Search results"),
         {
             **_listing_values(visit, "/search", filters, found, text),
-            "heading": _("Search"),
+            "heading": _("Search results"),
             "has_hero": False,
             "trail": [],
             "categories": [link._replace(is_current=False) for link in links],

@@ -59,6 +59,7 @@ class MessageTests(SynchronousTestCase):
             " 5.90  Shipping\n"
             "18.90  Total\n"
             " 1.42  Tax included\n\n"
+            "Shipping address:\n\u2068Ann\u202eevil\u2069\nWeg 5\n8000 Zürich\n\n"
             "View your order: https://shop.example/#/orders/s1-3\n\n"
             "Ännies Laden",
         )
@@ -121,9 +122,17 @@ class MessageTests(SynchronousTestCase):
         message = customer_mail(SHOP, returned)
         assert message is not None
         self.assertIn("received the return", message.subject)
+        self.assertTrue(message.text.startswith("We have received the items"))
 
     def test_no_mail_without_an_address(self) -> None:
         self.assertIsNone(self.text(msgspec.structs.replace(ORDER, contact=None)))
+
+    def test_owner_does_not_see_the_internal_name_of_a_guest(self) -> None:
+        for user, shown in (("~zhkvhphox", "Guest"), ("ann", "ann")):
+            order = msgspec.structs.replace(ORDER, user=user)
+            mail = owner_mail(SHOP, "owner@example.org", order)
+            assert mail is not None
+            self.assertTrue(mail.text.startswith(f"Customer:\n{shown}\n"))
 
     def test_right_to_left_input_is_isolated(self) -> None:
         """User input cannot reorder the text around it."""

@@ -106,6 +106,28 @@ def test_only_customers_get_the_language_of_the_shop(tmp_path, request):
     assert "€18.90  Total" in owner_mail(danish, "owner@b", order).text
 
 
+@pytest.mark.parametrize(
+    ("language", "zone", "time"),
+    [
+        ("de", "Europe/Berlin", "23:13 MEZ"),
+        ("de", "America/New_York", "17:13 EST"),
+        ("fr", "Europe/Paris", "23:13 CET"),
+        ("fr", "UTC", "22:13 UTC"),
+    ],
+)
+def test_time_zone_has_its_local_abbreviation_if_there_is_one(language, zone, time):
+    assert time in customer_mail(shop(language=language, timezone=zone), ORDER).text
+
+
+def test_wide_logo_replaces_the_name():
+    mail = customer_mail(shop(name="Hudson"), ORDER)
+    compact, wide = (mail.html(Logo(b"", width, 50), "cid:a") for width in (99, 100))
+
+    counts = [Document(html).text.count("Hudson") for html in (compact, wide)]
+    assert counts == [3, 2]  # The title and the footer have it too.
+    assert 'alt="Hudson"' in wide
+
+
 def test_logo_is_an_inline_part_that_the_html_refers_to():
     mail = customer_mail(shop(name="Änne " * 40, accent="#b3402a"), ORDER)
     content = _encode(mail, Logo(small(0), 6, 6), "a@b", "c@d", "id")

@@ -88,15 +88,16 @@ def test_transfer_request_has_the_instructions_and_every_part_of_the_total(custo
     (mail,) = customer.new_mails()
 
     assert mail.subject == "Hudson: Please pay for your order 1"
-    deadline, request, instructions, _, table, _ = mail.text.split("\n\n")
+    deadline, request, instructions, _, table, address, _ = mail.text.split("\n\n")
     assert deadline.endswith("reserved until November 28, 2023, 5:13\u202fPM EST.")
     assert request == 'Please pay $13.61 with the reference "order 1".'
     assert instructions == "Hudson Bank\n100% %(total)s"
+    assert address.startswith("Shipping address:\nAda\n12 Water Street\n")
     assert table.splitlines() == [
         " $5.00  2 \xd7 Item B",
         "\u2212$0.50  Discount (TEN)",
         " $8.00  Shipping (Ground)",
-        " $1.11  Tax (8.875\xa0%)",
+        " $1.11  Tax 8.875\xa0%",
         "$13.61  Total",
     ]
 
@@ -107,14 +108,29 @@ def test_included_tax_follows_the_total(customer):
 
     (mail,) = customer.new_mails()
 
-    assert "$13.00  Total\n $1.06  Tax included (8.875\xa0%)" in mail.text
+    assert "$13.00  Total\n $1.06  Includes 8.875\xa0% tax" in mail.text
     assert "Please pay $13.00 when you receive it.\n\nCash only" in mail.text
 
 
 def test_order_that_is_paid_before_its_mail_goes_out_is_only_confirmed(customer):
     customer.check_out(payment_method="bank_transfer")
     customer.pay()
-    assert [mail.subject for mail in customer.new_mails()] == ["Hudson: Your order 1"]
+
+    (mail,) = customer.new_mails()
+
+    assert mail.subject == "Hudson: Your order 1 is paid and confirmed"
+    assert "We have received your payment." in mail.text
+    assert "12 Water Street" in mail.text
+
+
+def test_shipping_address_names_the_country_in_the_language_of_the_shop(customer):
+    customer.market.change_settings(language="de")
+    customer.check_out(payment_method="on_delivery")
+
+    (mail,) = customer.new_mails()
+
+    address = "Ada\n12 Water Street\nNew York, NY 10004\nVereinigte Staaten"
+    assert f"Lieferadresse:\n{address}\n\n" in mail.text
 
 
 def test_extended_deadline_is_announced(customer):
@@ -135,6 +151,7 @@ def test_pickup_is_announced_when_it_is_packed(customer):
     confirmation, ready = customer.new_mails()
 
     assert "Ring twice" in confirmation.text
+    assert "Water Street" not in confirmation.text
     assert ready.text.startswith(
         "Your order is ready for you to collect.\n\nRing twice"
     )
@@ -163,7 +180,9 @@ def test_each_refund_is_promised_once(customer):
     )
     assert "Rude" not in partial.text
     assert customer.order["total"] == 1415
-    assert cancellation.text.startswith("We will refund $10.43 to you.")
+    assert cancellation.text.startswith(
+        "Your order has been cancelled.\n\nWe will refund $10.43 to you."
+    )
 
 
 def test_cancellation_promises_nothing_after_a_full_refund(customer):
