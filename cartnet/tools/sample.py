@@ -55,4 +55,4 @@ async def run(reactor: Any, url: str, password: str, remove: bool) -> str:
     if not count:
         return "the sample catalogue is already loaded"
     replaced = ", which replace the demo items A, B and C" if status.removed else ""
-    return f"added {items}{replaced}; the shop is at {console.url}/"
+    return f"added {items} (counting variants){replaced}; the shop is at {console.url}/"

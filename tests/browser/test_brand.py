@@ -16,6 +16,12 @@ from tests.shop.pictures.photos import encode
 from tests.system.clusters import temporary_cluster
 
 YELLOW = "rgb(255, 204, 0)"
+LINE_COUNT = """(element) => {
+  element.style.hyphens = "none";
+  const range = new Range();
+  range.selectNodeContents(element);
+  return range.getClientRects().length;
+}"""
 
 
 @pytest.fixture(scope="module")
@@ -56,6 +62,7 @@ def test_brand(browsers: Browsers, shop: ShopHelper) -> None:
     assert violations(page) == []
     save(page)
     assert (saved(shop)["accent"], saved(shop)["language"]) == ("#ffcc00", "de-CH")
+    expect(page.get_by_text("Uploaded. Save")).to_have_count(0)
     change_settings(shop, {"name": "Lumen"})
 
     for theme in ("light", "dark"):
@@ -71,3 +78,13 @@ def test_brand(browsers: Browsers, shop: ShopHelper) -> None:
     search.fill("nothing")
     expect(visitor.locator("#results .empty")).to_be_visible()
     assert search.bounding_box() == before
+
+
+def test_long_word_in_the_headline(browsers: Browsers, shop: ShopHelper) -> None:
+    """The word fits on one line, even in a browser that cannot hyphenate it."""
+    change_settings(shop, {"headline": "Wohnzimmereinrichtungen"})
+    page = browsers.page()
+    page.goto("/")
+    for width in (375, 800, 1280):
+        page.set_viewport_size({"width": width, "height": 800})
+        assert page.locator("#hero p").evaluate(LINE_COUNT) == 1

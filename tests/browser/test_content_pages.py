@@ -74,7 +74,7 @@ def edit_stored_page(browsers: Browsers, shop: ShopHelper) -> Page:
 
 def test_owner_writes_a_page(browsers: Browsers, shop: ShopHelper) -> None:
     page = open_page(browsers, shop, "settings")
-    click(page, "Terms and conditions")
+    click(page, "Legal notice")
     expect(field(page, "Text")).to_be_focused()
     fill(page, {"Page name": "About", "Text": TEXT})
     click(page, "Save")
@@ -89,7 +89,7 @@ def test_owner_writes_a_page(browsers: Browsers, shop: ShopHelper) -> None:
 
     save(page)
 
-    assert stored(shop) == {"about": "Hi", "grosse-co": TEXT}
+    assert stored(shop) == {"about": "Hi", "groesse-co": TEXT}
     page.goto(page.url.partition("operator")[0])
     page.get_by_role("contentinfo").get_by_role("link", name="Größe & Co").click()
     expect(page.get_by_role("heading", name="Größe & Co")).to_be_focused()

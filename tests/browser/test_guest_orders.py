@@ -58,6 +58,7 @@ def place_guest_order(browsers):
 def test_private_link_and_registration(browsers, shop):
     page, order = place_guest_order(browsers)
     expect(page.locator("#to-pay-title")).to_have_text(re.compile(r"RWF\s500 to pay"))
+    expect(page.locator("#to-pay")).to_contain_text("Thank you for your order.")
     expect(page.locator("#to-pay")).to_contain_text(
         re.compile(r"until .*(UTC|GMT|[A-Z]{2,4}T)")
     )

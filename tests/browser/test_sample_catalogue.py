@@ -34,7 +34,7 @@ def test_one_click_loads_it(browsers: Browsers, shop: ShopHelper) -> None:
 @pytest.mark.engines("replicas", "postgresql")
 def test_command(shop: ShopHelper) -> None:
     for options, output in (
-        ((), "added 20 sample items, which replace the demo items A, B and C;"),
+        ((), "added 20 sample items (counting variants), which replace the demo items"),
         ((), "the sample catalogue is already loaded"),
         (("--remove",), "removed 20 sample items"),
     ):

@@ -109,11 +109,18 @@ def test_password_reset(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.get_by_role("button", name="Send reset link")).to_be_hidden()
     page.route("**/api/v1/shop", lambda route: route.fulfill(json={"mail": True}))
     page.reload()
-    page.get_by_label("Username").fill(user)
     reset_url = "**/api/v1/password-reset"
-    page.route(reset_url, lambda route: route.fulfill(status=204), times=1)
+    page.route(reset_url, lambda route: route.fulfill(status=204), times=2)
+    page.get_by_label("Username").fill("ann@example.org")
+    page.get_by_role("button", name="Send reset link").click()
+    reminder = page.get_by_text("only if it is also your username")
+    expect(reminder).to_be_visible()
+    page.get_by_role("button", name="Enter your username").click()
+    expect(page.get_by_label("Username")).to_be_focused()
+    page.get_by_label("Username").fill(user)
     page.get_by_role("button", name="Send reset link").click()
     expect(page.get_by_role("heading", name="Check your email")).to_be_focused()
+    expect(reminder).to_have_count(0)
     assert violations(page) == []
 
     token = shop.operator.call("create_reset", {"user": user})["token"]

@@ -86,6 +86,7 @@ def test_shortages_are_resolved_per_line(browsers: Browsers, shop: ShopHelper) -
     refused.get_by_role("button", name="Set A few to 3").click()
     refused.get_by_role("button", name="Remove None left").click()
     expect(refused.get_by_text("Resolved")).to_have_count(2)
+    expect(refused.get_by_role("heading")).to_be_focused()
     page.get_by_role("button", name="Place order for 7.50").click()
 
     expect(page.get_by_text("Thank you for your order")).to_be_visible()

@@ -323,7 +323,7 @@ def test_external_payment(browsers: Browsers, shop: ShopHelper) -> None:
 
     pay(browsers, shop, placed["id"], placed["total"])
 
-    expect(page.get_by_text("Thank you for your order")).to_be_visible()
+    expect(page.get_by_role("heading", name="Thank you for your order")).to_be_visible()
     expect(page.locator(".history")).to_contain_text("Paid")
     page.get_by_role("navigation").get_by_role("link", name="Orders").click()
     row = page.locator(".order-row")

@@ -473,6 +473,9 @@ def test_refund_invoice_and_credit_note(
 
     expect(document).to_contain_text("DE123456789")
     expect(phone).to_have_title(f"Invoice {number} · Licht & Buch")
+    tops = "cells => new Set(cells.map((c) => c.getBoundingClientRect().y)).size"
+    expect(phone.locator(".invoice-lines")).to_be_visible()
+    assert phone.locator(".invoice-lines thead th").evaluate_all(tops) == 1
     assert_accessible(phone)
     assert len(re.findall(rb"/Type\s*/Page\b", phone.pdf())) == 1
     phone.emulate_media(media="print")

@@ -70,6 +70,30 @@ def open_items(browsers: Browsers, width: int = 1280) -> Page:
     return page
 
 
+def test_adding_more_than_is_left(browsers: Browsers, shop: ShopHelper) -> None:
+    """The product page warns at once, and the checkout's remedy keeps the focus."""
+    lamp = shop.put_item(shop.unique_name("LAMP"), "Lamp", 1250, 3)
+    page = browsers.page(width=375)
+    page.goto(f"/items/{lamp}")
+    expect(page.locator("#connection")).to_have_text("Live")
+    expect(page.locator("#connection")).to_have_css("clip-path", "inset(50%)")
+    article = page.locator("article")
+    quantity(article).fill("9")
+    page.get_by_role("button", name="Add Lamp to cart").click()
+    expect(article).to_contain_text("Your cart has 9, but only 3 are available.")
+    expect(page.locator(".in-cart")).to_be_visible()
+    expect(page.locator(".in-cart svg")).to_be_hidden()
+    assert violations(page) == []
+
+    page.get_by_role("link", name="View cart").click()
+    page.locator("#to-checkout").click()
+    review = page.locator(".review")
+    expect(review).to_contain_text("not available in the quantity you chose")
+    review.get_by_role("button", name="Set to 3").click()
+    expect(page.locator("#confirm")).to_contain_text("37.50")
+    expect(page.locator("#review-title")).to_be_focused()
+
+
 def test_product_page_can_be_shared(browsers: Browsers, shop: ShopHelper) -> None:
     """A product's URL can be shared, and shows its description and live stock."""
     lamp = shop.put_item(

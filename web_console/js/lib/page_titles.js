@@ -4,6 +4,7 @@ import { pgettext } from "./i18n.js";
 
 export function pageTitles() {
   return [
+    pgettext("page title", "Legal notice"),
     pgettext("page title", "Terms and conditions"),
     pgettext("page title", "Privacy policy"),
     pgettext("page title", "Returns"),

@@ -58,7 +58,8 @@ function homePage(name, logo, headline, picture, footer) {
       h(
         "div",
         { class: "hero" },
-        headline && h("p", { dir: "auto" }, headline),
+        headline &&
+          h("p", { dir: "auto", class: /\S{16}/.test(headline) && "long-words" }, headline),
         picture && image("picture", picture),
       ),
     h(

@@ -15,7 +15,11 @@ const DEFAULT_ACCENT = "#2a50d3";
 
 export function brandSection({ draft }) {
   const logo = new PictureField("logo", "Logo", "A wide logo replaces the name in the header.");
-  const picture = new PictureField("home_picture", "Home page picture", "Best at 1200 × 500 px.");
+  const picture = new PictureField(
+    "home_picture",
+    "Home page picture",
+    "Best at 1200 × 640 px, or 1200 × 375 px without a headline. The edges may be cropped.",
+  );
   const accent = new ColourField("accent", "Accent colour", {
     hint: "Links get a lighter or darker shade where they would be hard to read.",
   });

@@ -248,8 +248,13 @@ function isOwn(url) {
   return url?.startsWith(PREFIX) ?? false;
 }
 
-/** Return the address for a name: /pages/uber-uns for "Über uns". */
+/** Return the address for a name: /pages/ueber-uns for "Über uns". */
 function addressOf(name) {
-  const letters = name.toLowerCase().replaceAll("ß", "ss").normalize("NFKD").replace(/\p{M}/gu, "");
+  const letters = name
+    .toLowerCase()
+    .replaceAll("ß", "ss")
+    .normalize("NFKD")
+    .replace(/([aou])\u0308/g, "$1e")
+    .replace(/\p{M}/gu, "");
   return PREFIX + (letters.match(/[a-z0-9]+/g) ?? []).join("-").slice(0, 64);
 }

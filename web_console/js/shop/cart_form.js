@@ -2,12 +2,14 @@
 
 import { announce, announceError } from "../lib/announce.js";
 import { h, icon, setAttribute, setChildren } from "../lib/dom.js";
-import { gettext, interpolate } from "../lib/i18n.js";
+import { formatInteger } from "../lib/format.js";
+import { gettext, interpolate, ngettext } from "../lib/i18n.js";
 import { errorReference } from "./components.js";
 import { cartErrorText } from "./error_texts.js";
 
 /**
- * Adopt an add-to-cart form from the server. It also shows any error from adding.
+ * Adopt an add-to-cart form from the server. It also shows any error from adding, and a warning
+ * while the cart has more units than are in stock.
  *
  * @param id the item's id
  * @param name a function that returns the item's current name
@@ -19,7 +21,7 @@ export function cartForm(shop, form, id, name, quantity = null) {
   const error = form.querySelector(".item-error");
   const isSoldOut = () => form.closest("[data-sold-out]") !== null;
   const isBeingReplaced = () => form.closest(".item-view[aria-busy]") !== null;
-  let failed = null;
+  let shown = null; // The failed change or the warning that is on screen.
 
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
@@ -33,10 +35,11 @@ export function cartForm(shop, form, id, name, quantity = null) {
       announceError(interpolate(gettext("%(name)s is sold out."), { name: label }));
     else if (await shop.add(id, count, label))
       announce(
-        interpolate(gettext("%(name)s added: %(quantity)s in the cart."), {
-          name: label,
-          quantity: cart.quantity(id),
-        }),
+        shortageText(cart, id) ??
+          interpolate(gettext("%(name)s added: %(quantity)s in the cart."), {
+            name: label,
+            quantity: cart.quantity(id),
+          }),
       );
   });
   if ("submitted" in form.dataset) form.requestSubmit(); // See early.js.
@@ -53,11 +56,29 @@ export function cartForm(shop, form, id, name, quantity = null) {
       );
       setAttribute(add, "aria-disabled", isDisabled && "true");
       setAttribute(add, "aria-busy", change?.running && "true");
-      if (failed === (change?.failed ?? null)) return;
-      failed = change?.failed ?? null;
-      setChildren(error, failed && lineError(failed, () => cart.dismiss(id)));
+      const problem = change?.failed ?? shortageText(cart, id);
+      if (shown === problem) return;
+      shown = problem;
+      setChildren(
+        error,
+        change?.failed
+          ? lineError(problem, () => cart.dismiss(id))
+          : problem && h("p", { class: "field-error too-many" }, icon("alert"), problem),
+      );
     },
   };
+}
+
+/** Return a warning if the cart has more of an item than is left, or else null. */
+function shortageText(cart, id) {
+  const { quantity, stock } = cart.displayLines().find(({ item }) => item === id) ?? {};
+  if (!stock || quantity <= stock) return null; // A sold-out item has its own badge.
+  const message = ngettext(
+    "Your cart has %(quantity)s, but only %(count)s is available.",
+    "Your cart has %(quantity)s, but only %(count)s are available.",
+    stock,
+  );
+  return interpolate(message, { quantity: formatInteger(quantity), count: formatInteger(stock) });
 }
 
 /** Create the error message for a cart line, with buttons to retry and to dismiss it. */

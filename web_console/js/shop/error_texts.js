@@ -12,7 +12,7 @@ const BY_CODE = {
   not_found: gettext("The shop could not find this."),
   username_taken: gettext("That username is taken. Choose another one."),
   empty_cart: gettext("Add a product to your cart before checking out."),
-  out_of_stock: gettext("Some items are no longer in stock."),
+  out_of_stock: gettext("Some items are not available in the quantity you chose."),
   conflict: gettext("Something changed in the meantime. Try again."),
   too_large: gettext("This is more than the shop can accept."),
   timeout: gettext("The request timed out. It is safe to try again."),

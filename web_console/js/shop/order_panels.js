@@ -51,16 +51,18 @@ export function paymentPanel(order, { settings, cardPayment, timeLeft, cancelBut
     const text = h("p", { class: "muted" }, gettext("This takes only a moment."));
     return panel("checking", "", "clock", gettext("Confirming your payment"), text);
   }
-  const [text, button] =
-    order.payment_method?.id === "stripe"
-      ? cardInstructions(order, cardPayment)
-      : otherInstructions(order, settings);
+  const isByCard = order.payment_method?.id === "stripe";
+  const [text, button] = isByCard
+    ? cardInstructions(order, cardPayment)
+    : otherInstructions(order, settings);
   return panel(
     "to-pay",
     "warn",
     "clock",
     interpolate(gettext("%(total)s to pay"), { total: formatMoney(order.total, order) }),
     [
+      // An unpaid card order is an interrupted checkout, so it is too early for thanks.
+      !isByCard && h("p", {}, h("strong", {}, gettext("Thank you for your order."))),
       h(
         "p",
         {},

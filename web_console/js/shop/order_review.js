@@ -63,11 +63,8 @@ export function orderReview(shop, discountElement, { onorder, onaccept }) {
 
   function reviewLine(line, isShortage) {
     // Avoid duplicates: a refused checkout shows shortages above, and price changes are shown below.
-    const notes = lineNotes(shop, {
-      ...line,
-      previousPrice: null,
-      ...(isShortage && { stock: null }),
-    });
+    const noted = { ...line, previousPrice: null, ...(isShortage && { stock: null }) };
+    const notes = lineNotes(shop, noted, title);
     const { item, name, price, quantity } = line;
     return h(
       "li",

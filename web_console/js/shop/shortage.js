@@ -14,6 +14,15 @@ export function shortageNotice({ cart, inventory }, { details }) {
     title = shortages.every(isDiscontinued)
       ? gettext("No longer sold")
       : gettext("Some items are unavailable");
+  const heading = h(
+    "h2",
+    { class: "title", id: "refused-title", tabindex: "-1", "data-focus": "shortages" },
+    title,
+  );
+  const setQuantity = (item, quantity) => {
+    heading.focus({ preventScroll: true }); // The line's buttons are about to disappear.
+    cart.set(item, quantity);
+  };
   const rows = shortages.map(({ item, stock }) => {
     const line = lines.find((each) => each.item === item);
     const name = line?.name ?? item;
@@ -44,7 +53,7 @@ export function shortageNotice({ cart, inventory }, { details }) {
                     name,
                     quantity: available,
                   }),
-                  onclick: () => cart.set(item, available),
+                  onclick: () => setQuantity(item, available),
                 },
                 interpolate(gettext("Set to %(quantity)s"), { quantity: available }),
               ),
@@ -55,7 +64,7 @@ export function shortageNotice({ cart, inventory }, { details }) {
                 class: "button small",
                 "data-focus": `remove ${item}`,
                 "aria-label": interpolate(gettext("Remove %(name)s"), { name }),
-                onclick: () => cart.remove(item),
+                onclick: () => setQuantity(item, 0),
               },
               gettext("Remove"),
             ),
@@ -72,7 +81,7 @@ export function shortageNotice({ cart, inventory }, { details }) {
       h(
         "div",
         {},
-        h("h2", { class: "title", id: "refused-title" }, title),
+        heading,
         h(
           "p",
           { class: "muted" },

@@ -163,7 +163,7 @@ export function cartPanel(shop, section) {
         ]);
         if (signature !== notesSignature) {
           notesSignature = signature;
-          setChildren(notes, lineNotes(shop, line));
+          setChildren(notes, lineNotes(shop, line, name));
         }
         if (shownFailure !== line.failed) {
           shownFailure = line.failed;
@@ -341,25 +341,32 @@ export function checkoutReadiness(cart) {
   if (!Number.isSafeInteger(cart.total))
     return [false, gettext("This total is too large for one order. Reduce the quantities.")];
   if (lines.some((line) => line.stock !== null && line.quantity > line.stock))
-    return [true, gettext("Some items are no longer in stock.")];
+    return [true, gettext("Some items are not available in the quantity you chose.")];
   if (cart.displayLines().some((line) => line.failed))
     return [true, gettext("Some changes were not saved. Check the items above.")];
   return [true, ""];
 }
 
-/** Create the stock and price notices of a cart line, with buttons that resolve them. */
-export function lineNotes(shop, line) {
+/**
+ * Create the stock and price notices of a cart line, with buttons that resolve them.
+ *
+ * @param nextFocus the element that takes the focus from a button, which disappears when used
+ */
+export function lineNotes(shop, line, nextFocus) {
   const { cart } = shop;
   const notes = [];
   const values = { name: line.name ?? line.item, quantity: line.stock };
-  const action = (message, ariaMessage, onclick) =>
+  const action = (message, ariaMessage, resolve) =>
     h(
       "button",
       {
         type: "button",
         class: "link-button small",
         "aria-label": interpolate(ariaMessage, values),
-        onclick,
+        onclick: () => {
+          nextFocus.focus({ preventScroll: true });
+          resolve();
+        },
       },
       interpolate(message, values),
     );

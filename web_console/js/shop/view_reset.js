@@ -16,7 +16,10 @@ const NO_MAIL = gettext(
 
 /** Create the view for /#/forgot. */
 export function forgotPasswordView({ settings }) {
-  const username = usernameField("forgot-username");
+  const username = usernameField(
+    "forgot-username",
+    gettext("The name you log in with. It may differ from your email address."),
+  );
   const card = h("div", { class: "card card-pad stack-l" });
   const { element: form } = createForm({
     fields: [username],
@@ -44,6 +47,8 @@ export function forgotPasswordView({ settings }) {
             ),
           ),
         ),
+        // A username may be an email address, so the form cannot reject one.
+        username.value.includes("@") && usernameReminder(),
         h("p", {}, h("a", { href: "/#/login" }, gettext("Log in"))),
       );
       title.focus();
@@ -58,17 +63,35 @@ export function forgotPasswordView({ settings }) {
     );
   };
   settings.subscribe(draw);
+
+  function showForm() {
+    draw();
+    setChildren(
+      card,
+      h("div", { class: "stack-s" }, heading(gettext("Forgot your password?")), explanation),
+      form,
+    );
+  }
+
+  function usernameReminder() {
+    const onclick = () => {
+      showForm();
+      username.input.focus();
+    };
+    return [
+      h(
+        "p",
+        { class: "notice warn" },
+        gettext("You entered an email address. We send a link only if it is also your username."),
+      ),
+      h("button", { type: "button", class: "button", onclick }, gettext("Enter your username")),
+    ];
+  }
+
   return {
     element: h("div", { class: "entry" }, card),
     title: gettext("Forgot your password?"),
-    enter() {
-      draw();
-      setChildren(
-        card,
-        h("div", { class: "stack-s" }, heading(gettext("Forgot your password?")), explanation),
-        form,
-      );
-    },
+    enter: showForm,
     focus: () => (form.hidden ? card.querySelector("h1") : username.input).focus(),
   };
 }
