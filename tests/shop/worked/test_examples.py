@@ -446,12 +446,12 @@ def mail_lines(market, order):
 
 def check_confirmation(lines, example):
     money = example.money
-    tax = "Tax" if example.shop is NEW_YORK else "Tax included"
+    tax = "Tax {}\xa0%" if example.shop is NEW_YORK else "Includes {}\xa0% tax"
     expected = {f"{money(example.total)}  Total"}
     for item, (quantity, price, _, _) in example.lines.items():
         expected.add(f"{money(quantity * price)}  {quantity} \xd7 {item}")
     for rate, (_, amount) in example.taxes.items():
-        expected.add(f"{money(amount)}  {tax} ({rate}\xa0%)")
+        expected.add(f"{money(amount)}  {tax.format(rate)}")
     if example.discount:
         expected.add(f"\u2212{money(example.discount)}  Discount (CODE)")
     shipping = [line for line in lines if "  Shipping (" in line or "  Pickup" in line]
