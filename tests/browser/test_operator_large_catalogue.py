@@ -146,9 +146,10 @@ def test_no_view_loads_the_whole_catalogue(
     def listen(socket: WebSocket) -> None:
         socket.on("framereceived", lambda message: messages.append(str(message)))
 
+    page.goto("about:blank")  # The body of a response to an earlier page is lost.
     page.on("websocket", listen)
     page.on("response", lambda response: responses.append(response))
-    page.reload()
+    page.goto("/operator#items")
     for view in (*SHOP_VIEWS, "add-item", "items/p4100", "charts"):
         page.goto(f"/operator#{view}")
         wait_until_loaded(page)
