@@ -50,6 +50,9 @@ class InventoryClient(Protocol):
         """Send a call to the inventory's leader and return the raw response."""
 
 
+_FAULT_TOLERANT_REPLICAS_MIN = 3
+
+
 class ShardControl(Protocol):
     """The methods of :class:`cartnet.supervisor.shard_admin.ShardAdmin` used here."""
 
@@ -312,7 +315,7 @@ def _membership_reply(
 
 
 def _replica_count_warning(shard: ShardSummary) -> list[str]:
-    if len(shard.addresses) >= 3:
+    if len(shard.addresses) >= _FAULT_TOLERANT_REPLICAS_MIN:
         return []
     return [
         "warning: with fewer than three replicas, it stops if one of them fails; "
