@@ -57,7 +57,9 @@ IS_CHECKED: Final = (
     f'EXISTS (SELECT FROM "{INVENTORY}".checked_server'
     f" WHERE started_at = {_STARTED} AND file = {_FILE.format(INVENTORY)})"
 )
-"""An SQL condition that is false after a possible restore, until :func:`check`."""
+"""An SQL condition that is false if the database may have been restored from a backup.
+It becomes true again once :func:`check` has run.
+"""
 
 
 class UncheckedServer(Exception):

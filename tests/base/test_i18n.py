@@ -148,7 +148,7 @@ def test_money_has_the_shops_decimals(
 
 
 def test_swiss_separators() -> None:
-    """Swiss French writes a comma in numbers, but a point in prices."""
+    """Swiss French uses a decimal comma in numbers, but a decimal point in prices."""
     with use_language("fr-CH"):
         texts = [format_money(123_456_750, Currency("CHF", 2)), format_number("8.1")]
 

@@ -67,7 +67,7 @@ class BacklogTests(TwoProcessTestCase):
         )
 
     async def changes(self, revision: int) -> tuple[int, dict[str, int]]:
-        """Return the catalogue's revision, and the stock that changed since another."""
+        """Return the newest revision, and the stock that changed after ``revision``."""
         found = await self.inventory.read(lambda t: catalogue.changes(t, revision))
         self.assertFalse(found.full)
         return found.revision, {each.id: each.stock for each in found.items}
