@@ -4,7 +4,9 @@ The checks behind ``cartnet check`` are in :mod:`cartnet.verification`.
 
 Read in this order::
 
-    main.py                parses the command line
+    main.py                the entry point, which reports errors
+    arguments.py           the subcommands' options and help texts
+    subcommands.py         one function for each subcommand
     ctl_http.py            cartnet ctl --url
     talk.py                cartnet talk
     databases.py           cartnet databases

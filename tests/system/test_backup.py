@@ -19,14 +19,14 @@ LATER = {"lb": 1, "s1": 1, "it": 3}
 
 PAUSED_BACKUP = """
 import sys
-from cartnet.tools import main
+from cartnet.tools import main, subcommands
 
 def pause(step):
     if step == "copying it":
         print("paused", flush=True)
         sys.stdin.read()
 
-main._progress = pause
+subcommands._progress = pause
 sys.exit(main.main(["backup", "--with-credentials", "during.backup"]))
 """
 """Makes a backup that waits after the shards, until its standard input is closed."""
