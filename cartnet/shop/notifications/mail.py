@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from email.header import Header
 from email.message import EmailMessage
 from email.policy import SMTP
-from email.utils import format_datetime, parseaddr
+from email.utils import format_datetime, parseaddr, quote
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Literal
 
 from cartnet.shop.notifications.errors import MailRejected
 from cartnet.shop.notifications.mail_addresses import encode_address
@@ -87,7 +88,7 @@ class MailSubscriber:
 
 
 def _mailbox(configured: str) -> str:
-    """Return the bare address from a setting such as ``Shop <a@example>``."""
+    """Return the bare address from a setting such as ``Shop<a@example>``."""
     return parseaddr(configured)[1] or configured
 
 
@@ -99,7 +100,6 @@ def _encode(
     message_id: str,
 ) -> bytes:
     mail = EmailMessage(SMTP.clone(cte_type="7bit"))
-    mail["Subject"] = " ".join(message.subject.split())
     mail["Date"] = format_datetime(datetime.fromtimestamp(message.at, UTC))
     mail["Auto-Submitted"] = "auto-generated"
     mail.set_content(message.text)
@@ -117,7 +117,25 @@ def _encode(
             filename="logo.png",
         )
         html.set_param("type", "text/html")  # RFC 2387 requires it.
-    # The email package would parse these again, and mangle a non-ASCII local part.
     domain = _mailbox(sender).rpartition("@")[2]
-    head = f"From: {sender}\r\nTo: {recipient}\r\nMessage-ID: <{message_id}@{domain}>"
-    return f"{head}\r\n".encode() + mail.as_bytes()
+    if sender == _mailbox(sender):
+        sender = f"{_encode_header('From', message.shop.name)} <{sender}>"
+    # The email package would parse these again. It would mangle a non-ASCII local part,
+    # and decode any "=?...?=" in the shop's name, even to a line break.
+    head = (
+        f"From: {sender}\r\n"
+        f"To: {recipient}\r\n"
+        f"Subject: {_encode_header('Subject', message.subject)}\r\n"
+        f"Message-ID: <{message_id}@{domain}>\r\n"
+    )
+    return head.encode() + mail.as_bytes()
+
+
+def _encode_header(header: Literal["From", "Subject"], text: str) -> str:
+    """Encode a sender's name or a subject so that mail clients show it as it is."""
+    text = " ".join(text.split())
+    is_plain = text.isascii() and text.isprintable() and "=?" not in text
+    if is_plain and header == "From":
+        text = f'"{quote(text)}"'
+    charset = "us-ascii" if is_plain else "utf-8"
+    return Header(text, charset, 76, header).encode(linesep="\r\n")

@@ -149,6 +149,22 @@ def test_logo_is_an_inline_part_that_the_html_refers_to():
     assert max(map(len, content.split(b"\r\n"))) <= 78
 
 
+@pytest.mark.parametrize(
+    "name",
+    ["Müller, Söhne & Co.", 'A "B" \\ <c@d>, e', "=?utf-8?q?a=0D=0ABcc:_e@f?="],
+)
+def test_sender_and_subject_show_the_shops_name_as_it_is(name):
+    mail = customer_mail(shop(name=name), ORDER)
+    content = _encode(mail, None, "a@b", "c@d", "id")
+
+    parsed = email.message_from_bytes(content, policy=email.policy.default)
+
+    [sender] = parsed["From"].addresses
+    assert (sender.display_name, sender.addr_spec) == (name, "a@b")
+    assert parsed["Subject"] == mail.subject
+    assert _encode(mail, None, "Own<a@b>", "c@d", "id").startswith(b"From: Own<a@b>")
+
+
 @pytest.mark.parametrize(("ink", "plate"), [("navy", 255), ("white", 0)])
 def test_transparent_logo_stands_out_from_an_opaque_plate(ink, plate):
     image = Image.new("RGBA", (900, 300), (255, 255, 255, 0))

@@ -126,7 +126,7 @@ class MessageTests(SmtpTestCase):
         await self.send()
 
         first, again = (mail.message for mail in self.server.received)
-        self.assertEqual((first["From"], first["To"]), (SENDER, ANN))
+        self.assertEqual((first["From"], first["To"]), (f"Ännie <{SENDER}>", ANN))
         self.assertEqual(first["Subject"], "Ännie: Hi Bcc: all@example.org")
         self.assertNotIn("Bcc", first)
         self.assertEqual(
