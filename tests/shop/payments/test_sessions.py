@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import copy
+import re
 
 import pytest
+from stripe.params.checkout import SessionCreateParams
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.payments.stripe import tasks
+from cartnet.shop.payments.stripe import library, tasks
 from tests.fake_stripe.account import DAY, RequestError
 from tests.shop.payments.card_shop import URL
 
@@ -49,6 +51,12 @@ def test_the_page_has_the_closest_language_that_stripe_offers(shop, language, lo
     shop.change(language=language)
     _, page = shop.start()
     assert shop.account.session(page)["locale"] == locale
+
+
+def test_stripes_own_library_lists_every_locale_that_we_send():
+    annotation = str(SessionCreateParams.__annotations__["locale"])
+    listed = set(re.findall(r"'([\w-]+)'", annotation))
+    assert {"auto", *library._LOCALES} - listed == set()
 
 
 def test_an_address_that_stripe_rejects_does_not_prevent_payment(shop):

@@ -52,8 +52,8 @@ SESSION_EVENTS: Final = (
 REFUND_EVENTS: Final = ("refund.created", "refund.updated", "refund.failed")
 
 _LOCALES: Final = frozenset(
-    "bg cs da de el en en-GB es es-419 et fi fil fr fr-CA hr hu id it ja ko lt lv ms "  # noqa: SIM905
-    "mt nb nl pl pt pt-BR ro ru sk sl sv th tr vi zh zh-HK zh-TW".split()
+    "ar bg cs da de el en en-GB es es-419 et fi fil fr fr-CA he hi-IN hr hu id it ja "  # noqa: SIM905
+    "ko lt lv ms mt nb nl pl pt pt-BR ro ru sk sl sv th tr vi zh zh-HK zh-TW".split()
 )
 """The languages of Stripe's page. Stripe refuses a session with an unknown one."""
 
