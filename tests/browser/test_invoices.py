@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from random import Random
 from typing import Any
@@ -171,3 +172,25 @@ def test_parties(page: Page, history: tuple[list[Any], list[Refund]]) -> None:
     assert "CustomerAnn\nMarkt 1" in stored
     assert "Invoice a1-7Today's name\nNew Street 2Invoice number" in old
     assert "November 23, 2026" in old
+
+
+def test_date_of_supply(page: Page, history: tuple[list[Any], list[Refund]]) -> None:
+    """It is the day of shipping, and is not added to an earlier credit note."""
+    order = next(each for each in history[0] if each.get("refunds"))
+    day, start = 24 * 3600, OLD_ORDER["placed_at"]
+    refunds = [{**order["refunds"][0], "at": start + day}]
+    cases = {
+        "packed": [None, None],
+        "shipped packed": [None, None],
+        "shipped shipped shipped cancelled": ["November 23"] * 2,
+        "shipped open shipped": ["November 25", None],
+    }
+    for steps, expected in cases.items():
+        changes = [
+            {"what": what, "at": start + n * day}
+            for n, what in enumerate(steps.split())
+        ]
+        changed = {**order, "changes": changes, "refunds": refunds}
+        [documents] = page.evaluate(RENDER, [[changed], SHOP])
+        dates = [re.search(r"Date of supply(\w+ \d+)", d["text"]) for d in documents]
+        assert [date and date[1] for date in dates] == expected, steps

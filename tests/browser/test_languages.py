@@ -14,7 +14,9 @@ from tests.browser.shops import change_settings
 from tests.browser.test_operator_orders import open_order
 from tests.browser.test_operator_refunds import SETTINGS, place_order
 from tests.browser.test_server_pages import IMPORT
+from tests.shop.pictures.photos import encode, noise
 from tests.system.clusters import temporary_cluster
+from tests.system.picture_client import upload
 
 ITALIAN = 'msgid "Invoice %(number)s"\nmsgstr "Fattura <b>%(number)s"\n'
 
@@ -102,3 +104,22 @@ def test_staff_print_invoices_in_the_shops_language(
     page.get_by_role("button", name="Refund …").click()
     page.get_by_role("button", name="Select everything").click()
     expect(page.get_by_role("dialog").get_by_role("status")).to_contain_text("€68.87")
+
+
+def test_printing_waits_for_the_logo(browsers: Browsers, shop: ShopHelper) -> None:
+    """An order from before the shop was renamed gets no logo."""
+    old = place_order(shop)
+    logo = upload(shop.cluster, shop.operator.session, encode(noise(90, 30), "PNG"))
+    change_settings(shop, {"name": "New name", "logo": logo})
+    for order, widths in (old, []), (place_order(shop), [90]):
+        page = open_order(browsers, shop, order)
+        page.evaluate(
+            """() => {
+              window.setTimeout = () => {}; // A busy machine must not end the wait.
+              window.printed = new Promise((resolve) => window.print = () => resolve(
+                [...document.querySelectorAll(".printout img")].map(
+                  (image) => image.naturalWidth)));
+            }"""
+        )
+        page.get_by_role("button", name="Print invoice").click()
+        assert page.evaluate("printed") == widths

@@ -4,6 +4,10 @@
 import { h } from "./dom.js";
 import { formatInteger, formatMoney, formatPercent } from "./format.js";
 import { gettext, interpolate, locale } from "./i18n.js";
+import { watchLogo } from "./logo.js";
+import { sleep } from "./store.js";
+
+const LOGO_WAIT_MS = 3000;
 
 /** Return whether an order has an invoice. One that was cancelled before any payment has none. */
 export function hasInvoice({ status, payment, refunds = [] }) {
@@ -14,14 +18,15 @@ export function hasInvoice({ status, payment, refunds = [] }) {
 /**
  * Create an order's invoice.
  *
- * @param shop the response of GET /shop, for its time zone, and for an order that has no seller
+ * @param shop the response of GET /shop, for its time zone and logo, and for an order that has no seller
  */
 export function invoice(order, shop) {
   const number = invoiceNumber(order);
-  return sheet(interpolate(gettext("Invoice %(number)s"), { number }), [
+  return sheet(interpolate(gettext("Invoice %(number)s"), { number }), logo(order, shop), [
     parties(order, shop, [
       [gettext("Invoice number"), number],
       [gettext("Date"), formatDay(order.placed_at, shop)],
+      dateOfSupply(order, shop),
       [gettext("Shipping method"), order.shipping_method?.name],
       [gettext("Payment method"), order.payment_method && paymentMethodName(order.payment_method)],
     ]),
@@ -34,12 +39,13 @@ export function invoice(order, shop) {
 /** Create the credit note for one of `order.refunds`. */
 export function creditNote(order, refund, shop) {
   const number = creditNoteNumber(order, refund);
-  return sheet(interpolate(gettext("Credit note %(number)s"), { number }), [
+  return sheet(interpolate(gettext("Credit note %(number)s"), { number }), logo(order, shop), [
     parties(order, shop, [
       [gettext("Credit note number"), number],
       [gettext("Date"), formatDay(refund.at, shop)],
       [gettext("Invoice number"), invoiceNumber(order)],
       [gettext("Invoice date"), formatDay(order.placed_at, shop)],
+      dateOfSupply(order, shop, refund.at),
     ]),
     creditLines(order, refund),
     taxTable(refund, refund.amount, order),
@@ -87,8 +93,29 @@ export function totalParts(order) {
 
 // --- Parts of a document -------------------------------------------------------------------------
 
-function sheet(title, content) {
-  return h("article", { class: "invoice", lang: locale }, h("h2", {}, title), content);
+function sheet(title, image, content) {
+  const head = h("div", { class: "invoice-head" }, h("h2", {}, title), image);
+  return h("article", { class: "invoice", lang: locale }, head, content);
+}
+
+/** Orders store no logo, so use today's, unless the shop had another name at the time. */
+function logo({ seller }, shop) {
+  if (!shop?.logo || (seller && seller.name !== shop.name)) return null;
+  const src = `/pictures/${encodeURIComponent(shop.logo)}?width=480`;
+  return watchLogo(h("img", { class: "logo", src, alt: "" }));
+}
+
+/**
+ * Return the label and the day on which an order was shipped or collected, if it was by `until`.
+ * Marking it as shipped again, as for a new tracking number, keeps the day.
+ */
+function dateOfSupply({ changes = [] }, shop, until = Infinity) {
+  let shippedAt = null;
+  for (const { what, at } of changes.filter((change) => change.at <= until)) {
+    if (what === "shipped") shippedAt ??= at;
+    else if (what === "open" || what === "packed") shippedAt = null;
+  }
+  return [gettext("Date of supply"), shippedAt && formatDay(shippedAt, shop)];
 }
 
 function parties(order, shop, facts) {
@@ -278,7 +305,9 @@ function sum(amounts) {
  * It stays in the page, hidden on screen, until the user does something else, because browsers on
  * phones render the preview only after `print()` has returned.
  */
-export function printDocument(content) {
+export async function printDocument(content) {
+  const image = content.querySelector("img");
+  if (image) await Promise.race([image.decode().catch(() => {}), sleep(LOGO_WAIT_MS)]);
   const printout = h("div", { class: "printout" }, content);
   document.body.append(printout);
   const listeners = new AbortController();

@@ -71,7 +71,7 @@ export function refundSteps(order, refund, account) {
 /** Print the document that `create` makes from `values` and the settings, in the shop's language. */
 async function printForCustomer({ info }, create, ...values) {
   try {
-    printDocument(await inLanguage(info?.language ?? "en", () => create(...values, info)));
+    await printDocument(await inLanguage(info?.language ?? "en", () => create(...values, info)));
   } catch {
     toast("The document could not be prepared. Reload the page and try again.");
   }
