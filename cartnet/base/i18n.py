@@ -23,7 +23,7 @@ from babel import Locale, UnknownLocaleError, dates, numbers
 from cartnet.base.translations import CONTEXT_SEPARATOR, catalogue_for
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Callable, Iterator
     from datetime import date, datetime
 
     from cartnet.base.currencies import Currency
@@ -59,22 +59,24 @@ def _locale(tag: str) -> Locale:
 
 def _(message: str) -> str:
     """Return the translation of a message."""
-    return catalogue_for(_language.get()).messages.get(message, (message,))[0]
+    return _translate(message, message)
 
 
 def pgettext(context: str, message: str) -> str:
     """Return the translation of a message that has several meanings."""
-    key = context + CONTEXT_SEPARATOR + message
-    return catalogue_for(_language.get()).messages.get(key, (message,))[0]
+    return _translate(context + CONTEXT_SEPARATOR + message, message)
 
 
 def ngettext(singular: str, plural: str, count: int) -> str:
     """Return the form of a message that ``count`` requires."""
-    catalogue = catalogue_for(_language.get())
+    return _translate(singular, singular if count == 1 else plural, count)
+
+
+def _translate(key: str, english: str, count: int = 1) -> str:
     try:
-        return catalogue.messages[singular][catalogue.plural(count)]
+        return catalogue_for(_language.get()).messages[key].form_for(count)
     except (LookupError, ZeroDivisionError):
-        return singular if count == 1 else plural
+        return english
 
 
 def install_in_templates(environment: Any) -> None:
@@ -82,11 +84,20 @@ def install_in_templates(environment: Any) -> None:
 
     Jinja2 trusts translations, so they are escaped here. Pass markup as a value.
     """
+
+    def escaped(translate: Callable[..., str]) -> Callable[..., str]:
+        def call(*arguments: object) -> str:
+            text = html.escape(translate(*arguments))
+            # Jinja2 applies the % operator even to a text without placeholders.
+            return text if "%" in str(arguments) else text.replace("%", "%%")
+
+        return call
+
     environment.add_extension("jinja2.ext.i18n")
     environment.install_gettext_callables(
-        gettext=lambda *args: html.escape(_(*args)),
-        ngettext=lambda *args: html.escape(ngettext(*args)),
-        pgettext=lambda *args: html.escape(pgettext(*args)),
+        gettext=escaped(_),
+        ngettext=escaped(ngettext),
+        pgettext=escaped(pgettext),
         newstyle=True,
     )
 

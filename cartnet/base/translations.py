@@ -7,13 +7,19 @@ override the built-in ones message by message, as a region's file does its langu
 from __future__ import annotations
 
 import gettext
+import io
 import re
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.base.resources import resource
+
+if TYPE_CHECKING:
+    from babel import Locale
+    from babel.messages.catalog import Catalog
 
 BUILT_IN: Final = resource("web_console") / "locales"
 CONTEXT_SEPARATOR: Final = "\x04"
@@ -22,19 +28,29 @@ _PLACEHOLDER: Final = re.compile(r"%\(\w+\)s|%%?")
 _own_files: dict[str, Path] = {}
 
 
+class Translation(NamedTuple):
+    """A message's plural forms, or its only form.
+
+    :ivar plural_rule: the C expression that chooses a form for the count ``n``. Two
+        files of one language may have different rules.
+    """
+
+    forms: tuple[str, ...]
+    plural_rule: str = "0"
+
+    def form_for(self, count: int) -> str:
+        return self.forms[_compile_rule(self.plural_rule)(count)]
+
+
 class Catalogue(NamedTuple):
     """Translations, which are plain text and never markup.
 
-    :ivar messages: the plural forms by English singular, after its context if any.
-    :ivar plural_rule: the C expression that chooses a form for the count ``n``.
-    :ivar plural: that rule as a function.
+    :ivar messages: the translations by English singular, after its context if any.
     :ivar problems: a sentence on each translation that was left out as unusable.
     :ivar server_only: the messages that no script uses, going by the file's comments.
     """
 
-    messages: dict[str, tuple[str, ...]]
-    plural_rule: str = "n != 1"
-    plural: Callable[[int], int] = lambda n: int(n != 1)
+    messages: dict[str, Translation]
     problems: tuple[str, ...] = ()
     server_only: frozenset[str] = frozenset()
 
@@ -89,16 +105,12 @@ def catalogue_for(tag: str) -> Catalogue:
 @lru_cache(32)
 def read_catalogue(path: Path) -> Catalogue:
     """Read the usable translations of a file. A broken file has none."""
-    # Most processes translate nothing, and should not pay for these imports.
+    # Most processes translate nothing, and should not pay for Babel's imports.
     from babel import Locale
-    from babel.messages.pofile import read_po
 
     try:
-        locale = Locale.parse(_tag_of(path), sep="-")
-        with path.open("rb") as file:
-            po = read_po(file, locale, ignore_obsolete=True, abort_invalid=True)
-        # This accepts only arithmetic on n, so the rule is also safe in a script.
-        plural = gettext.c2py(po.plural_expr)
+        po = read_po_file(path, Locale.parse(_tag_of(path), sep="-"))
+        plural = _compile_rule(po.plural_expr)
         if any(not 0 <= plural(n) < po.num_plurals for n in range(200)):
             raise ValueError("the plural rule chooses a form beyond nplurals")
     except Exception as error:  # Babel raises many types for a malformed file.
@@ -106,25 +118,63 @@ def read_catalogue(path: Path) -> Catalogue:
     messages, problems, server_only = {}, [], set()
     for message in po:
         sources, forms = _as_tuple(message.id), _as_tuple(message.string or "")
-        if not message.id or message.fuzzy or not all(forms):
+        if not message.id or message.fuzzy or not any(forms):
             continue
-        if problem := _placeholder_problem(sources, forms):
+        if problem := _translation_problem(sources, forms):
             problems.append(f"{path}, line {message.lineno}, is ignored: {problem}")
-        else:
-            context = message.context + CONTEXT_SEPARATOR if message.context else ""
-            messages[context + sources[0]] = forms
-            files = [name for name, _line in message.locations]
-            if files and not any(name.endswith(".js") for name in files):
-                server_only.add(context + sources[0])
-    return Catalogue(
-        messages, po.plural_expr, plural, tuple(problems), frozenset(server_only)
-    )
+            continue
+        if "%" not in "".join(sources):  # No caller will fill in this text.
+            forms = tuple(form.replace("%%", "%") for form in forms)
+        context = message.context + CONTEXT_SEPARATOR if message.context else ""
+        key = context + sources[0]
+        messages[key] = Translation(forms, po.plural_expr if len(forms) > 1 else "0")
+        files = [name for name, _line in message.locations]
+        if files and not any(name.endswith(".js") for name in files):
+            server_only.add(key)
+    return Catalogue(messages, tuple(problems), frozenset(server_only))
 
 
-def _placeholder_problem(sources: Sequence[str], forms: Sequence[str]) -> str | None:
+def read_po_file(path: Path, locale: Locale) -> Catalog:
+    """Parse a file, and explain the mistakes that Babel's errors leave unclear."""
+    from babel.messages.pofile import PoFileError, read_po
+
+    text = _decode(path.read_bytes())
+    if "nplurals=INTEGER" in text:  # msginit does not know every language.
+        raise ValueError("fill in the Plural-Forms header, or delete that line")
+    try:
+        po = read_po(io.StringIO(text, newline=None), locale, abort_invalid=True)
+    except PoFileError as error:
+        if "num_plurals" not in str(error):
+            raise
+        raise ValueError(
+            f"line {error.lineno + 1} has more plural forms than the"
+            f" {error.catalog.num_plurals} that Plural-Forms or the language allows"
+        ) from None
+    po.charset = "utf-8"
+    return po
+
+
+def _decode(content: bytes) -> str:
+    """Try UTF-8 first, because editors do not update the header's ``charset``."""
+    declared = re.findall(r"charset=([\w-]+)", content.decode("latin-1"))
+    for encoding in ("utf-8-sig", *declared[:1]):
+        with suppress(UnicodeError, LookupError):
+            return content.decode(encoding)
+    raise ValueError("its encoding is unknown; save the file as UTF-8")
+
+
+@lru_cache(32)
+def _compile_rule(rule: str) -> Callable[[int], int]:
+    # This accepts only arithmetic on n, so the rule is also safe in a script.
+    return gettext.c2py(rule)
+
+
+def _translation_problem(sources: Sequence[str], forms: Sequence[str]) -> str | None:
     def placeholders(text: str) -> set[str]:
         return set(_PLACEHOLDER.findall(text)) - {"%%"}
 
+    if not all(forms):
+        return f"fill in all {len(forms)} plural forms"
     allowed = placeholders(" ".join(sources))
     # A plural form may spell out its number, as in "one item".
     required = allowed - {"%(count)s", "%(num)s"} if len(sources) > 1 else allowed

@@ -11,10 +11,10 @@ from typing import Final
 from babel import Locale, UnknownLocaleError
 from babel.messages.catalog import Catalog
 from babel.messages.extract import extract_from_file
-from babel.messages.pofile import read_po, write_po
+from babel.messages.pofile import write_po
 
 from cartnet.base.resources import resource
-from cartnet.base.translations import read_catalogue
+from cartnet.base.translations import read_catalogue, read_po_file
 from cartnet.ops.errors import ToolError
 
 _OPTIONS: Final = {"parse_template_string": True, "silent": "false"}
@@ -83,7 +83,6 @@ def _read(path: Path) -> Catalog:
         comment = f"# The texts of a cartnet shop in {locale.english_name}."
         return Catalog(locale, header_comment=comment, project="cartnet", fuzzy=False)
     try:
-        with path.open("rb") as file:
-            return read_po(file, locale, abort_invalid=True)
+        return read_po_file(path, locale)
     except Exception as error:  # Babel raises many types for a malformed file.
         raise ToolError(f"cannot read {path}: {error}") from None

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from jinja2 import Environment
 from twisted.internet.defer import Deferred
 
 from cartnet.base.currencies import Currency
@@ -14,6 +15,7 @@ from cartnet.base.i18n import (
     _,
     format_money,
     format_number,
+    install_in_templates,
     ngettext,
     pgettext,
     use_language,
@@ -37,18 +39,20 @@ def entry(english: str, translation: str) -> str:
     return f'msgid "{english}"\nmsgstr "{translation}"\n\n'
 
 
-def plural_rule(rule: str) -> str:
-    return entry("", f"Plural-Forms: nplurals=2; plural={rule};\\n")
+def plural_rule(rule: str, forms: object = 2) -> str:
+    return entry("", f"Plural-Forms: nplurals={forms}; plural={rule};\\n")
+
+
+def days(*forms: str) -> str:
+    english = 'msgid "%(count)s day"\nmsgid_plural "%(count)s days"\n'
+    return english + "".join(f'msgstr[{n}] "{form}"\n' for n, form in enumerate(forms))
 
 
 def test_one_file_adds_a_language(tmp_path: Path) -> None:
-    days = 'msgid "%(count)s day"\nmsgid_plural "%(count)s days"\n' + "".join(
-        f'msgstr[{n}] "{form}"\n' for n, form in enumerate(("dzień", "kilka", "wiele"))
-    )
     verb = 'msgctxt "verb"\n' + entry("Order", "Zamów")
     fuzzy = "#, fuzzy\n" + entry("Cart", "Wózek")
 
-    assert install(tmp_path, pl=f"{verb}{fuzzy}{days}") == []
+    assert install(tmp_path, pl=verb + fuzzy + days("dzień", "kilka", "wiele")) == []
 
     assert "pl" in translated_languages()
     with use_language("pl-PL"):
@@ -64,6 +68,63 @@ def test_own_and_regional_files_override_single_texts(tmp_path: Path) -> None:
     for tag, cart in {"de-AT": "Korb", "de-CH": "Chörbli"}.items():
         with use_language(tag):
             assert (_("Cart"), _("Sold out")) == (cart, "Ausverkauft")
+
+
+def test_each_file_keeps_its_plural_rule(tmp_path: Path) -> None:
+    install(tmp_path, de=plural_rule("n == 1 ? 0 : n == 2 ? 1 : 2", 3) + days(*"abc"))
+
+    with use_language("de"):
+        assert ngettext("%(count)s day", "%(count)s days", 5) == "c"
+        assert "Tage" in ngettext("%(count)s day left", "%(count)s days left", 5)
+
+
+@pytest.mark.parametrize(
+    ("text", "problem"),
+    [
+        (days("a", "b"), "line 1, is ignored: fill in all 3 plural forms"),
+        (days(*"abcd"), "line 1 has more plural forms than"),
+        (plural_rule("EXPRESSION", "INTEGER"), "fill in the Plural-Forms header"),
+    ],
+)
+def test_wrong_plural_forms_are_reported(
+    tmp_path: Path, text: str, problem: str
+) -> None:
+    [warning] = install(tmp_path, pl=text)
+
+    assert problem in warning
+
+
+@pytest.mark.parametrize(
+    ("encoding", "declared", "is_read"),
+    [
+        ("utf-8-sig", "UTF-8", True),
+        ("utf-8", "ASCII", True),  # The header of msginit in the C locale.
+        ("latin-1", "ISO-8859-1", True),
+        ("latin-1", "UTF-8", False),
+        ("utf-16", "UTF-8", False),
+    ],
+)
+def test_encodings(tmp_path: Path, encoding: str, declared: str, is_read: bool) -> None:
+    header = entry("", f"Content-Type: text/plain; charset={declared}\\n")
+    text = "# Nicolò\n" + header + entry("City", "Città")
+    (tmp_path / "it.po").write_text(text, encoding, newline="\r\n")
+
+    problems = install_translations(tmp_path)
+
+    with use_language("it"):
+        assert _("City") == ("Città" if is_read else "City")
+    assert is_read or "save the file as UTF-8" in problems[0]
+
+
+def test_percent_sign_is_doubled_in_every_text(tmp_path: Path) -> None:
+    install(tmp_path, it=entry("All", "100 %%") + entry("%(n)s off", "-%(n)s %%"))
+    templates = Environment(autoescape=True)
+    install_in_templates(templates)
+    template = templates.from_string('{{ _("All") }}, {{ _("%(n)s off", n=5) }}')
+
+    with use_language("it"):
+        assert (_("All"), _("%(n)s off") % {"n": 5}) == ("100 %", "-5 %")
+        assert template.render() == "100 %, -5 %"
 
 
 def test_file_name_may_use_any_case(tmp_path: Path) -> None:

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
+from babel.messages.catalog import Catalog
 
 from cartnet.base.translations import BUILT_IN
 from cartnet.tools.main import main
@@ -27,6 +29,22 @@ def test_built_in_languages_are_complete(
     assert others == [f"{p}: {total} of {total} texts are translated" for p in copies]
     for source in ("base.html", "invoice.js", "prices.py"):
         assert source in new.read_text("utf-8")
+
+
+def test_latin_1_file_is_rewritten_as_utf_8(tmp_path: Path) -> None:
+    """Some English texts cannot be written in Latin-1."""
+    path = tmp_path / "it.po"
+    header = 'msgid ""\nmsgstr "Content-Type: text/plain; charset=ISO-8859-1\\n"\n'
+    path.write_text(header + 'msgid "City"\nmsgstr "Città"\n', "latin-1")
+    template = Catalog()
+    for text in ("City", "Saving…"):
+        template.add(text)
+
+    with patch("cartnet.tools.translations.source_messages", return_value=template):
+        assert main(["translations", str(path)]) == 0
+
+    for text in ("charset=utf-8", "Città", "Saving…"):
+        assert text in path.read_text("utf-8")
 
 
 @pytest.mark.parametrize("name", ["it.po", "italian.po", "it.txt"])

@@ -166,10 +166,16 @@ def _catalogue_module(tag: str) -> StaticFile:
     """Return a language's translations as the module that ``js/lib/i18n.js`` loads."""
     catalogue = catalogue_for(tag)
     used = [m for m in catalogue.messages.items() if m[0] not in catalogue.server_only]
-    messages = json.dumps(used, ensure_ascii=False, separators=(",", ":"))
+    forms = [(key, translation.forms) for key, translation in used]
+    messages = json.dumps(forms, ensure_ascii=False, separators=(",", ":"))
+    rules = ",".join(
+        f"[{json.dumps(key)},(n)=>Number({translation.plural_rule})]"
+        for key, translation in used
+        if len(translation.forms) > 1
+    )
     source = (
         f"export const messages = new Map({messages});\n"
-        f"export const plural = (n) => Number({catalogue.plural_rule});\n"
+        f"export const pluralRules = new Map([{rules}]);\n"
     )
     return StaticFile.build("catalogue.js", source.encode(), _CACHE_FOREVER)
 

@@ -6,7 +6,7 @@
 //   interpolate(gettext("Order %(number)s"), { number })
 //   interpolate(ngettext("%(count)s day", "%(count)s days", count), { count })
 
-const UNTRANSLATED = { messages: new Map(), plural: () => 0 };
+const UNTRANSLATED = { messages: new Map(), pluralRules: new Map() };
 
 /** The tag that chooses the formats, such as "de-CH". It is undefined on the operator's page. */
 export let locale =
@@ -47,8 +47,8 @@ export function pgettext(context, message) {
 
 /** Return the form of a message that `count` requires. */
 export function ngettext(singular, plural, count) {
-  const form = catalogue.messages.get(singular)?.[catalogue.plural(count)];
-  return form ?? (count === 1 ? singular : plural);
+  const index = catalogue.pluralRules.get(singular)?.(count) ?? 0;
+  return catalogue.messages.get(singular)?.[index] ?? (count === 1 ? singular : plural);
 }
 
 /** Replace each `%(name)s` in `message` with `values[name]`, and `%%` with a percent sign. */
