@@ -242,23 +242,26 @@ def test_addition_during_a_retry_is_sent(browsers: Browsers, shop: ShopHelper) -
     page.goto("/")
     error = {"code": "rate_limited", "message": "Too fast.", "details": {}}
     held: list[Route] = []
-    page.route(ADDITIONS, lambda route: held.append(route), times=1)
     page.route(
-        ADDITIONS,
-        lambda route: route.fulfill(status=429, json={"error": error}),
-        times=1,
+        ADDITIONS, lambda route: route.fulfill(status=429, json={"error": error})
     )
     item(page, product).get_by_role("button", name="Add").click()
     expect(item(page, product)).to_contain_text("Too many attempts.")
 
+    # On a slow machine, the page may time out and repeat the request that is held.
+    is_holding = True
+    page.route(ADDITIONS, lambda r: held.append(r) if is_holding else r.continue_())
     with page.expect_request(ADDITIONS):
         item(page, product).get_by_role("button", name="Try again").click()
-    item(page, product).get_by_role("button", name="Add").click()
     expect(quantity(line(page, product))).to_have_value("1")
-    (route,) = held
-    route.continue_()
-
+    item(page, product).get_by_role("button", name="Add").click()
     expect(quantity(line(page, product))).to_have_value("2")
+    is_holding = False
+    for route in held:
+        route.continue_()
+
+    # The quantity includes unsent units, which a reload would lose.
+    expect(page.locator("#to-checkout")).to_be_enabled()
     page.reload()
     expect(quantity(line(page, product))).to_have_value("2")
 

@@ -263,7 +263,7 @@ export class Cart extends Store {
       };
       // Retry for as long as the shop is unreachable, so that the change is not lost.
       const attempt = () => withRetry(write, Infinity);
-      if (!(await this.#attempt(item, change, attempt, request.done))) return false;
+      if (!(await this.#attempt(item, change, attempt, request))) return false;
     }
     if (this.#changes.get(item) === change) this.#changes.delete(item);
     this.changed();
@@ -273,9 +273,11 @@ export class Cart extends Store {
   #addRequest(item, change) {
     const quantity = change.unitsToAdd;
     change.baseQuantity = this.#line(item)?.quantity ?? 0;
-    change.unitsInFlight = quantity;
     change.unitsToAdd = 0;
     return {
+      start: () => {
+        change.unitsInFlight = quantity;
+      },
       call: (key) => api("POST", "/cart/items", { body: { item, quantity }, key }),
       done: () => {
         change.unitsInFlight = 0;
@@ -287,6 +289,9 @@ export class Cart extends Store {
     const quantity = change.targetQuantity;
     const path = `/cart/items/${encodeURIComponent(item)}`;
     return {
+      start: () => {
+        change.targetQuantity = quantity;
+      },
       call: (key) =>
         quantity === 0
           ? api("DELETE", path, { key })
@@ -297,19 +302,20 @@ export class Cart extends Store {
     };
   }
 
-  async #attempt(item, change, attempt, done) {
+  async #attempt(item, change, attempt, request) {
+    request.start(); // The line shows the change, during a retry too.
     change.running = true;
     change.failed = null;
     this.changed();
     const user = this.#user;
     try {
       const cart = await attempt();
-      done();
+      request.done();
       if (user === this.#user) this.applyServerCart(cart);
       return true;
     } catch (error) {
       if (user === this.#user && error.code === "unauthenticated") this.session.onUnauthenticated();
-      done();
+      request.done();
       // Drop the queued changes as well. The customer decides what to do next.
       change.targetQuantity = null;
       change.unitsToAdd = 0;
@@ -317,7 +323,7 @@ export class Cart extends Store {
       change.failed = {
         error,
         retry: async () => {
-          if (change.running || !(await this.#attempt(item, change, attempt, done))) return;
+          if (change.running || !(await this.#attempt(item, change, attempt, request))) return;
           change.running = false;
           await this.#run(item, change); // Send any changes that were queued during the retry.
         },
