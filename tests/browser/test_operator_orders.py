@@ -200,6 +200,7 @@ def test_manual_payment(browsers: Browsers, shop: ShopHelper) -> None:
     )
     click_action(page, "Mark as paid …")
     modal = dialog(page, f"Mark order {order['number']} as paid?")
+    expect(modal).to_contain_text("Required.")
     modal.get_by_role("button", name="Mark as paid").click()
     expect(modal).to_contain_text("the full 12.90")
     expect(modal).to_contain_text("Enter a payment reference.")

@@ -276,7 +276,8 @@ function confirmPayment(order, done) {
     }`,
     fields: [
       new TextField("reference", "Reference", {
-        hint: "For example, the bank's transaction number or “cash”. Visible to the customer.",
+        hint: "Required. For example, the bank's transaction number or “cash”. Visible to the customer.",
+        required: true,
         missing: "Enter a payment reference.",
         maxlength: 200,
         spellcheck: "false",
