@@ -10,6 +10,7 @@ from playwright.sync_api import Browser, expect
 from cartnet.base.currencies import Currency
 from cartnet.base.i18n import format_money, format_percent, ngettext, use_language
 from tests.browser.browsers import UNREPLICATED, Browsers, ShopHelper, open_browsers
+from tests.browser.operator_page import open_page
 from tests.browser.shops import change_settings
 from tests.browser.test_operator_orders import open_order
 from tests.browser.test_operator_refunds import SETTINGS, place_order
@@ -19,13 +20,32 @@ from tests.system.clusters import temporary_cluster
 from tests.system.picture_client import upload
 
 ITALIAN = 'msgid "Invoice %(number)s"\nmsgstr "Fattura <b>%(number)s"\n'
+RUSSIAN = """msgctxt "page title"
+msgid "Returns"
+msgstr "Возврат"
+
+msgctxt "page title"
+msgid "Privacy policy"
+msgstr "Конфиденциальность"
+"""
+# Three forms, where the built-in German has two.
+GERMAN = """msgid ""
+msgstr "Plural-Forms: nplurals=3; plural=(n==1 ? 0 : n==2 ? 1 : 2);\\n"
+
+msgid "%(count)s item"
+msgid_plural "%(count)s items"
+msgstr[0] "eins"
+msgstr[1] "zwei"
+msgstr[2] "viele"
+"""
 
 
 @pytest.fixture(scope="module")
 def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
-    """Run a shop whose owner has added a little Italian."""
+    """Run a shop whose owner has added a few translations."""
     folder = tmp_path_factory.mktemp("languages")
-    (folder / "it.po").write_text(ITALIAN)
+    for tag, text in {"it": ITALIAN, "ru": RUSSIAN, "de": GERMAN}.items():
+        (folder / f"{tag}.po").write_text(text, "utf-8")
     extra = f"[shop]\ntranslations = {folder}\n"
     with temporary_cluster(
         folder / "cluster", UNREPLICATED, console=True, extra=extra
@@ -67,6 +87,29 @@ def test_server_and_scripts_agree(
         money = [format_money(amount, Currency(code, 2)) for code, amount in prices]
         assert formatted == [format_percent("8.875"), *money]
         assert forms == [ngettext(*plural, n) for n in range(3)]
+
+
+def test_dates_have_the_digits_and_calendar_of_the_mails(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    change_settings(shop, {"language": "fa"})
+    page = browsers.page()
+    page.goto("/")
+
+    module = page.evaluate_handle(IMPORT, "../lib/format.js")
+
+    assert "2027" in module.evaluate("module => module.formatDeadline(1_810_000_000)")
+
+
+def test_titles_without_latin_letters_are_suggested(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    change_settings(shop, {"language": "ru"})
+    page = open_page(browsers, shop, "settings")
+
+    page.get_by_role("button", name="Возврат").click()
+
+    expect(page.get_by_label("Address in the shop")).to_have_value("/pages/returns")
 
 
 def test_open_page_changes_its_language_as_a_whole(

@@ -7,8 +7,11 @@ import { sleep } from "./store.js";
 
 const RETRY_MS = 1000;
 
-const dateTime = new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeStyle: "short" });
-const zoned = new Intl.DateTimeFormat(locale, {
+// The server writes dates with these in every language.
+const CONVENTIONS = locale && { numberingSystem: "latn", calendar: "gregory" };
+const dateFormat = (options) => new Intl.DateTimeFormat(locale, { ...CONVENTIONS, ...options });
+const dateTime = dateFormat({ dateStyle: "medium", timeStyle: "short" });
+const zoned = dateFormat({
   year: "numeric",
   month: "short",
   day: "numeric",
@@ -16,11 +19,7 @@ const zoned = new Intl.DateTimeFormat(locale, {
   minute: "2-digit",
   timeZoneName: "short",
 });
-const hourMinute = new Intl.DateTimeFormat(locale, {
-  hour: "2-digit",
-  minute: "2-digit",
-  hourCycle: "h23",
-});
+const hourMinute = dateFormat({ hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 
 // The server puts the shop's currency settings on the <html> element.
 const { currency: pageCurrency = null, decimals: pageDecimals } = document.documentElement.dataset;

@@ -76,7 +76,11 @@ class PagesField extends FieldList {
   async suggest() {
     const { language } = this.draft;
     const titles = await inLanguage(language, pageTitles).catch(pageTitles);
-    const usual = titles.map((name) => ({ name, url: addressOf(name), text: "" }));
+    const usual = titles.map((name, index) => {
+      // A title without Latin letters gives no address.
+      const url = addressOf(name) === PREFIX ? addressOf(pageTitles()[index]) : addressOf(name);
+      return { name, url, text: "" };
+    });
     const taken = this.value;
     const offers = [];
     for (const page of [...this.unlinked, ...usual])
