@@ -3,6 +3,7 @@
 
 import { api, onOutcome } from "../lib/api.js";
 import { h, oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
+import { recoverLostFocus } from "../lib/focus.js";
 import { formatInteger, formatMoney, isolateText } from "../lib/format.js";
 import { gettext, interpolate, ngettext } from "../lib/i18n.js";
 import { watchLogo } from "../lib/logo.js";
@@ -447,6 +448,7 @@ const drawSoon = oncePerFrame(drawNavigation);
 for (const store of [session, cart, checkout]) store.subscribe(drawSoon);
 socket.addEventListener("state", drawSoon);
 wideScreen.addEventListener("change", drawSoon);
+recoverLostFocus();
 startRouter(show);
 session.load();
 show();

@@ -1,8 +1,9 @@
 // The panels above a receipt, for an order that is new, unpaid or cancelled.
 
+import { copyButton } from "../lib/clipboard.js";
 import { h, icon } from "../lib/dom.js";
 import { formatDeadline, formatMoney } from "../lib/format.js";
-import { gettext, interpolate, interpolateNodes } from "../lib/i18n.js";
+import { gettext, interpolate, interpolateNodes, pgettext } from "../lib/i18n.js";
 import { linkButton } from "./components.js";
 import { isExpired, isReturned } from "./order_labels.js";
 
@@ -112,13 +113,16 @@ function otherInstructions(order, settings) {
   const isOutside = method.id === "outside";
   const link = isOutside ? settings.paymentLink(order) : null;
   const text = method.instructions ?? (isOutside ? settings.payment_text : null);
-  const reference = interpolate(gettext("Use “order %(number)s” as the payment reference."), {
+  const reference = interpolate(pgettext("payment reference", "order %(number)s"), {
     number: order.number ?? order.id,
+  });
+  const request = interpolate(gettext("Use “%(reference)s” as the payment reference."), {
+    reference,
   });
   return [
     text
-      ? [instructions(text), h("p", {}, reference)]
-      : link === null && h("p", {}, gettext("The shop will tell you how to pay."), " ", reference),
+      ? [instructions(text), h("p", {}, request), copyButtons(onlyIban(text), reference)]
+      : link === null && h("p", {}, gettext("The shop will tell you how to pay."), " ", request),
     link !== null &&
       h(
         "a",
@@ -126,6 +130,32 @@ function otherInstructions(order, settings) {
         gettext("Pay now"),
       ),
   ];
+}
+
+function copyButtons(iban, reference) {
+  return h(
+    "div",
+    { class: "row" },
+    iban && copyButton(iban, gettext("Copy IBAN"), { "data-focus": "iban" }),
+    copyButton(reference, gettext("Copy reference"), { "data-focus": "reference" }),
+  );
+}
+
+/** Return the IBAN in a text without its spaces, or null unless there is exactly one. */
+function onlyIban(text) {
+  const ibans = [];
+  for (const [, words] of text.matchAll(/\b(?=([A-Z]{2}\d{2}(?:\p{Zs}?[A-Z\d]){11,30})\b)/gu)) {
+    // The last words may belong to something else, such as a BIC. The checksum tells.
+    const groups = words.split(/\s/);
+    while (groups.length > 0 && !isIban(groups.join(""))) groups.pop();
+    if (groups.length > 0) ibans.push(groups.join(""));
+  }
+  return ibans.length === 1 ? ibans[0] : null;
+}
+
+function isIban(text) {
+  const digits = (text.slice(4) + text.slice(0, 4)).replace(/[A-Z]/g, (c) => parseInt(c, 36));
+  return text.length >= 15 && BigInt(digits) % 97n === 1n;
 }
 
 export function cancellationPanel(order, reorderButton) {

@@ -180,22 +180,23 @@ export function cartPanel(shop, section) {
       cart.dismiss(line.item); // The line never reached the server's cart.
       return;
     }
-    const items = cart.displayLines().map((each) => each.item);
-    const at = items.indexOf(line.item);
-    const hadFocus = list.contains(document.activeElement);
     if (!(await cart.remove(line.item))) return;
     const name = isolateText(line.name ?? line.item);
     toast(interpolate(gettext("%(name)s removed."), { name }), [
       gettext("Undo"),
       () => cart.add(line.item, line.quantity),
     ]);
-    if (!hadFocus) return;
-    requestAnimationFrame(() => {
-      if (document.activeElement !== document.body) return;
-      const next = rows.get(items[at + 1]) ?? rows.get(items[at - 1]);
-      if (next) next.focus();
-      else title.focus();
-    });
+  }
+
+  /** Show the lines. If the one with the focus is gone, focus the one that takes its place. */
+  function drawLines(lines) {
+    const focused = document.activeElement;
+    const before = [...list.children];
+    const at = before.findIndex((element) => element.contains(focused));
+    rows.show(lines);
+    // Someone who is typing a quantity must not remove another line with Enter.
+    if (at === -1 || before[at].isConnected || focused.matches("input")) return;
+    (rows.get((lines[at] ?? lines.at(-1))?.item) ?? title).focus();
   }
 
   let drawn;
@@ -209,7 +210,7 @@ export function cartPanel(shop, section) {
     const lines = cart.displayLines();
     const hasUser = session.user || session.expired;
     const shown = hasUser && cart.loaded && lines.length > 0;
-    rows.show(hasUser ? lines : []);
+    drawLines(hasUser ? lines : []);
     footer.hidden = !shown;
     count.hidden = !shown;
     setText(
