@@ -60,7 +60,8 @@ class Provider(BaseHTTPRequestHandler):
     def _bill(self, order: dict[str, Any]) -> str:
         if order["status"] != "unpaid":
             return f"<p>Order {order['number']} is {order['status']}."
-        total = f"{order['total'] / 100:.2f}"
+        decimals = order.get("decimals", 2)
+        total = f"{order['total'] / 10**decimals:.{decimals}f}"
         return (
             f"<p>Order {order['number']}: {total}"
             '<form method="post"><button>Pay (no money moves)</button></form>'

@@ -115,7 +115,7 @@ class PaymentsTests(SynchronousTestCase):
     def test_payment_places_order(self) -> None:
         """The provider bills the order's total, and paying there places the order."""
         [port] = free_ports(1)
-        extra = "[shop]\npayment = outside\n"
+        extra = "[shop]\npayment = outside\ncurrency = JPY\n"
         groups = {"lb": 1, "s1": 1, "it": 1}
         with temporary_cluster(
             Path(self.mktemp()), groups, console=True, extra=extra
@@ -137,7 +137,8 @@ class PaymentsTests(SynchronousTestCase):
                     order = ada.call("checkout")
                     self.assertEqual(order["status"], "unpaid")
                     url = f"http://127.0.0.1:{port}/?order={order['id']}"
-                    eventually(lambda: "2.00" in self.page(url), "a bill")
+                    eventually(lambda: "Order" in self.page(url), "a bill")
+                    self.assertIn(": 200<", self.page(url))
                     self.assertIn("Thank you", self.page(url, b""))
                     paid = ada.call("get_order", {"order": order["id"]})
                     self.assertEqual(paid["status"], "placed")
