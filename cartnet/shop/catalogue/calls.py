@@ -207,8 +207,7 @@ CALLS: Final = by_name(
         "reset_inventory",
         arguments_for(ResetInventory),
         "staff",
-        "Restore the sample items A, B and C with 100 units each, and remove all"
-        " others",
+        "Restore the demo items A, B and C with 100 units each, and remove all others",
         Items,
         http="POST /inventory/reset",
         errors=("conflict",),

@@ -272,7 +272,7 @@ class SetStock(Command, frozen=True, tag="set_stock"):
 
 
 class ResetInventory(StaffCommand, frozen=True, tag="reset_inventory"):
-    """Restore the sample items of a new inventory, and remove all others."""
+    """Restore the demo items of a new inventory, and remove all others."""
 
     call = "reset_inventory"
     locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *_CHANGES_ANY_ITEM, Lock.ALL_ITEMS)

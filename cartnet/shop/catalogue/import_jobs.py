@@ -279,7 +279,7 @@ def _commit(tables: Tables, index: int, job: ImportJobRow) -> ImportJobRow:
 
 
 def reset(tables: Tables, index: int, now: int) -> CommandRejected | None:
-    """Replace a large catalogue with the sample items."""
+    """Replace a large catalogue with the demo items."""
     latest = _latest(tables)
     if latest is not None and latest.state == "merging":
         return _STILL_MERGING
@@ -294,7 +294,7 @@ def reset(tables: Tables, index: int, now: int) -> CommandRejected | None:
         for each in catalogue.INITIAL_ITEMS
     ]
     staged = _add(tables, job, 0, samples)
-    assert isinstance(staged, ImportJobRow), "the sample items are valid"
+    assert isinstance(staged, ImportJobRow), "the demo items are valid"
     _commit(tables, index, staged)
     return None
 

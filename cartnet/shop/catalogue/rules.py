@@ -36,7 +36,7 @@ INITIAL_ITEMS: Final = (
     Item("B", "Item B", 250, 100),
     Item("C", "Item C", 999, 100),
 )
-"""The sample items of a new or reset inventory. Prices are in cents."""
+"""The demo items of a new or reset inventory. Prices are in cents."""
 
 STOCK_TOO_LARGE: Final = stored_rejection(
     "too_large", f"The stock of an item is at most {STOCK_MAX}."
@@ -249,7 +249,7 @@ def remove(tables: Tables, index: int, item: str) -> None:
 
 
 def reset(tables: Tables, index: int) -> None:
-    """Restore the sample items of a small catalogue, and remove all others."""
+    """Restore the demo items of a small catalogue, and remove all others."""
     initial = {item.id: item for item in INITIAL_ITEMS}
     present = {item.id: item for item in items(tables).items}
     for item in sorted(present.keys() - initial.keys()):
