@@ -74,6 +74,8 @@ class Outages:
             if each.ended is not None and answered:
                 for group in needs:
                     response_times[group].append(each.ended)
+            if each.rate_limited:
+                continue  # It waited for the shop's rate limit, not for a group.
             if shard is None and each.user not in ("", "operator"):
                 self.unknown_shard_calls += not answered
                 continue  # Any shard could be the cause of this wait.

@@ -150,6 +150,7 @@ class WorkloadClient:
                 )
             except ApiError as error:
                 operation.error = error
+                operation.rate_limited |= error.code == "rate_limited"
                 if error.code in OUTCOME_UNKNOWN:
                     may_be_done = True
                 elif error.code not in RETRYABLE_CODES:

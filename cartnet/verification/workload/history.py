@@ -35,6 +35,7 @@ class Operation:
     :ivar attempts: the number of times that it was sent.
     :ivar direct: whether it went straight to its group, bypassing the balancers.
     :ivar stale: whether it is a read that allows a stale response.
+    :ivar rate_limited: whether a rate limit rejected any of its attempts.
     """
 
     user: str
@@ -53,6 +54,7 @@ class Operation:
     attempts: int = 0
     direct: bool = False
     stale: bool = False
+    rate_limited: bool = False
 
     def __str__(self) -> str:
         args = " ".join(f"{name}={value}" for name, value in self.args.items())

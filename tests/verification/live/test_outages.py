@@ -56,6 +56,12 @@ class OutageTests(SynchronousTestCase):
         self.finish(9.1, self.begin(USER, "get_cart", 9))
         self.assert_silent()
 
+    def test_waiting_for_a_rate_limit_is_not_an_outage(self) -> None:
+        buys = self.begin(USER, "checkout", 2)
+        buys.rate_limited = True
+        self.finish(33, buys)
+        self.assert_silent()
+
     def test_outage_starts_with_the_first_call(self) -> None:
         """An outage lasts from the first call to the next response, even if it is
         abandoned.

@@ -63,6 +63,13 @@ class WorkloadClientTests(SynchronousTestCase):
         self.assertEqual(self.add(duplicate=True), "unknown")
         self.assertEqual(self.add(duplicate=False), "nothing")
 
+    def test_rate_limit_is_remembered_after_a_retry(self) -> None:
+        self.caller.retry_probability = 1.0
+        limited = self.run_add_to_cart(error("rate_limited"), ok(version=1))
+        self.assertEqual((limited.outcome, limited.rate_limited), ("ok", True))
+        delayed = self.run_add_to_cart(error("unavailable"), ok(version=2))
+        self.assertFalse(delayed.rate_limited)
+
     def test_log_out(self) -> None:
         """Logging out closes every session of the client, even if one is already
         closed.
