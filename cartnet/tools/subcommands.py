@@ -240,12 +240,15 @@ def run_certs(parsed: argparse.Namespace, configuration: Configuration) -> int:
     created = certificates.create_missing(folder, topology.cluster, names, parsed.days)
     sys.stdout.write(
         f"made in {folder}: {' '.join(created) or 'nothing, all are there'}\n"
-        "add this to [cluster] in cartnet.ini on every host, and once all have it,"
-        " change offered to required:\n"
-        f"tls = offered\ntls_certificate = {folder}/{{replica}}.pem\n"
-        f"tls_key = {folder}/{{replica}}-key.pem\n"
-        f"tls_authority = {folder}/authority.pem\n"
     )
+    if configuration.tls is None:
+        sys.stdout.write(
+            "add this to [cluster] in cartnet.ini on every host, and once all have it,"
+            " change offered to required:\n"
+            f"tls = offered\ntls_certificate = {folder}/{{replica}}.pem\n"
+            f"tls_key = {folder}/{{replica}}-key.pem\n"
+            f"tls_authority = {folder}/authority.pem\n"
+        )
     return 0
 
 

@@ -1,4 +1,4 @@
-"""Tests that ``cartnet certs`` signs with the right authority."""
+"""Tests for ``cartnet certs``."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import pytest
 
 from cartnet.ops.errors import ToolError
 from cartnet.tools.certificates import create_missing
+from cartnet.tools.main import main
 from tests.replication.rpc.tls.authorities import openssl, root, trust
 
 
@@ -43,3 +44,18 @@ def test_expired_authority(tmp_path: Path) -> None:
 
     with pytest.raises(ToolError, match="the authority expired on"):
         create_missing(tmp_path, "shop", ["lb0"], 1)
+
+
+def test_renewal_does_not_advise_weaker_tls(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    demo = (Path(__file__).parents[2] / "cartnet.ini").read_text("utf-8")
+    file = tmp_path / "cartnet.ini"
+    command = ["certs", "--config", str(file), str(tmp_path)]
+    file.write_text(demo, "utf-8")
+    assert main(command) == 0
+    _made, _advice, lines = capsys.readouterr().out.split("\n", 2)
+    required = lines.replace("tls = offered", "tls = required")
+    file.write_text(demo.replace("[cluster]\n", f"[cluster]\n{required}"), "utf-8")
+    assert main(command) == 0
+    assert capsys.readouterr().out == f"made in {tmp_path}: nothing, all are there\n"
