@@ -153,7 +153,10 @@ EVIDENCE = {
     58: "web/http/test_site.py test_security_headers"
     " web/http/test_app.py test_login_over_tls",
     59: "browser/test_shop.py test_markup_in_names_is_text"
-    " browser/test_shop_orders.py test_what_was_typed_is_text",
+    " browser/test_shop_orders.py test_what_was_typed_is_text"
+    " shop/notifications/test_mail_html.py"
+    " test_html_has_all_of_the_plain_text_and_no_markup_from_users"
+    " shop/pages/test_markdown.py test_unsafe_markup_stays_text",
     60: "web/http/test_site.py test_security_headers"
     " web/pages/test_static_files.py test_assets",
     61: "web/http/test_app.py test_internal_error web/http/test_site.py test_methods",
