@@ -164,6 +164,7 @@ def test_failed_addition_can_be_retried(browsers: Browsers, shop: ShopHelper) ->
     item(page, product).get_by_role("button", name="Try again").click()
 
     expect(quantity(line(page, product))).to_have_value("1")
+    expect(page.locator("#to-checkout")).to_be_enabled()
     expect(item(page, product)).not_to_contain_text("Too many attempts.")
     assert len(keys) == 2
     assert keys[0] == keys[1]
