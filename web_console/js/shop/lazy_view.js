@@ -17,12 +17,26 @@ export function lazyView(title, loading) {
       view = loaded;
       setChildren(element, view.element);
       if (element.isConnected) view.enter();
-      if (hadFocus) element.querySelector("h1").focus({ preventScroll: true });
+      if (hadFocus) focus();
     },
     // A browser does not retry a failed import, and an upgrade may have replaced the modules.
     () => content.replaceWith(loadFailure()),
   );
-  return { element, title, enter: () => view?.enter(), leave: () => view?.leave() };
+
+  function focus() {
+    if (view?.focus) view.focus();
+    else element.querySelector("h1").focus({ preventScroll: true });
+  }
+
+  return {
+    element,
+    get title() {
+      return view?.title ?? title;
+    },
+    enter: () => view?.enter(),
+    leave: () => view?.leave?.(),
+    focus,
+  };
 }
 
 function loadFailure() {
