@@ -8,6 +8,7 @@ import pytest
 from PIL import Image
 from playwright.sync_api import Browser, Page, expect
 
+from cartnet.web.pages.listings import PRODUCTS_PER_PAGE
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
 from tests.browser.operator_page import open_page
 from tests.browser.shops import change_settings
@@ -68,16 +69,18 @@ def test_brand(browsers: Browsers, shop: ShopHelper) -> None:
     for theme in ("light", "dark"):
         visitor = browsers.page(theme)
         visitor.goto("/")
-        expect(visitor.get_by_text("Hello")).to_have_css("background-color", YELLOW)
+        expect(visitor.locator(".hero-panel")).to_have_css("background-color", YELLOW)
         expect(visitor.locator(".logo")).to_have_attribute("data-shape", "wide")
         expect(visitor.locator("#brand span")).to_be_hidden()
+        expect(visitor.locator(".logo")).to_have_css("box-shadow", "none")
         assert violations(visitor) == []
 
-    search = visitor.get_by_role("searchbox")
-    before = search.bounding_box()
-    search.fill("nothing")
-    expect(visitor.locator("#results .empty")).to_be_visible()
-    assert search.bounding_box() == before
+    visitor.get_by_role("link", name="Produkte ansehen").click()
+    expect(visitor.get_by_role("heading", level=1)).to_be_focused()
+    visitor.get_by_role("link", name="Item A").click()
+    expect(visitor.locator("article")).to_be_visible()
+    visitor.go_back()
+    expect(visitor.locator("#hero")).to_be_visible()
 
 
 def test_long_word_in_the_headline(browsers: Browsers, shop: ShopHelper) -> None:
@@ -88,3 +91,24 @@ def test_long_word_in_the_headline(browsers: Browsers, shop: ShopHelper) -> None
     for width in (375, 800, 1280):
         page.set_viewport_size({"width": width, "height": 800})
         assert page.locator("#hero p").evaluate(LINE_COUNT) == 1
+
+
+@pytest.mark.parametrize("language", ["en", "de", "fr", "es"])
+def test_first_load_is_small(
+    browsers: Browsers, shop: ShopHelper, language: str
+) -> None:
+    """A full first page transfers at most 150 kB, apart from the shop's pictures."""
+    for n in range(PRODUCTS_PER_PAGE):
+        shop.put_item(f"LAMP-{n}", f"Desk lamp, model {n}")
+    change_settings(shop, {"language": language, "accent": "#1a7f5a"})
+    page = browsers.page()
+    page.goto("/")
+    expect(page.locator("#connection")).to_have_attribute("data-state", "live")
+
+    size = page.evaluate(
+        """performance.getEntries()
+          .filter((entry) => entry.transferSize && !entry.name.includes("/pictures/"))
+          .reduce((sum, entry) => sum + entry.transferSize, 0)"""
+    )
+
+    assert 10_000 < size <= 150_000

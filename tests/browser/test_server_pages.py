@@ -46,10 +46,10 @@ def test_browsing_without_scripts(browsers: Browsers, shop: ShopHelper) -> None:
         details = {"group": "Linen shirt", "options": options, "pictures": pictures}
         shop.put_item(f"{size}-{colour}", "Linen shirt", 4900, **details)
     page = browsers.page(width=360, scripts=False)
-    page.goto("/")
+    page.goto("/items/A")
 
     page.get_by_role("searchbox").fill("linen")
-    page.get_by_role("button", name="Search").click()
+    page.keyboard.press("Enter")
     expect(page.locator(".item")).to_have_count(3)
     page.get_by_label("Sort by").select_option("-price")
     page.get_by_role("switch", name="In stock").check()
@@ -65,6 +65,25 @@ def test_browsing_without_scripts(browsers: Browsers, shop: ShopHelper) -> None:
 
     expect(page.locator("#picture-3")).to_be_in_viewport(ratio=0.9)
     expect(page.locator("article")).to_contain_text("enable JavaScript")
+
+
+def test_card_badges_are_live(browsers: Browsers, shop: ShopHelper) -> None:
+    """A card with a picture marks a sale, and shows its stock only when that is low."""
+    page = browsers.page()
+    shop.put_item("VASE", "Vase", 900, 6, pictures=upload_pictures(page, shop, 1))
+    page.goto("/")
+    stock = page.locator("[data-item=VASE] [data-stock]")
+    picture = page.locator("[data-item=VASE] .item-picture")
+    badge = "element => getComputedStyle(element, '::after').content"
+    expect(stock).to_have_text("6 in stock")
+    expect(stock).to_be_hidden()
+    assert picture.evaluate(badge) == "none"
+
+    change = {"item": "VASE", "stock": 5, "compare_at_price": 1200}
+    shop.operator.call("change_item", change)
+
+    expect(stock).to_be_visible()
+    assert "Sale" in picture.evaluate(badge)
 
 
 def test_extreme_items_fit_a_phone(browsers: Browsers, shop: ShopHelper) -> None:

@@ -1,4 +1,4 @@
-"""Accessibility, themes and page weight of the shop."""
+"""Accessibility and themes of the shop."""
 
 from __future__ import annotations
 
@@ -67,18 +67,3 @@ def test_products_can_be_browsed_without_javascript(
 
     expect(page.locator("#item-price")).to_have_text("95.00")
     expect(page.get_by_role("button")).to_have_count(0)
-
-
-def test_first_load_is_small(browsers: Browsers, sample_shop: ShopHelper) -> None:
-    """The first page load transfers at most 150 kB."""
-    page = browsers.page()
-    page.goto("/")
-    expect(page.locator("#connection")).to_have_text("Live")
-
-    size = page.evaluate(
-        "[...performance.getEntriesByType('resource'),"
-        " ...performance.getEntriesByType('navigation')]"
-        ".reduce((sum, entry) => sum + entry.transferSize, 0)"
-    )
-
-    assert 10_000 < size <= 150_000

@@ -541,7 +541,7 @@ def test_item_added_before_the_scripts_have_loaded(
     page.route("**/api/v1/session", lambda route: sessions.append(route), times=1)
     page.goto("/items/A", wait_until="commit")
     quantity(page.locator("article")).fill("3")
-    page.get_by_role("button", name="Add Item A").click()
+    page.get_by_role("button", name="Add to cart").click()
 
     scripts[0].continue_()
     expect(page.locator("#connection")).to_have_text("Live")

@@ -79,7 +79,7 @@ def test_adding_more_than_is_left(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.locator("#connection")).to_have_css("clip-path", "inset(50%)")
     article = page.locator("article")
     quantity(article).fill("9")
-    page.get_by_role("button", name="Add Lamp to cart").click()
+    page.get_by_role("button", name="Add to cart").click()
     expect(article).to_contain_text("Your cart has 9, but only 3 are available.")
     expect(page.locator(".in-cart")).to_be_visible()
     expect(page.locator(".in-cart svg")).to_be_hidden()
@@ -117,7 +117,7 @@ def test_product_page_can_be_shared(browsers: Browsers, shop: ShopHelper) -> Non
     shop.put_item(lamp, "Café lamp", 1250, 2)
     expect(friend.locator("article")).to_contain_text("Only 2 left")
     quantity(friend.locator("article")).fill("2")
-    friend.get_by_role("button", name="Add Café lamp to cart").click()
+    friend.get_by_role("button", name="Add to cart").click()
     expect(friend.locator("article")).to_contain_text("2 items in your cart")
     assert violations(friend) == []
     friend.get_by_role("link", name="View cart").click()
@@ -152,13 +152,13 @@ def test_choose_a_variant(browsers: Browsers, shop: ShopHelper) -> None:
     page.keyboard.press("Enter")
     expect(chosen(page)).to_have_text("L")
     expect(option(page, "L")).to_be_focused()
-    expect(page.get_by_role("button", name="Add Linen")).to_be_disabled()
+    expect(page.get_by_role("button", name="Add to cart")).to_be_disabled()
     option(page, "XL").click()
     expect(page).to_have_url(f"{browsers.url}/items/{sizes['XL']}")
     expect(page.locator("#item-price")).to_have_text("55.00")
     expect(page.locator("#description")).to_contain_text("Woven from linen.")
     assert violations(page) == []
-    page.get_by_role("button", name="Add Linen shirt, XL to cart").click()
+    page.get_by_role("button", name="Add to cart").click()
     expect(page.locator("article")).to_contain_text("1 item in your cart")
 
     page.reload()
@@ -183,7 +183,8 @@ def test_only_variant_in_stock_is_preselected(
 
     expect(chosen(page)).to_have_text("Red")
     expect(page).to_have_url(f"{browsers.url}/items/BELL-Red")
-    expect(page.get_by_role("button", name="Add Brass bell, Red")).to_be_enabled()
+    expect(page.locator("article")).to_have_attribute("data-name", "Brass bell, Red")
+    expect(page.get_by_role("button", name="Add to cart")).to_be_enabled()
 
 
 def test_named_options_are_chosen_separately(
@@ -205,7 +206,7 @@ def test_named_options_are_chosen_separately(
     option(page, "Red").click()
     expect(chosen(page)).to_have_text(["S", "Red"])
     expect(page).to_have_url(f"{browsers.url}/items/S-Red")
-    page.get_by_role("button", name="Add Socks").click()
+    page.get_by_role("button", name="Add to cart").click()
 
     expect(line(page, "S-Red")).to_be_attached()
     page.go_back()
@@ -221,7 +222,7 @@ def test_previous_variant_is_never_added(browsers: Browsers, shop: ShopHelper) -
     page.route("**/items/S-Red", lambda route: held.append(route), times=1)
     with page.expect_request("**/items/S-Red"):
         option(page, "Red").click()
-    add = page.get_by_role("button", name="Add Socks")
+    add = page.get_by_role("button", name="Add to cart")
     expect(add).to_be_disabled()
     add.press("Enter")
 
@@ -284,7 +285,7 @@ def test_untracked_stock_is_no_number(browsers: Browsers, shop: ShopHelper) -> N
 
     expect(stock).to_have_text("In stock")
     quantity(page.locator("article")).fill("1000000")
-    page.get_by_role("button", name="Add Course").click()
+    page.get_by_role("button", name="Add to cart").click()
     page.get_by_role("link", name="View cart").click()
     expect(page.locator("#cart-total")).to_have_text("2,500,000.00")
     expect(page.locator(".line-note")).to_have_count(0)
@@ -296,7 +297,7 @@ def test_total_that_is_too_large(browsers: Browsers, shop: ShopHelper) -> None:
     page = browsers.page()
     page.goto(f"/items/{palace}")
     quantity(page.locator("article")).fill("1000000")
-    page.get_by_role("button", name="Add Palace").click()
+    page.get_by_role("button", name="Add to cart").click()
     page.get_by_role("link", name="View cart").click()
     expect(page.locator("#cart")).to_contain_text("too large for one order")
     expect(page.locator("#to-checkout")).to_be_disabled()
@@ -326,7 +327,7 @@ def test_gallery_and_thumbnails(browsers: Browsers, shop: ShopHelper) -> None:
     option(page, "L").click()
     expect(chosen(page)).to_have_text("L")
     expect(page.locator("#picture-3")).to_be_in_viewport(ratio=0.9)
-    page.get_by_role("button", name="Add Cap, L").click()
+    page.get_by_role("button", name="Add to cart").click()
 
     source = f"/pictures/{pictures[0]}?width=160"
     page.get_by_role("link", name="View cart").click()
@@ -400,7 +401,9 @@ def test_navigation_keeps_the_connection(browsers: Browsers, shop: ShopHelper) -
     expect(page).to_have_title("Linen shirt · cartnet")
     expect(page.get_by_role("heading", level=1)).to_be_focused()
     page.keyboard.press("/")
-    expect(page.get_by_role("searchbox")).to_be_focused()
+    expect(page.get_by_role("searchbox")).to_have_value("")
+    page.keyboard.type("sold\n")
+    expect(names).to_have_text(["Sold-out shirt"])
     page.go_back()
     expect(page.get_by_role("heading", level=1)).to_have_text("Linen shirt")
     page.go_back()

@@ -11,6 +11,7 @@ from cartnet.shop.search.calls import SEARCH_CHARACTERS_MAX
 from cartnet.shop.search.results import Categories
 from cartnet.shop.search.text import CATEGORY_SEPARATOR, category_levels
 from cartnet.web.pages.catalogue import DisplayItems
+from cartnet.web.pages.prices import list_price_note
 from cartnet.web.pages.structured_data import breadcrumb_list
 from cartnet.web.pages.templates import Link, Page
 from cartnet.web.pages.urls import category_url, picture_url, with_query
@@ -186,8 +187,8 @@ def _listing_values(
     return {
         "is_refused": is_refused,
         "path": path,
-        "text": text,
-        "text_length_max": SEARCH_CHARACTERS_MAX,
+        "search_text": text,
+        "price_note": list_price_note(visit.shop, found.items),
         "filters": filters,
         "found": found,
         "first_url": visit.query.get("after") and with_query(path, q=text, **filters),

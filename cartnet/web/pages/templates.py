@@ -13,6 +13,7 @@ from cartnet.base import i18n
 from cartnet.base.currencies import Currency
 from cartnet.base.limits import STOCK_MAX
 from cartnet.base.translations import catalogue_for
+from cartnet.shop.search.calls import SEARCH_CHARACTERS_MAX
 from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.placeholders import placeholder
 from cartnet.web.pages.static_files import STATIC
@@ -76,6 +77,7 @@ class Templates:
         environment.policies["json.dumps_kwargs"] = {"separators": (",", ":")}
         environment.globals |= {
             "static": f"{STATIC}{files.version}",
+            "SEARCH_CHARACTERS_MAX": SEARCH_CHARACTERS_MAX,
             "UNTRACKED_STOCK": STOCK_MAX,
         }
         environment.filters |= {

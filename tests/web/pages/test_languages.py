@@ -36,6 +36,18 @@ class LanguageTests(PagesTestCase):
         for text in ('lang="de-DE"', "1.234,50\u00a0€", "Ausverkauft", "Warenkorb"):
             self.assertIn(text, page)
 
+    def test_accessible_names_contain_the_visible_labels(self) -> None:
+        """People who use voice control say what they see (WCAG 2.5.3)."""
+        self.put("lamp")
+        for size in "SL":
+            self.put_variant(size, "Red")
+        for language in ("en", "de", "fr", "es"):
+            self.choose(language)
+            page = self.page("/")
+            for path in ("li/form/button", "li/div/a"):
+                [label], [name] = page.texts(path), page.values(path, "aria-label")
+                self.assertIn(label.lower(), name.lower())
+
     def test_own_language_is_offered_and_stays_text(self) -> None:
         self.install("it.po", 'msgid "Cart"\nmsgstr "<b>\\"Carrello"\n')
 

@@ -48,6 +48,14 @@ class ListingTests(PagesTestCase):
         self.assertEqual(page.link("Shirt"), "/items/S-Red?choose")
         self.assertIn(f"{PICTURES[0]}?width=480 480w", page.values("img", "srcset")[0])
 
+    def test_price_note(self) -> None:
+        """A list says what its prices include, but names no product's own rate."""
+        self.put("book", tax="7", category="Books")
+        self.put("voucher", tax="0", category="Vouchers")
+
+        for url, notes in (("/", ["Tax included."]), ("/categories/Vouchers", [])):
+            self.assertEqual(self.page(url).texts("p[@id='list-price-note']"), notes)
+
     def test_filters_survive_paging(self) -> None:
         """The next page keeps the order and the filter, and is not a canonical page."""
         for n in range(PRODUCTS_PER_PAGE + 4):

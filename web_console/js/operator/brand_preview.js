@@ -59,7 +59,12 @@ function homePage(name, logo, headline, picture, footer) {
         "div",
         { class: "hero" },
         headline &&
-          h("p", { dir: "auto", class: /\S{16}/.test(headline) && "long-words" }, headline),
+          h(
+            "div",
+            { class: "hero-panel" },
+            h("p", { dir: "auto", class: /\S{16}/.test(headline) && "long-words" }, headline),
+            h("span", { class: "button small" }, "Browse products"),
+          ),
         picture && image("picture", picture),
       ),
     h(

@@ -49,11 +49,8 @@ export function cartForm(shop, form, id, name, quantity = null) {
     update() {
       const change = cart.change(id);
       const isDisabled = isSoldOut() || isBeingReplaced() || session.isOperator;
-      setAttribute(
-        add,
-        "aria-label",
-        interpolate(gettext("Add %(name)s to cart"), { name: name() }),
-      );
+      // Only a card's button names its product.
+      add.ariaLabel &&= interpolate(gettext("Add %(name)s to cart"), { name: name() });
       setAttribute(add, "aria-disabled", isDisabled && "true");
       setAttribute(add, "aria-busy", change?.running && "true");
       const problem = change?.failed ?? shortageText(cart, id);

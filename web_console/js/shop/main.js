@@ -5,7 +5,7 @@ import { api, onOutcome } from "../lib/api.js";
 import { h, oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { recoverLostFocus } from "../lib/focus.js";
 import { formatInteger, formatMoney, isolateText } from "../lib/format.js";
-import { gettext, interpolate, ngettext } from "../lib/i18n.js";
+import { gettext, interpolate, ngettext, pgettext } from "../lib/i18n.js";
 import { watchLogo } from "../lib/logo.js";
 import { Socket } from "../lib/socket.js";
 import { readStored, writeStored } from "../lib/storage.js";
@@ -20,18 +20,13 @@ import { footer } from "./footer.js";
 import { Inventory } from "./inventory.js";
 import { lazyView } from "./lazy_view.js";
 import { Pages } from "./pages.js";
-import { currentRoute, navigate, pushUrl, startRouter, urlFor } from "./router.js";
+import { currentRoute, navigate, searchedText, startRouter, urlFor, withQuery } from "./router.js";
 import { replaceBrokenPictures } from "./server_page.js";
 import { Session } from "./session.js";
 import { ShopSettings } from "./settings.js";
 import { installShortcuts } from "./shortcuts.js";
-import { accountView } from "./view_account.js";
 import { cartPanel, cartView } from "./view_cart.js";
-import { invoiceView } from "./view_invoice.js";
 import { loginView, openLoginDialog } from "./view_login.js";
-import { orderView } from "./view_order.js";
-import { ordersView } from "./view_orders.js";
-import { forgotPasswordView, resetPasswordView } from "./view_reset.js";
 
 const socket = new Socket();
 const session = new Session();
@@ -44,6 +39,7 @@ const wideScreen = matchMedia("(width >= 64rem)");
 
 const $ = (id) => document.getElementById(id);
 const main = $("main");
+const search = $("search");
 const shop = {
   socket,
   session,
@@ -142,30 +138,30 @@ socket.addEventListener("state", () => {
 
 // --- Views ---------------------------------------------------------------------------------------
 
-const importCheckout = () => import("./view_checkout.js");
+/** Create a view whose module is loaded on first use. `factory` is the name of its export. */
+function lazy(title, path, factory) {
+  const loading = import(path).then((module) => module[factory](shop));
+  return lazyView(title, loading);
+}
 
-// Load the checkout before it is needed. If that fails, its view reports the error.
+// Load the checkout and the order's page before they are needed. Their views report any failure.
 const stopPreloading = cart.subscribe(() => {
   if (cart.lines.length === 0) return;
   stopPreloading();
-  importCheckout().catch(() => {});
+  for (const path of ["./view_checkout.js", "./view_order.js"]) import(path).catch(() => {});
 });
 
 const viewFactories = {
   cart: () => cartView(shop),
-  checkout: () =>
-    lazyView(
-      gettext("Checkout"),
-      importCheckout().then(({ checkoutView }) => checkoutView(shop)),
-    ),
-  orders: () => ordersView(shop),
-  order: () => orderView(shop),
-  invoice: () => invoiceView(shop),
+  checkout: () => lazy(gettext("Checkout"), "./view_checkout.js", "checkoutView"),
+  orders: () => lazy(gettext("Orders"), "./view_orders.js", "ordersView"),
+  order: () => lazy(pgettext("heading", "Order"), "./view_order.js", "orderView"),
+  invoice: () => lazy(pgettext("heading", "Order"), "./view_invoice.js", "invoiceView"),
   login: () => loginView(shop, false),
   register: () => loginView(shop, true),
-  forgot: () => forgotPasswordView(shop),
-  reset: () => resetPasswordView(shop),
-  account: () => accountView(shop),
+  forgot: () => lazy(gettext("Forgot your password?"), "./view_reset.js", "forgotPasswordView"),
+  reset: () => lazy(gettext("Choose a new password"), "./view_reset.js", "resetPasswordView"),
+  account: () => lazy(gettext("Account"), "./view_account.js", "accountView"),
   missing: () => notFoundView(),
 };
 const views = new Map();
@@ -217,6 +213,7 @@ async function show(isBack = false, before = null) {
   const number = navigation;
   if (before !== null) positions.set(before, { y: scrollY, focused: document.activeElement });
   current?.leave?.();
+  if (before !== null || search.value === "") search.value = searchedText();
   const { path } = currentRoute();
   let next;
   if (path.length > 0) next = view(viewName(path));
@@ -232,6 +229,7 @@ async function show(isBack = false, before = null) {
   settings.refresh();
   const { y = 0, focused } = (isBack && positions.get(location.href)) || {};
   scrollTo(0, y);
+  if (!isBack && document.activeElement === search) return; // The customer is already typing.
   if (next.page && next.element.contains(focused ?? null)) focused.focus({ preventScroll: true });
   else focusView();
 }
@@ -325,13 +323,12 @@ function goToCart() {
   else navigate("/#/cart");
 }
 
-async function goToSearch() {
-  if ($("search") === null) {
-    const before = location.href;
-    pushUrl("/");
-    await show(false, before);
-  }
-  $("search")?.focus();
+/** Open the search results, unless a product list has handled the search itself. */
+function submitSearch(event) {
+  if (event.target !== search.form || event.defaultPrevented) return;
+  event.preventDefault();
+  search.blur();
+  navigate(withQuery("/search", { q: search.value.trim() }));
 }
 
 function toggleCart(open) {
@@ -419,6 +416,7 @@ settings.subscribe(() => {
   reloadIfOutdated();
 });
 links.cart.addEventListener("click", openCart);
+document.addEventListener("submit", submitSearch);
 replaceBrokenPictures($("view"));
 $("brand").querySelectorAll(".logo").forEach(watchLogo);
 footer(shop, $("footer"));
@@ -433,7 +431,7 @@ $("skip-to-cart").addEventListener("click", (event) => {
   goToCart();
 });
 shop.showShortcuts = installShortcuts([
-  ["/", gettext("Search products"), goToSearch],
+  ["/", gettext("Search products"), () => search.focus()],
   ["j", gettext("Next product"), () => current?.step?.(1)],
   ["k", gettext("Previous product"), () => current?.step?.(-1)],
   ["c", gettext("Cart"), goToCart],

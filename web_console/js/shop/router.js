@@ -14,6 +14,11 @@ export function currentRoute() {
   return { path: parts.map(safeDecode), query: new URLSearchParams(query) };
 }
 
+/** Return the text that the current address searches for. */
+export function searchedText() {
+  return (location.pathname === "/search" && new URLSearchParams(location.search).get("q")) || "";
+}
+
 /** Append a query to a URL, leaving out empty parameters. */
 export function withQuery(url, query) {
   const text = new URLSearchParams(Object.entries(query).filter(([, value]) => value)).toString();
@@ -87,7 +92,8 @@ export function startRouter(show) {
     normaliseUrl();
     const previousUrl = shownUrl;
     shownUrl = location.href;
-    const isAnchor = /^#[^/]/.test(location.hash) && previousUrl.startsWith(shownUrl.split("#")[0]);
+    const isSamePage = previousUrl.replace(/#[^/].*/, "") === shownUrl.split("#")[0];
+    const isAnchor = isSamePage && /^#[^/]/.test(location.hash);
     if (!isAnchor) show(event.isTrusted, previousUrl);
   });
   document.addEventListener("click", (event) => {

@@ -9,9 +9,10 @@ import { toast } from "../lib/toast.js";
 import { cartForm } from "./cart_form.js";
 import { unavailableState } from "./components.js";
 import { showLiveValues } from "./live_values.js";
-import { isPlainClick, pushUrl, replaceUrl, withQuery } from "./router.js";
+import { isPlainClick, pushUrl, replaceUrl, searchedText, withQuery } from "./router.js";
 import { fetchPage, itemIds, RETRY_MS, replaceContent } from "./server_page.js";
 
+const FORM_EVENTS = ["input", "submit"];
 const TYPING_PAUSE_MS = 150;
 const WATCHED_IDS_MAX = 600;
 
@@ -19,6 +20,7 @@ export function listingView(shop, page) {
   const { cart, inventory } = shop;
   const element = page.content;
   const $ = (selector) => element.querySelector(selector);
+  const search = document.getElementById("search"); // In the header.
   let cards = [];
   let request = 0; // Numbers the requests for a page, so that only the newest takes effect.
   let subscriptions = [];
@@ -65,6 +67,7 @@ export function listingView(shop, page) {
       if (current !== request) return;
       if (next.kind === "listing") {
         showPage(next);
+        if (isSearch) scrollTo(0, 0);
       } else {
         element.ariaBusy = null;
         setChildren($("#results"), unavailableState());
@@ -75,7 +78,7 @@ export function listingView(shop, page) {
   }
 
   function resultsUrl(isSearch) {
-    const q = $("#search").value.trim();
+    const q = search.value.trim();
     const sort = $("select[name=sort]");
     const path = isSearch ? "/" : location.pathname;
     return withQuery(q === "" ? path : "/search", {
@@ -93,7 +96,7 @@ export function listingView(shop, page) {
     (startsSearch ? pushUrl : replaceUrl)(next.url);
     const filter = document.activeElement.closest("#filters [name]");
     const kept = filter ? [`#filters [name=${filter.name}]`] : [];
-    replaceContent(element, next.content, ["#hero", "#search", ...kept]);
+    replaceContent(element, next.content, kept);
     view.page = { ...next, content: element };
     shop.showTitle();
     adoptCards();
@@ -125,15 +128,18 @@ export function listingView(shop, page) {
     (cards[first] ?? cards.at(-1))?.focus();
   }
 
-  element.addEventListener("input", ({ target }) => {
-    if (target.id === "search") showResults(true, TYPING_PAUSE_MS);
-    else if (target.closest("#filters")) showResults(false, 0);
-  });
-  element.addEventListener("submit", (event) => {
-    if (event.defaultPrevented) return;
+  function onSearch(event) {
     event.preventDefault();
-    showResults(event.target.id === "search-form", 0);
-  });
+    showResults(true, event.type === "input" ? TYPING_PAUSE_MS : 0);
+  }
+
+  function onFilter(event) {
+    if (!event.target.closest("#filters")) return;
+    event.preventDefault();
+    showResults(false, 0);
+  }
+
+  for (const type of FORM_EVENTS) element.addEventListener(type, onFilter);
   element.addEventListener("click", (event) => {
     if (!event.target.closest("#more") || !isPlainClick(event)) return;
     event.preventDefault();
@@ -147,9 +153,9 @@ export function listingView(shop, page) {
     enter() {
       subscriptions = [cart, shop.session].map((store) => store.subscribe(drawSoon));
       addEventListener("scrollend", watchCards);
-      // The customer may have typed before this script was loaded, or just before leaving.
-      const asked = new URL(view.page.url).searchParams.get("q") ?? "";
-      if ($("#search").value.trim() !== asked.trim()) showResults(true, 0);
+      for (const type of FORM_EVENTS) search.form.addEventListener(type, onSearch);
+      // The customer may have typed while this script or this page was loading.
+      if (search.value.trim() !== searchedText().trim()) showResults(true, 0);
       adoptCards();
       const category = $(".category[aria-current]");
       category?.parentElement.scrollTo({ left: category.offsetLeft - innerWidth / 3 });
@@ -157,7 +163,7 @@ export function listingView(shop, page) {
     leave() {
       request += 1;
       element.ariaBusy = null;
-      $("#search").value = new URL(view.page.url).searchParams.get("q") ?? "";
+      for (const type of FORM_EVENTS) search.form.removeEventListener(type, onSearch);
       for (const unsubscribe of subscriptions.splice(0)) unsubscribe();
       removeEventListener("scrollend", watchCards);
     },
