@@ -44,7 +44,7 @@ class RandomFaultTests(SynchronousTestCase):
             reads += run.checker.reads
             committed += run.checker.last_committed
 
-        if len(seeds()) == SEEDS:
+        if len(seeds()) >= 10:  # Fewer runs can fall short of these averages.
             self.assertGreater(elections, 2 * SEEDS)
             self.assertGreater(reads, 20 * SEEDS)
             self.assertGreater(committed, 100 * SEEDS)
