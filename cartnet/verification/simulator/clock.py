@@ -171,7 +171,10 @@ class HostClock:
         return tuple(call for call in calls if call.func == self._due)
 
     def _due(self, call: DelayedCall, function: Callable[[], object]) -> None:
-        if self._process.paused:
+        if not self._process.alive:
+            # A dead process's coroutine may cancel the call when it is collected.
+            call.called = 0
+        elif self._process.paused:
             # The call can still be cancelled by an earlier event once the process
             # resumes.
             call.called = 0

@@ -80,7 +80,7 @@ class Workload:
         self._host_provider = hosts
         self._tally = tally
         self._profile = profile
-        self._is_stopped = False
+        self._is_started = self._is_stopped = False
         self.devices = self._shoppers(profile)
         context = self._context(self._register_host("operator"))
         self.operator = InventoryOperator(context, profile, self.sale_item)
@@ -155,6 +155,7 @@ class Workload:
         return name
 
     def start(self) -> None:
+        self._is_started = True
         for watcher in self._inventory_watchers:
             watcher.subscribe(self._host_provider.clients(watcher.name)["lb"])
         if self._roaming:
@@ -177,7 +178,8 @@ class Workload:
             if home == shard:
                 self._tally.reached["an added shard got a shopper"] += 1
                 self.devices.append(self._device(user, 0, 1))
-                await self.devices[-1].run()
+                if self._is_started:  # Otherwise `start` will run the device.
+                    await self.devices[-1].run()
                 return
 
     def watch_items(self) -> None:

@@ -8,8 +8,10 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from cartnet.verification.simulator.cluster import SimulatedCluster
 
-IDLE_TIMERS_MAX: Final = 16
-"""The most timers that an idle replica needs, for ticks, pings, polls and feeds."""
+IDLE_TIMERS_MAX: Final = 14
+"""The most timers that an idle replica needs for ticks, pings, polls and feeds, besides
+one for each shard.
+"""
 
 
 def find_leak(cluster: SimulatedCluster) -> str | None:
@@ -17,9 +19,12 @@ def find_leak(cluster: SimulatedCluster) -> str | None:
     world = cluster.world
     # For discovery, each process has an extra client for every group.
     discovery_allowance = 2 if cluster.has_member_changes else 0
+    topology = cluster.topology
+    timers_max = IDLE_TIMERS_MAX + len(topology.shards)
+    timers_max += discovery_allowance * len(topology.groups)
     for name in cluster.replicas:
         calls = len(world.hosts[name].environment.clock.getDelayedCalls())
-        if calls > IDLE_TIMERS_MAX + discovery_allowance * len(cluster.topology.groups):
+        if calls > timers_max:
             return f"{name} has {calls} delayed calls"
         # Ignore half-open connections, which the kernel's keep-alive would close.
         established = [
