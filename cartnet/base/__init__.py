@@ -7,7 +7,7 @@ Read in this order::
     limits.py       size and time limits that several modules share
     environment.py  interfaces to the clock, randomness, network, disk and threads
     resources.py    finds the files that ship with the package
-    timeouts.py     timeouts, sleeps and backoff on an injected clock
+    timeouts.py     timeouts, sleeps, backoff and concurrency for Deferreds
     child_process.py  starts child processes with limited memory
     escapes.py      makes untrusted text safe for messages and logs
     currencies.py   the decimals of each currency, and amount formatting

@@ -1,15 +1,21 @@
-"""Timeouts, sleeps, backoff and a semaphore, for use with an injected clock."""
+"""Helpers for Deferreds: timeouts and sleeps on an injected clock, and concurrency."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from twisted.internet.defer import CancelledError, Deferred, DeferredSemaphore
+from twisted.internet.defer import (
+    CancelledError,
+    Deferred,
+    DeferredSemaphore,
+    FirstError,
+    gatherResults,
+)
 from twisted.python.failure import Failure
 from typing_extensions import override
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Coroutine, Iterable
     from random import Random
 
     from twisted.internet.interfaces import IReactorTime
@@ -40,6 +46,19 @@ def pause(clock: IReactorTime, seconds: float) -> Deferred[None]:
     paused: Deferred[None] = Deferred(lambda _: timer.cancel())
     timer = clock.callLater(seconds, paused.callback, None)
     return paused
+
+
+async def gather(coroutines: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
+    """Run coroutines concurrently, and return their results or raise the first error.
+
+    Twisted's ``gatherResults`` wraps that error in ``FirstError``, so that its caller
+    would not recognise an ``ApiError`` or a cancellation.
+    """
+    running = [Deferred.fromCoroutine(each) for each in coroutines]
+    try:
+        return await gatherResults(running, consumeErrors=True)
+    except FirstError as first:
+        first.subFailure.raiseException()
 
 
 def observe(deferred: Deferred[T]) -> Deferred[T]:

@@ -9,7 +9,6 @@ from twisted.internet.defer import (
     CancelledError,
     Deferred,
     fail,
-    gatherResults,
     succeed,
 )
 from twisted.internet.task import deferLater
@@ -21,6 +20,7 @@ from cartnet.base.limits import (
     RETRY_SECONDS_MAX,
     RETRY_SECONDS_MIN,
 )
+from cartnet.base.timeouts import gather
 from cartnet.replication.client.link import LinkLostError, UnansweredError
 from cartnet.replication.client.member_dialer import make_dialer
 from cartnet.replication.client.member_links import MemberLinks
@@ -349,10 +349,7 @@ class GroupClient:
             except ApiError as error:
                 return error
 
-        names = list(self._members.links)
-        return await gatherResults(
-            [Deferred.fromCoroutine(call_one(name)) for name in names]
-        )
+        return await gather([call_one(name) for name in self._members.links])
 
     def watch(
         self,

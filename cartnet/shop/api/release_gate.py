@@ -12,13 +12,11 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
-from twisted.internet.defer import Deferred, DeferredList
-from twisted.python.failure import Failure
 
 from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.timeouts import pause
+from cartnet.base.timeouts import gather, pause
 from cartnet.replication.objects.store import Versions
 from cartnet.shop.api.definitions import CALLS
 from cartnet.shop.api.errors import still_upgrading
@@ -164,16 +162,8 @@ class ReleaseGate:
         self, groups: list[Client], deadline: float
     ) -> dict[str, list[Versions]]:
         """Ask several groups at once, and return their members' reports by group."""
-        outcomes: list[tuple[bool, Any]] = await DeferredList(
-            [Deferred.fromCoroutine(self._ask_members(g, deadline)) for g in groups],
-            consumeErrors=True,
-        )
-        reports: dict[str, list[Versions]] = {}
-        for group, (_, outcome) in zip(groups, outcomes, strict=True):
-            if isinstance(outcome, Failure):
-                outcome.raiseException()
-            reports[group.group.name] = outcome
-        return reports
+        reports = await gather(self._ask_members(each, deadline) for each in groups)
+        return dict(zip((each.group.name for each in groups), reports, strict=True))
 
     async def _ask_members(self, group: Client, deadline: float) -> list[Versions]:
         """Return the reports of those members of a group that run this release.

@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
-from twisted.internet.defer import Deferred, FirstError, gatherResults
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
+from cartnet.base.timeouts import gather
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.definitions import CALLS
@@ -170,14 +170,10 @@ class OrderRoutes:
         filters = msgspec.to_builtins(context.args)
         if "user" in filters:
             filters["user"] = _canonical_or_unchanged(filters["user"])
-        calls = [
-            Deferred.fromCoroutine(_find_in(shard, filters, context.deadline))
+        responses = await gather(
+            _find_in(shard, filters, context.deadline)
             for shard in await self._forwarder.shards.all(context.deadline)
-        ]
-        try:
-            responses = await gatherResults(calls, consumeErrors=True)
-        except FirstError as first:
-            first.subFailure.raiseException()
+        )
         return _merge_pages(
             [_PAGE.decode(each) for each in responses], context.args.limit
         )

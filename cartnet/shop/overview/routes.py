@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 from zoneinfo import ZoneInfo
 
 import msgspec
-from twisted.internet.defer import Deferred, FirstError, gatherResults
 
 from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import gather
 from cartnet.shop.overview.handlers import shard_upgrading
 from cartnet.shop.overview.queries import ORDERS_COUNTED_MAX
 from cartnet.shop.overview.results import (
@@ -83,14 +83,10 @@ class OverviewRoutes:
             max(0, int(datetime.combine(day, time(), zone).timestamp()))
             for day in dates
         ]
-        reads = [
-            Deferred.fromCoroutine(_read_shard(shard, midnights, deadline))
+        shards = await gather(
+            _read_shard(shard, midnights, deadline)
             for shard in await self._forwarder.shards.all(deadline)
-        ]
-        try:
-            shards = await gatherResults(reads, consumeErrors=True)
-        except FirstError as first:
-            first.subFailure.raiseException()
+        )
         counts = [msgspec.structs.astuple(each) for each, _ in shards]
         to_pack, unpaid, refunds_due = [
             min(sum(kind), ORDERS_COUNTED_MAX) for kind in zip(*counts, strict=True)

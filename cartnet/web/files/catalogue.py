@@ -8,7 +8,7 @@ from io import BytesIO
 from typing import IO, TYPE_CHECKING, Any, Final, get_args
 
 import msgspec
-from twisted.internet.defer import Deferred, DeferredLock, gatherResults
+from twisted.internet.defer import DeferredLock
 from twisted.internet.task import LoopingCall
 from twisted.python.failure import Failure
 
@@ -16,7 +16,7 @@ from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import STOCK_MAX
-from cartnet.base.timeouts import pause
+from cartnet.base.timeouts import gather, pause
 from cartnet.shop.api.responses import ShopInfo
 from cartnet.shop.catalogue.results import DescribedItems
 from cartnet.shop.catalogue.spreadsheets.columns.headers import parse_column_map
@@ -261,8 +261,7 @@ class StaffShop:
             except ApiError as error:
                 return error
 
-        results = [Deferred.fromCoroutine(result(args)) for args in arguments]
-        return await gatherResults(results, consumeErrors=True)
+        return await gather(result(args) for args in arguments)
 
     async def pause(self, seconds: float) -> None:
         await pause(self._clock, seconds)

@@ -417,6 +417,17 @@ class MemberTests(GroupClientTestCase):
         with self.assertRaises(KeyError):
             self.call_member("s9r9")
 
+    def test_cancelling_a_call_to_all_members(self) -> None:
+        """A task that is stopped must see a cancellation, and not a fatal error."""
+        for member in self.members:
+            member.hangs = True
+        call = Deferred.fromCoroutine(self.client.call_members("status", timeout=1))
+        self.clock.run_for(0.1)
+
+        call.cancel()
+
+        self.failureResultOf(call, CancelledError)
+
 
 class AnyMemberTests(GroupClientTestCase):
     """Reads that any member can serve."""
