@@ -570,6 +570,29 @@ def test_slow_page_does_not_replace_a_later_one(
     expect(page.get_by_role("heading", level=1)).to_have_text("Orders")
 
 
+def test_view_that_loads_after_it_was_left_stays_inactive(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """The view is still on screen, but the address already names the next page."""
+    page = browsers.page()
+    log_in(page, shop.create_account())
+    held: list[Route] = []
+    page.route("**/view_order.js", lambda route: held.append(route))
+    with page.expect_request("**/view_order.js"):
+        page.goto("/#/orders/1-1", wait_until="commit")
+    expect(page.locator("#account-link")).to_have_text("Account")
+    page.route(f"{browsers.url}/", lambda route: held.append(route))
+    with page.expect_request(f"{browsers.url}/"):
+        page.locator("#shop-link").click()
+
+    held[0].continue_()
+
+    expect(page.get_by_role("link", name="All orders")).to_be_visible()
+    expect(page.get_by_role("status", name="Loading")).to_have_count(0)
+    held[1].continue_()
+    expect(item(page, "A")).to_be_visible()
+
+
 def test_page_of_another_release_is_loaded_whole(
     browsers: Browsers, shop: ShopHelper
 ) -> None:

@@ -10,13 +10,15 @@ export function lazyView(title, loading) {
   const head = h("div", { class: "page-head" }, heading(title));
   const element = h("div", {}, h("div", { class: "narrow-view" }, head, content));
   let view = null;
+  let isEntered = false; // A view that was left stays on screen until the next page has loaded.
 
   loading.then(
     (loaded) => {
       const hadFocus = element.contains(document.activeElement);
       view = loaded;
       setChildren(element, view.element);
-      if (element.isConnected) view.enter();
+      if (!isEntered) return;
+      view.enter();
       if (hadFocus) focus();
     },
     // A browser does not retry a failed import, and an upgrade may have replaced the modules.
@@ -25,7 +27,7 @@ export function lazyView(title, loading) {
 
   function focus() {
     if (view?.focus) view.focus();
-    else element.querySelector("h1").focus({ preventScroll: true });
+    else element.querySelector("h1")?.focus({ preventScroll: true });
   }
 
   return {
@@ -33,8 +35,14 @@ export function lazyView(title, loading) {
     get title() {
       return view?.title ?? title;
     },
-    enter: () => view?.enter(),
-    leave: () => view?.leave?.(),
+    enter() {
+      isEntered = true;
+      view?.enter();
+    },
+    leave() {
+      isEntered = false;
+      view?.leave?.();
+    },
     focus,
   };
 }
