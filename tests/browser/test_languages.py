@@ -12,6 +12,7 @@ from cartnet.base.i18n import format_money, format_percent, ngettext, use_langua
 from tests.browser.browsers import UNREPLICATED, Browsers, ShopHelper, open_browsers
 from tests.browser.operator_page import open_page
 from tests.browser.shops import change_settings
+from tests.browser.test_invoices import OLD_ORDER, RENDER, SHOP
 from tests.browser.test_operator_orders import open_order
 from tests.browser.test_operator_refunds import SETTINGS, place_order
 from tests.browser.test_server_pages import IMPORT
@@ -99,6 +100,8 @@ def test_dates_have_the_digits_and_calendar_of_the_mails(
     module = page.evaluate_handle(IMPORT, "../lib/format.js")
 
     assert "2027" in module.evaluate("module => module.formatDeadline(1_810_000_000)")
+    [[invoice]] = page.evaluate(RENDER, [[OLD_ORDER], SHOP])
+    assert "2026" in invoice["text"]
 
 
 def test_titles_without_latin_letters_are_suggested(

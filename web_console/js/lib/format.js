@@ -7,9 +7,12 @@ import { sleep } from "./store.js";
 
 const RETRY_MS = 1000;
 
-// The server writes dates with these in every language.
-const CONVENTIONS = locale && { numberingSystem: "latn", calendar: "gregory" };
-const dateFormat = (options) => new Intl.DateTimeFormat(locale, { ...CONVENTIONS, ...options });
+/** Create a date format. In the shop's language, it has the server's digits and calendar. */
+export function dateFormat(options) {
+  const conventions = locale && { numberingSystem: "latn", calendar: "gregory" };
+  return new Intl.DateTimeFormat(locale, { ...conventions, ...options });
+}
+
 const dateTime = dateFormat({ dateStyle: "medium", timeStyle: "short" });
 const zoned = dateFormat({
   year: "numeric",

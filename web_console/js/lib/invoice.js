@@ -2,7 +2,7 @@
 // never change with the shop's settings. The page must include css/invoice.css.
 
 import { h } from "./dom.js";
-import { formatInteger, formatMoney, formatPercent } from "./format.js";
+import { dateFormat, formatInteger, formatMoney, formatPercent } from "./format.js";
 import { gettext, interpolate, locale } from "./i18n.js";
 import { watchLogo } from "./logo.js";
 import { sleep } from "./store.js";
@@ -18,7 +18,7 @@ export function hasInvoice({ status, payment, refunds = [] }) {
 /**
  * Create an order's invoice.
  *
- * @param shop the response of GET /shop, for its time zone and logo, and for an order that has no seller
+ * @param shop the response of GET /shop, for its time zone and logo, and as the default seller
  */
 export function invoice(order, shop) {
   const number = invoiceNumber(order);
@@ -286,10 +286,7 @@ function invoiceNumber({ number, id }) {
 }
 
 function formatDay(seconds, shop) {
-  const format = new Intl.DateTimeFormat(locale, {
-    dateStyle: "long",
-    timeZone: shop?.timezone,
-  });
+  const format = dateFormat({ dateStyle: "long", timeZone: shop?.timezone });
   return format.format(new Date(seconds * 1000));
 }
 
@@ -308,6 +305,7 @@ function sum(amounts) {
 export async function printDocument(content) {
   const image = content.querySelector("img");
   if (image) await Promise.race([image.decode().catch(() => {}), sleep(LOGO_WAIT_MS)]);
+  document.querySelector(".printout")?.remove(); // A second click may have come during the wait.
   const printout = h("div", { class: "printout" }, content);
   document.body.append(printout);
   const listeners = new AbortController();
