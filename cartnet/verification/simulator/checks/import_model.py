@@ -71,6 +71,7 @@ class ImportModel:
             if _can_apply(changes, table):
                 job.state, self.event = "merging", "an import was committed"
                 return imported(table, changes, replaces=job.replaces)
+            job.state, self.event = "cancelled", "an import lost an item that it needs"
         return table
 
     def step(self, cursor: Any, now: int) -> None:
