@@ -581,14 +581,14 @@ def test_view_that_loads_after_it_was_left_stays_inactive(
     with page.expect_request("**/view_order.js"):
         page.goto("/#/orders/1-1", wait_until="commit")
     expect(page.locator("#account-link")).to_have_text("Account")
-    page.route(f"{browsers.url}/", lambda route: held.append(route))
+    page.route(f"{browsers.url}/", lambda route: held.append(route), times=1)
     with page.expect_request(f"{browsers.url}/"):
         page.locator("#shop-link").click()
 
     held[0].continue_()
 
     expect(page.get_by_role("link", name="All orders")).to_be_visible()
-    expect(page.get_by_role("status", name="Loading")).to_have_count(0)
+    assert page.get_by_role("status", name="Loading").count() == 0
     held[1].continue_()
     expect(item(page, "A")).to_be_visible()
 
