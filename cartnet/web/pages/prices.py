@@ -49,19 +49,24 @@ def _is_taxed(settings: Settings, item: DisplayItem) -> bool:
 
 
 def _shipping_note(settings: Settings) -> str:
-    if any(not method.pickup for method in settings.shipping_methods):
+    methods = settings.shipping_methods
+    rates = {(each.price, each.free_from) for each in methods if not each.pickup}
+    if len(rates) > 1:
         return _("Shipping is calculated at checkout.")
-    if settings.shipping_methods:
+    if methods and not rates:
         return _("Pickup only.")
-    if settings.shipping is None:
+    cost, free_from = (
+        rates.pop() if rates else (settings.shipping, settings.shipping_free_from)
+    )
+    if cost is None:
         return ""
-    if settings.shipping == 0:
+    if cost == 0:
         return _("Free shipping.")
     currency = Currency(settings.currency, settings.decimals)
-    price = format_money(settings.shipping, currency)
-    if settings.shipping_free_from is None:
+    price = format_money(cost, currency)
+    if free_from is None:
         return _("Shipping %(price)s.") % {"price": price}
     return _("Shipping %(price)s, free from %(from)s.") % {
         "price": price,
-        "from": format_money(settings.shipping_free_from, currency),
+        "from": format_money(free_from, currency),
     }

@@ -105,7 +105,10 @@ class ItemTests(PagesTestCase):
             ShippingMethod("s", "S", 0, pickup=True),
         )
         rates = (TaxRate(country="DE", tax_class="standard", rate="19"),)
-        net = Settings(tax="7", prices_include_tax=False, shipping_methods=(parcel,))
+        post = ShippingMethod("q", "Q", 1, free_from=15000)
+        net = Settings(
+            tax="7", prices_include_tax=False, shipping_methods=(parcel, post)
+        )
         for shop, shown, note in (
             (Settings(), item, ""),
             (
@@ -123,6 +126,11 @@ class ItemTests(PagesTestCase):
                 Settings(shipping=590, shipping_free_from=5000),
                 item,
                 "Shipping 5.90, free from 50.00.",
+            ),
+            (
+                Settings(shipping=700, shipping_methods=(store, post)),
+                item,
+                "Shipping 0.01, free from 150.00.",
             ),
             (net, item, "Tax and shipping are calculated at checkout."),
             (net, replace(item, requires_shipping=False), "Tax is added at checkout."),

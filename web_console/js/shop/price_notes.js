@@ -40,16 +40,20 @@ function taxNote(settings, items) {
   return settings.prices_include_tax ? gettext("Tax included.") : TAX_AT_CHECKOUT;
 }
 
-function shippingNote({ shipping_methods: methods, shipping, shipping_free_from: from }, items) {
+function shippingNote({ shipping_methods: methods, shipping, shipping_free_from }, items) {
   if (!items.some(isShipped)) return "";
-  if (methods.some((method) => !method.pickup)) return SHIPPING_AT_CHECKOUT;
-  if (methods.length > 0) return gettext("Pickup only.");
-  if (shipping === null) return "";
-  if (shipping === 0) return gettext("Free shipping.");
+  const rates = methods
+    .filter((method) => !method.pickup)
+    .map((method) => [method.price, method.free_from ?? null]);
+  if (new Set(rates.map(String)).size > 1) return SHIPPING_AT_CHECKOUT;
+  if (methods.length > 0 && rates.length === 0) return gettext("Pickup only.");
+  const [price, from] = rates[0] ?? [shipping, shipping_free_from];
+  if (price === null) return "";
+  if (price === 0) return gettext("Free shipping.");
   return interpolate(
     from === null
       ? gettext("Shipping %(price)s.")
       : gettext("Shipping %(price)s, free from %(from)s."),
-    { price: formatMoney(shipping), from: formatMoney(from) },
+    { price: formatMoney(price), from: formatMoney(from) },
   );
 }
