@@ -174,6 +174,16 @@ def test_parties(page: Page, history: tuple[list[Any], list[Refund]]) -> None:
     assert "November 23, 2026" in old
 
 
+def test_payment_reference(page: Page) -> None:
+    """Only the invoice of an unpaid bank transfer asks for a payment reference."""
+    unpaid = {**OLD_ORDER, "number": 12, "payment_method": {"id": "bank_transfer"}}
+    paid = {**unpaid, "changes": [{"what": "paid", "at": OLD_ORDER["placed_at"]}]}
+    cash = {**unpaid, "payment_method": {"id": "on_delivery"}}
+    rendered = page.evaluate(RENDER, [[unpaid, paid, cash], SHOP])
+    request = "Use “order 12” as the payment reference."
+    assert [request in each["text"] for [each] in rendered] == [True, False, False]
+
+
 def test_date_of_supply(page: Page, history: tuple[list[Any], list[Refund]]) -> None:
     """It is the day of shipping, and is not added to an earlier credit note."""
     order = next(each for each in history[0] if each.get("refunds"))

@@ -3,7 +3,7 @@
 
 import { h } from "./dom.js";
 import { dateFormat, formatInteger, formatMoney, formatPercent } from "./format.js";
-import { gettext, interpolate, locale } from "./i18n.js";
+import { gettext, interpolate, locale, pgettext } from "./i18n.js";
 import { watchLogo } from "./logo.js";
 import { sleep } from "./store.js";
 
@@ -66,6 +66,17 @@ export function paymentMethodName({ id, name }) {
     outside: gettext("Online payment"),
   };
   return name ?? usualNames[id] ?? id;
+}
+
+/** Return the reference for an order's payment, and the sentence that asks for it. */
+export function paymentReference(order) {
+  const reference = interpolate(pgettext("payment reference", "order %(number)s"), {
+    number: invoiceNumber(order),
+  });
+  const request = interpolate(gettext("Use “%(reference)s” as the payment reference."), {
+    reference,
+  });
+  return { reference, request };
 }
 
 /**
@@ -232,6 +243,7 @@ function paymentTerms(order, shop) {
   return [
     payBy ? dated(gettext("Payment is due by %(date)s."), payBy) : null,
     method?.instructions && h("p", { dir: "auto" }, method.instructions),
+    method?.id === "bank_transfer" && h("p", {}, paymentReference(order).request),
   ];
 }
 

@@ -3,7 +3,8 @@
 import { copyButton } from "../lib/clipboard.js";
 import { h, icon } from "../lib/dom.js";
 import { formatDeadline, formatMoney } from "../lib/format.js";
-import { gettext, interpolate, interpolateNodes, pgettext } from "../lib/i18n.js";
+import { gettext, interpolate, interpolateNodes } from "../lib/i18n.js";
+import { paymentReference } from "../lib/invoice.js";
 import { linkButton } from "./components.js";
 import { isExpired, isReturned } from "./order_labels.js";
 
@@ -113,12 +114,7 @@ function otherInstructions(order, settings) {
   const isOutside = method.id === "outside";
   const link = isOutside ? settings.paymentLink(order) : null;
   const text = method.instructions ?? (isOutside ? settings.payment_text : null);
-  const reference = interpolate(pgettext("payment reference", "order %(number)s"), {
-    number: order.number ?? order.id,
-  });
-  const request = interpolate(gettext("Use “%(reference)s” as the payment reference."), {
-    reference,
-  });
+  const { reference, request } = paymentReference(order);
   return [
     text
       ? [instructions(text), h("p", {}, request), copyButtons(onlyIban(text), reference)]
