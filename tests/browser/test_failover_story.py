@@ -46,5 +46,6 @@ def test_shopping_continues_through_a_failover(
     expect_leader(operator, first)
     expect(operator.locator(".health")).to_contain_text("All systems operational.")
     add.click()
+    shopper.locator("#cart-link").click()  # The purchase has closed the panel.
     expect(quantity(line(shopper, mug))).to_have_value("1")
     assert shop.stock(mug) == 7

@@ -172,6 +172,7 @@ def test_contact_details_are_validated_and_remembered(
     expect(email).to_be_focused()
     expect(name).to_have_accessible_description("Enter a name.")
     expect(name).to_have_attribute("autocomplete", "name")
+    expect(page.locator("#accept-error")).to_contain_text("please read and accept")
     assert violations(page) == []
     fill_in(page)
     email.fill("robin@exam,ple")
@@ -229,6 +230,7 @@ def test_contact_details_are_stored_per_user(
     page.evaluate(store_script, json.dumps(ROBIN))  # As older releases did.
     page.reload()
     page.get_by_role("button", name="Add Item A").click()
+    page.locator("#cart-link").click()  # The purchase has closed the panel.
     page.locator("#to-checkout").click()
     for label in ("Email address", "Full name", "Street address"):
         expect(page.get_by_label(label)).to_have_value("")

@@ -155,6 +155,31 @@ def test_price_notes_follow_the_settings(
     expect(facts).not_to_contain_text("Shipping")
 
 
+def test_cart_panel_names_the_only_rate_and_closes_after_a_purchase(
+    browsers: Browsers, germany: ShopHelper
+) -> None:
+    parcel, *_, store = GERMANY["shipping_methods"]
+    methods = [store, {**parcel, "free_from": 15_000}]
+    change_settings(germany, {"shipping_methods": methods})
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+    page.goto("/")
+    expect(page.locator("#cart-link .count")).to_have_text("1")
+    page.locator("#cart-link").click()
+    expect(page.locator("#price-note")).to_have_text(
+        "Tax included. Shipping €5.90, free from €150.00."
+    )
+    expect(page.locator("#cart")).to_be_visible()
+
+    page.goto("/#/checkout")
+    fill_address(page, BERLIN)
+    page.get_by_role("button", name="Place order for €74.40").click()
+    shown_order(page, germany)
+    page.locator(".header .brand").click()
+
+    expect(page.locator("#cart-link")).to_have_attribute("aria-expanded", "false")
+    expect(page.locator("#cart")).to_be_hidden()
+
+
 def test_new_currency_reloads_the_checkout(
     browsers: Browsers, germany: ShopHelper
 ) -> None:

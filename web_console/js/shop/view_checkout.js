@@ -130,7 +130,9 @@ export function checkoutView(shop) {
     const { total } = offer;
     draw();
     if (!review.canOrder || offer.total !== total) return;
-    if (!form.check() || !review.terms.check()) return;
+    // Check the form last, so that its first invalid field gets the focus.
+    const isAccepted = review.terms.check();
+    if (!form.check() || !isAccepted) return;
     const { contact, choices } = form.value;
     checkout.placeOrder(
       offer,
