@@ -128,7 +128,7 @@ function orderRow(order) {
         "span",
         { class: "order-when" },
         order.number
-          ? [orderTitle(order), h("span", { class: "small muted order-date" }, date)]
+          ? [orderTitle(order), " ", h("span", { class: "small muted order-date" }, date)]
           : date,
       ),
       statusBadge(order),
