@@ -171,6 +171,15 @@ def test_limit_holds_for_jobs_and_single_items(group, monkeypatch):
     assert group.do(PutItem(None, None, "D", "Item D", 1, 1)) == size.TOO_MANY_ITEMS
 
 
+def test_commit_cancels_a_job_that_cannot_recreate_a_removed_item(group):
+    group.do(BeginImport(None, None, "b"))
+    group.do(AddImportItems(None, None, "b", 0, (StagedItem("A", stock=5),)))
+    group.do(RemoveItem(None, None, "A"))
+
+    assert group.do(CommitImport(None, None, "b", 1)).details == {"state": "cancelled"}
+    assert [item.id for item in group.read(catalogue.items).items] == ["B", "C"]
+
+
 def test_one_job_runs_at_a_time_until_it_expires(group):
     stage(group, 450)
     group.time += import_jobs.IMPORT_IDLE_SECONDS_MAX
