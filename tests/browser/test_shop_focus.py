@@ -72,6 +72,7 @@ def test_removing_sold_out_lines(browsers: Browsers, own_shop: ShopHelper) -> No
 def test_dismissing_an_error(browsers: Browsers, own_shop: ShopHelper) -> None:
     own_shop.put_item("Pot", "Pot")
     page = browsers.page()
+    page.add_init_script("delete Element.prototype.checkVisibility")  # As in Safari 16.
     browsers.allow_error("status of 409")
     error = {"error": {"code": "conflict", "message": "No.", "details": {}}}
     page.route("**/cart/items", lambda route: route.fulfill(status=409, json=error))

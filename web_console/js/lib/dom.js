@@ -67,6 +67,11 @@ export function icon(name) {
   );
 }
 
+/** Return whether an element is rendered. Safari lacks `checkVisibility` before version 17.4. */
+export function isRendered(element) {
+  return element.checkVisibility?.() ?? element.getClientRects().length > 0;
+}
+
 /** Set an element's text, without touching the DOM if the text is unchanged. */
 export function setText(element, text) {
   const newValue = String(text);

@@ -2,7 +2,7 @@
 
 import { ApiError, api } from "../lib/api.js";
 import { copyButton } from "../lib/clipboard.js";
-import { h, setChildren } from "../lib/dom.js";
+import { h, isRendered, setChildren } from "../lib/dom.js";
 import { plural } from "../lib/format.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { icon } from "./icons.js";
@@ -94,8 +94,7 @@ export class SetupChecklist {
   /** Count the products again after each inventory event, for as long as the guide is in view. */
   async #loadSummary() {
     const { inventory } = this.model;
-    if (inventory === this.#summaryFor || inventory.stale || !this.element.checkVisibility())
-      return;
+    if (inventory === this.#summaryFor || inventory.stale || !isRendered(this.element)) return;
     this.#summaryFor = inventory;
     try {
       this.#summary = await getStockSummary();

@@ -1,6 +1,6 @@
 // The checkout form: contact details, delivery, payment method and discount code.
 
-import { h } from "../lib/dom.js";
+import { h, isRendered } from "../lib/dom.js";
 import { gettext } from "../lib/i18n.js";
 import { formSection } from "./components.js";
 import { contactFields } from "./contact.js";
@@ -57,7 +57,7 @@ export function checkoutForm({ session, settings }, quotes, onchange) {
   function clearDetails() {
     draft.clear();
     onchange();
-    [...element.elements].find((control) => control.checkVisibility())?.focus();
+    [...element.elements].find(isRendered)?.focus();
   }
 
   function draw() {
