@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from cartnet.base.resources import resource
 from cartnet.ops.errors import ToolError
 from cartnet.tools.certificates import create_missing
 from cartnet.tools.main import main
@@ -49,7 +50,7 @@ def test_expired_authority(tmp_path: Path) -> None:
 def test_renewal_does_not_advise_weaker_tls(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    demo = (Path(__file__).parents[2] / "cartnet.ini").read_text("utf-8")
+    demo = resource("cartnet.ini").read_text("utf-8")
     file = tmp_path / "cartnet.ini"
     command = ["certs", "--config", str(file), str(tmp_path)]
     file.write_text(demo, "utf-8")
