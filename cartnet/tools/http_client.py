@@ -108,7 +108,7 @@ class ConsoleSession:
         key: str | None = None,
         is_login: bool = False,
     ) -> Any:
-        """Make a request. Its result and its errors are those of :meth:`call`."""
+        """Send a request and return its decoded JSON. See :meth:`call` for errors."""
         url = self.url + path
         headers: dict[str | bytes, str | bytes] = {"Accept": "application/json"}
         if self._session is not None:

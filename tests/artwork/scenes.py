@@ -21,7 +21,7 @@ def plain(colour, gloss=0.1, **options):
 
 
 def glaze(colour, above=-99, gloss=0.9):
-    """Return a speckled glaze, which leaves the clay bare below the height ``above``."""
+    """Return a speckled pottery glaze that covers what is higher than ``above``."""
     rgb, bare, speck = linear(colour), linear(BISQUE), linear("#4a3423")
 
     def paint(x, y, z):

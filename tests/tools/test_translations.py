@@ -32,7 +32,7 @@ def test_built_in_languages_are_complete(
 
 
 def test_latin_1_file_is_rewritten_as_utf_8(tmp_path: Path) -> None:
-    """Some English texts cannot be written in Latin-1."""
+    """The update adds texts with characters that Latin-1 lacks, such as "…"."""
     path = tmp_path / "it.po"
     header = 'msgid ""\nmsgstr "Content-Type: text/plain; charset=ISO-8859-1\\n"\n'
     path.write_text(header + 'msgid "City"\nmsgstr "Città"\n', "latin-1")

@@ -55,7 +55,7 @@ class LogoCache:
         self._entry: _Entry | None = None
 
     async def get(self, name: str) -> Logo | None:
-        """Return the logo with this picture name, or None if it is not ready."""
+        """Return the picture ``name`` as a logo, or None if it did not load in time."""
         clock = self._environment.clock
         if self._entry is None or self._entry.name != name:
             self._entry = _Entry(name, clock.seconds() + LOGO_WAIT_SECONDS)

@@ -202,7 +202,7 @@ def _shipping_address(order: Order) -> Iterator[str]:
     lines = contact.address.split("\n")
     locale = current_locale()
     if order.address is not None and locale.language != "en":
-        # The stored address ends in an English country name.
+        # Translate the last line, which is stored as the English country name.
         lines[-1] = locale.territories.get(order.address.country, lines[-1])
     if contact.name and contact.name not in lines:
         lines.insert(0, contact.name)
