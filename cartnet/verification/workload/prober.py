@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from itertools import islice
 from typing import TYPE_CHECKING, Final
 
+from cartnet.base.timeouts import gather
 from cartnet.verification.workload.caller import WorkloadClient
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Sequence
 
     from cartnet.verification.workload.operator import InventoryOperator
 
@@ -28,19 +30,18 @@ class Prober(WorkloadClient):
     unproven: tuple[str, ...] = ()
     done = False
 
-    async def probe(self, shards: Iterable[str], operator: InventoryOperator) -> None:
+    async def probe(self, shards: Sequence[str], operator: InventoryOperator) -> None:
         self.unproven = ("lb", *shards, "it")
-        await self._prove(operator)
+        await self._prove(len(shards), operator)
         self.done = True
 
-    async def _prove(self, operator: InventoryOperator) -> None:
-        number = 0
-        while len(self.unproven) > 1 and number < self.scope.probes:
-            number += 1
-            name = f"{self.name}{number}"
-            if (shard := await self.create_account(name, name)) is None:
+    async def _prove(self, shard_count: int, operator: InventoryOperator) -> None:
+        names = (f"{self.name}{n}" for n in range(1, self.scope.probes + 1))
+        # Balancers choose a shard at random. One account at a time would often miss one
+        # of five shards for as long as the deadline allows.
+        while len(self.unproven) > 1 and (batch := [*islice(names, shard_count)]):
+            if not all(await gather(map(self._prove_any_shard, batch))):
                 return
-            self._mark_proven("lb", shard)
         if operator.session is None:
             await operator.log_in(keep_retrying=True)
         item = self.scope.items[0]
@@ -48,6 +49,12 @@ class Prober(WorkloadClient):
         error = changed.error if changed.outcome == "refused" else None
         if changed.outcome == "ok" or (error and error.code in COMMITTED_ERROR_CODES):
             self._mark_proven("it")
+
+    async def _prove_any_shard(self, name: str) -> bool:
+        shard = await self.create_account(name, name)
+        if shard is not None:
+            self._mark_proven("lb", shard)
+        return shard is not None
 
     async def create_account(self, name: str, owner: str) -> str | None:
         """Create an account with the password of ``owner``, and return its shard."""

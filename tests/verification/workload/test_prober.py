@@ -14,7 +14,7 @@ from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import InventoryOperator
 from cartnet.verification.workload.prober import Prober
 from cartnet.verification.workload.scope import Scope
-from tests.replication.client.scripted import ScriptedGroup, error, ok
+from tests.replication.client.scripted import MemberConnection, ScriptedGroup, error, ok
 
 
 class ProberTests(SynchronousTestCase):
@@ -41,6 +41,10 @@ class ProberTests(SynchronousTestCase):
                     return changed
 
         self.group.members[0].answer = answer
+        return self.probe(["s1"])
+
+    def probe(self, shards: list[str]) -> tuple[str, ...]:
+        """Run a prober, and return the groups that it could not prove."""
         environment = self.group.world.host("client").environment
         scope = Scope.in_shared_shop("check-", "")
         history, tally = OperationHistory(), Tally()
@@ -51,7 +55,7 @@ class ProberTests(SynchronousTestCase):
             context, LoadProfile(1, 1.0, 100, "secret", 1.0, scope), None
         )
         prober = Prober("prober", context)
-        self.group.run(prober.probe(["s1"], operator))
+        self.group.run(prober.probe(shards, operator))
         return prober.unproven
 
     def test_proven(self) -> None:
@@ -70,3 +74,24 @@ class ProberTests(SynchronousTestCase):
         """Any other error does not prove a write."""
         for code in ("forbidden", "unauthenticated", "bad_request"):
             self.assertEqual(self.unproven(error(code)), ("it",))
+
+    def test_slow_shop(self) -> None:
+        """Five shards are proven in time although each sign-up takes a second."""
+        clock, member = self.group.world.clock, self.group.members[0]
+        began, respond = clock.seconds(), member.on_request
+
+        def answer(request: dict[str, Any]) -> dict[str, Any]:
+            if request["call"] != "create_account":
+                return ok(session="it.token", user="operator")
+            name = request["args"]["username"]
+            number = int(name.removeprefix("prober"))
+            return ok(user=name, shard=f"s{5 if number == 10 else number % 4 + 1}")
+
+        def on_request(connection: MemberConnection, request: dict[str, Any]) -> None:
+            delay = 1 if request["call"] == "create_account" else 0
+            clock.callLater(delay, respond, connection, request)
+
+        member.answer = answer
+        self.patch(member, "on_request", on_request)
+        self.assertEqual(self.probe(["s1", "s2", "s3", "s4", "s5"]), ())
+        self.assertLess(clock.seconds() - began, 5)
