@@ -22,7 +22,7 @@ VARY: Final = frozenset(
         *("connections", "queue_depth", "websockets", "loop_delay_ms", "digests"),
         *("requests_per_second", "errors_per_second", "X-Request-Id"),
         *("created_at", "ends_at", "pay_by", "speaks", "waiting"),
-        *("first_tried_at", "received_at", "access_key"),
+        *("first_tried_at", "received_at", "access_key", "Date", "Time"),
     }
 )
 """Fields that differ from run to run. Only their types are compared."""

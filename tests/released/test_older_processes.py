@@ -197,7 +197,11 @@ def test_followers_restarts_and_snapshots(tmp_path: Path) -> None:
         wait_until_refused(cluster, "it2")
         eventually(lambda: "installed a snapshot" in cluster.logs(), "it2 logs it")
 
-        cluster.wait_until_caught_up("it")
+        # Without it0, an election needs the vote of it2's new file.
+        eventually(
+            lambda: cluster.logs().count("registered the new file of it2") >= 3,
+            "every member knows that it2 can vote",
+        )
         cluster.kill("main", "other")
         start_replicas(cluster, "main", "lb0", "s1r0", "it1", "it2")
         cluster.wait_until_serving()
