@@ -10,7 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 import cartnet
 from cartnet.replication.rpc.requests import decode_request
-from cartnet.shop.api.definitions import CALL_TABLE, decode_arguments
+from cartnet.shop.assembly.definitions import CALL_TABLE, decode_arguments
 
 TOP = Path(__file__).resolve().parent.parent
 

@@ -17,10 +17,11 @@ from msgspec.structs import FieldInfo, fields
 from cartnet.base.resources import resource
 from cartnet.config.shop import CHECKOUT_FIELDS
 from cartnet.replication.rpc.field_types import LogLines
-from cartnet.shop.api import definitions, field_types, responses
+from cartnet.shop.api import field_types, responses
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS, REPLICA_CONTROLS
 from cartnet.shop.api.arguments import describe_type
 from cartnet.shop.api.call import Call
+from cartnet.shop.assembly import definitions
 from cartnet.shop.carts.results import PricedCart
 from cartnet.shop.catalogue.results import DescribedItem, Item
 from cartnet.shop.orders.results import Contact, Order

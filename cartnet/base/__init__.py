@@ -2,17 +2,19 @@
 
 Read in this order::
 
-    errors.py       the error codes of all interfaces
-    versions.py     the format versions of files, tables and messages
-    limits.py       size and time limits that several modules share
-    environment.py  interfaces to the clock, randomness, network, disk and threads
-    resources.py    finds the files that ship with the package
-    timeouts.py     timeouts, sleeps, backoff and concurrency for Deferreds
+    errors.py         the error codes of all interfaces
+    versions.py       the format versions of files, tables and messages
+    limits.py         size and time limits that several modules share
+    environment.py    interfaces to the clock, randomness, network, disk and threads
+    stripe_api.py     the part of Stripe's API that the shop uses
+    resources.py      finds the files that ship with the package
+    timeouts.py       timeouts, sleeps, backoff and concurrency for Deferreds
     child_process.py  starts child processes with limited memory
-    escapes.py      makes untrusted text safe for messages and logs
-    currencies.py   the decimals of each currency, and amount formatting
-    timezones.py    checks the names of time zones
-    translations.py  reads and checks the .po files
-    i18n.py         texts, money, numbers and dates in the shop's language
-    logs/           log files, the audit log and terminal output
+    escapes.py        makes untrusted text safe for messages and logs
+    arithmetic.py     percentages, and rounding and splitting of amounts
+    currencies.py     the decimals of each currency, and amount formatting
+    timezones.py      checks the names of time zones
+    translations.py   reads and checks the .po files
+    i18n.py           texts, money, numbers and dates in the shop's language
+    logs/             log files, the audit log and terminal output
 """

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
         IStreamServerEndpoint,
     )
 
-    from cartnet.shop.payments.stripe.api import StripeApi
+    from cartnet.base.stripe_api import StripeApi
 
 
 class Cursor(Protocol):

@@ -183,7 +183,7 @@ class ShopConfig:
     :ivar url: the shop's public URL, for links in mails.
     :ivar currency: the ISO 4217 code of all prices, or None.
     :ivar decimals: the number of decimals in amounts; None if that depends on the
-        release that created the shop (:mod:`cartnet.shop.pricing.shop_currency`).
+        release that created the shop (:mod:`cartnet.shop.settings.shop_currency`).
     :ivar address: the seller's postal address, which may span lines.
     :ivar pages: the name and URL of each legal page, such as the terms of sale.
     :ivar accept: the name of the page that a customer must accept at checkout.

@@ -26,12 +26,12 @@ from cartnet.replication.objects.commands import (
 )
 from cartnet.replication.objects.group import GroupRow, group_id
 from cartnet.replication.objects.tables import Tables
+from cartnet.shop.assembly.machines import machine_for
+from cartnet.shop.assembly.shard_machine import BackgroundCommand, OrderCommand
 from cartnet.shop.checkout import allocation, messages
 from cartnet.shop.checkout.commands import BeginCheckout, Decision, FinishRestock
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
-from cartnet.shop.machines.factory import machine_for
 from cartnet.shop.machines.locks import Lock
-from cartnet.shop.machines.shard import BackgroundCommand, OrderCommand
 from cartnet.shop.orders.tables import InventoryCountersRow, ShardCountersRow
 from cartnet.shop.payments.tables import PaymentSessionRow
 

@@ -13,8 +13,11 @@ from typing import TYPE_CHECKING, Any, Final, assert_never
 
 from cartnet.postgres import backlog
 from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
-from cartnet.shop.accounts.rules import OPERATOR
-from cartnet.shop.accounts.tables import SessionRow
+from cartnet.shop.assembly.shard_machine import (
+    BackgroundCommand,
+    CartCommand,
+    OrderCommand,
+)
 from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.tables import CatalogueRow, ImportedItemRow, ItemRow
@@ -24,7 +27,6 @@ from cartnet.shop.discounts.tables import DiscountRow
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
-from cartnet.shop.machines.shard import BackgroundCommand, CartCommand, OrderCommand
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.rules import parse_log_index
 from cartnet.shop.orders.tables import (
@@ -37,6 +39,8 @@ from cartnet.shop.payments.tables import PaymentSessionRow, UnmatchedPaymentRow
 from cartnet.shop.pricing.tables import CurrencyRow
 from cartnet.shop.refunds import history
 from cartnet.shop.refunds.tables import RefundRow
+from cartnet.shop.sessions.tables import SessionRow
+from cartnet.shop.sessions.users import OPERATOR
 from cartnet.shop.settings.tables import SettingsRow
 
 if TYPE_CHECKING:
@@ -45,13 +49,13 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
     from cartnet.postgres.objects import TransactionObjects
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.checkout.commands import Restock
-    from cartnet.shop.checkout.results import CheckoutBegun
-    from cartnet.shop.machines.registry import (
+    from cartnet.shop.assembly.registry import (
         DirectoryCommand,
         InventoryCommand,
         ShardCommand,
     )
+    from cartnet.shop.checkout.commands import Restock
+    from cartnet.shop.checkout.results import CheckoutBegun
 
     AnyCommand = DirectoryCommand | ShardCommand | InventoryCommand
 

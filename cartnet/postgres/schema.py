@@ -11,7 +11,7 @@ from cartnet.postgres import backlog, older_releases, pictures, restores
 from cartnet.postgres.transaction import configure
 from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.objects.layout import LAYOUTS
-from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.assembly.machines import machine_for
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

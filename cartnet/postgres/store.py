@@ -49,6 +49,7 @@ from cartnet.shop.orders.commands import (
     ExpireOrder,
 )
 from cartnet.shop.payments.commands import ResolveUnmatchedPayment
+from cartnet.shop.sessions.rules import UNAUTHENTICATED
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -252,7 +253,7 @@ class DatabaseStore:
                 ) from None
             else:
                 self._pool.reachable = True
-                if outcome_unknown and result == accounts.UNAUTHENTICATED:
+                if outcome_unknown and result == UNAUTHENTICATED:
                     # The session may have ended after the first attempt committed.
                     raise _outcome_unknown_error()
                 return result

@@ -20,7 +20,6 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
-    from cartnet.ops.backups.schedule import BackupSchedule
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
     from cartnet.shop.accounts.handlers import MailLink
@@ -28,6 +27,7 @@ if TYPE_CHECKING:
     from cartnet.shop.pictures.store import PictureStore
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.shop.shards.follower import ShardMap
+    from cartnet.supervisor.health import Schedule
 
 
 def make_reset_mailer(
@@ -62,7 +62,7 @@ def make_leader_jobs(
     logger: Logger,
     on_fatal_error: Callable[[Failure], None],
     *,
-    schedule: BackupSchedule | None,
+    schedule: Schedule | None,
     shard_map: ShardMap | None = None,
 ) -> LeaderTask | None:
     """Return the jobs that the inventory's leader runs, or None if there are none."""

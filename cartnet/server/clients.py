@@ -13,7 +13,7 @@ from cartnet.base.logs.terminal import warn
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.storage.owner import StartError
-from cartnet.shop.api.definitions import CALL_TABLE
+from cartnet.shop.assembly.definitions import CALL_TABLE
 
 if TYPE_CHECKING:
     from twisted.logger import Logger

@@ -59,11 +59,11 @@ def make_handlers(
     topology, timeout = configuration.topology, configuration.timing.request_timeout
     match store.group.kind:
         case "balancer":
-            from cartnet.shop.api.directory_handlers import (
+            from cartnet.shop.assembly.directory_handlers import (
                 DirectoryHandlers,
                 local_locator,
             )
-            from cartnet.shop.api.router import Router
+            from cartnet.shop.assembly.router import Router
 
             router = Router(
                 topology,
@@ -91,7 +91,7 @@ def make_handlers(
                 clients,
             )
         case "shard":
-            from cartnet.shop.api.shard_handlers import ShardHandlers
+            from cartnet.shop.assembly.shard_handlers import ShardHandlers
 
             return ShardHandlers(
                 store,
@@ -107,7 +107,7 @@ def make_handlers(
             )
         case "inventory":
             from cartnet.shop.accounts.password_file import PasswordFile
-            from cartnet.shop.api.inventory_handlers import InventoryHandlers
+            from cartnet.shop.assembly.inventory_handlers import InventoryHandlers
 
             return InventoryHandlers(
                 store,

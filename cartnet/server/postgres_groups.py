@@ -37,9 +37,9 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
-    from cartnet.ops.backups.schedule import BackupSchedule
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.replica.interfaces import RequestHandler
+    from cartnet.supervisor.health import Schedule
 
 DATABASE_POLL_SECONDS: Final = 0.25
 """The interval between polls of PostgreSQL for changes that subscribers wait for."""
@@ -68,7 +68,7 @@ class DatabaseGroups:
         configuration: Configuration,
         reactor: Any,
         environment: Environment,
-        schedule: BackupSchedule | None,
+        schedule: Schedule | None,
         logger: Logger,
         on_fatal_error: Callable[[Failure], None],
     ) -> None:

@@ -27,7 +27,7 @@ from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
-from cartnet.shop.api.rate_limits import unknown_calls
+from cartnet.shop.assembly.rate_limits import unknown_calls
 from cartnet.supervisor.child_processes import ChildProcessSupervisor
 from cartnet.supervisor.in_process import InProcessSupervisor
 from cartnet.supervisor.lifeline import report_started

@@ -26,10 +26,10 @@ from cartnet.server.clients import group_clients, with_tls
 from cartnet.server.handlers import make_handlers
 from cartnet.server.pictures import make_picture_replica
 from cartnet.shop.accounts.passwords import Argon2Hasher, Hasher, Passwords
-from cartnet.shop.api.definitions import CALL_TABLE
-from cartnet.shop.api.witnesses import find_witness
+from cartnet.shop.assembly.definitions import CALL_TABLE
+from cartnet.shop.assembly.machines import machine_for
+from cartnet.shop.assembly.witnesses import find_witness
 from cartnet.shop.catalogue.cache import CatalogueCache
-from cartnet.shop.machines.factory import machine_for
 from cartnet.shop.pictures.replicated_store import ReplicatedStore
 from cartnet.shop.search.sqlite_index import SqliteIndex, index_path
 from cartnet.shop.settings.cache import SettingsCache

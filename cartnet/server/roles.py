@@ -32,9 +32,9 @@ from cartnet.server.process import Process
 from cartnet.server.replicas import ReplicaFactory, log_file_error
 from cartnet.server.system_environment import system_environment
 from cartnet.shop.api.admin_commands import RUN_REPLICA
-from cartnet.shop.api.missing_shards import shards_with_files
 from cartnet.shop.pictures.replicated_store import ReplicatedStore
 from cartnet.shop.shards.follower import ShardMap
+from cartnet.shop.shards.missing_shards import shards_with_files
 from cartnet.supervisor.certificate_expiry import certificate_expiries, expiry_warnings
 from cartnet.supervisor.child import command
 from cartnet.supervisor.child_processes import ChildProcessSupervisor
@@ -52,10 +52,10 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.config.placement import ProcessPlan
-    from cartnet.ops.backups.schedule import BackupSchedule
     from cartnet.postgres.gateway.local_client import LocalClient
     from cartnet.server.postgres_groups import DatabaseGroups
     from cartnet.shop.pictures.store import PictureStore
+    from cartnet.supervisor.health import Schedule
     from cartnet.supervisor.interfaces import Supervisor
     from cartnet.web.console import Console
 
@@ -256,7 +256,7 @@ def _make_database_groups(
     plan: ProcessPlan,
     reactor: Any,
     environment: Environment,
-    schedule: BackupSchedule | None,
+    schedule: Schedule | None,
     logger: Logger,
     on_fatal_error: Callable[[Failure], None],
 ) -> DatabaseGroups:

@@ -19,6 +19,10 @@ Read in this order::
     refunds/        partial refunds
     overview/       the owner's overview of sales, open orders and low stock
     notifications/  webhooks and mail
+    customers/      x
+    sessions/       x
+    routing/        x
+    assembly/       x
     machines/       the state machines, assembled from the features
     api/            the call registry, dispatch and routing
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Protocol
 
 from msgspec.structs import replace
 
@@ -13,8 +13,9 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
     from cartnet.base.environment import Environment
-    from cartnet.ops.backups.schedule import BackupSchedule
+    from cartnet.replication.client.interfaces import Client
     from cartnet.replication.replica.status import BackupStatus, Status
+    from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.settings.calls import FileDifferences
     from cartnet.shop.shards.follower import ShardMap
     from cartnet.supervisor.certificate_expiry import Expiry
@@ -25,6 +26,18 @@ CERTIFICATES_CACHED_SECONDS: Final = 10.0
 
 Without the cache, the files would be read for each status, four times a second.
 """
+
+
+class Schedule(Protocol):
+    """The backups that a process makes while it leads the inventory group."""
+
+    def start(self, inventory: Client) -> None: ...
+
+    def stop(self) -> None: ...
+
+    def leader_task(self) -> LeaderTask: ...
+
+    def status(self) -> BackupStatus | None: ...
 
 
 @dataclass
@@ -40,7 +53,7 @@ class ProcessHealth:
 
     environment: Environment
     shard_map: ShardMap | None
-    schedule: BackupSchedule | None
+    schedule: Schedule | None
     read_expiries: Callable[[], Sequence[Expiry]]
     shop_section: ShopSectionCheck | None = None
     _certificates: tuple[CertificateStatus, ...] = ()

@@ -14,7 +14,7 @@ from cartnet.replication.cluster.address import split
 from cartnet.replication.storage.claims import discard_if_unformed
 from cartnet.replication.storage.owner import Owner
 from cartnet.replication.storage.traces import START_EMPTY_SUFFIX
-from cartnet.shop.api.missing_shards import shards_with_files
+from cartnet.shop.shards.missing_shards import shards_with_files
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable

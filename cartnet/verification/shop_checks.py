@@ -13,9 +13,8 @@ from typing import Any
 from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.accounts.deletion import is_guest
-from cartnet.shop.accounts.rules import OPERATOR
 from cartnet.shop.accounts.usernames import directory_key
+from cartnet.shop.sessions.users import OPERATOR, is_guest
 from cartnet.shop.shards.rules import all_shards
 from cartnet.verification.report import ReportSection, count
 

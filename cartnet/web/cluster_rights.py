@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.accounts.rights import RightsChecker
-from cartnet.shop.accounts.session_tokens import hash_token
+from cartnet.shop.routing.rights import RightsChecker
+from cartnet.shop.sessions.tokens import hash_token
 from cartnet.shop.shards.clients import ShardClients
 
 if TYPE_CHECKING:

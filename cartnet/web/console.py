@@ -10,7 +10,7 @@ from cartnet.base.resources import resource
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
-from cartnet.shop.api.router import Router
+from cartnet.shop.assembly.router import Router
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.cluster_rights import ClusterAuthorizer

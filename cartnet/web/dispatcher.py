@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.replication.replica.interfaces import Caller, Sink, Subscription
     from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.api.router import Router
+    from cartnet.shop.assembly.router import Router
     from cartnet.supervisor.cluster import Cluster
     from cartnet.web.cluster_rights import ClusterAuthorizer
     from cartnet.web.monitoring.report import EventKind

@@ -19,7 +19,7 @@ from stripe import params
 from stripe.params import checkout
 
 from cartnet.base.currencies import Currency, iso_decimals
-from cartnet.shop.payments.stripe.amounts import from_stripe
+from cartnet.shop.settings.stripe_amounts import from_stripe
 from tests.fake_stripe import errors, parameters
 from tests.fake_stripe.account import DAY, Account, Json
 from tests.fake_stripe.errors import RequestError

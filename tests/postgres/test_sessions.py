@@ -6,10 +6,10 @@ import pytest
 from twisted.trial.unittest import TestCase
 
 from cartnet.config.shop import Terms
-from cartnet.shop.accounts.commands import ExtendSession
-from cartnet.shop.accounts.rules import UNAUTHENTICATED
-from cartnet.shop.accounts.tables import SessionRow
 from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.sessions.commands import ExtendSession
+from cartnet.shop.sessions.rules import UNAUTHENTICATED
+from cartnet.shop.sessions.tables import SessionRow
 from tests.postgres.shop import DatabaseShop
 
 

@@ -20,9 +20,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.replication.raft.messages import Entry, HardState
 from cartnet.replication.storage import digest
 from cartnet.replication.storage.storage import Write
+from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.tables import CartRow
-from cartnet.shop.machines.factory import machine_for
 from cartnet.verification.simulator import release
 from tests import TIMES, released
 from tests.replication.storage.doubles import InlineDisk, sqlite, storage

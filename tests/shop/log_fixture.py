@@ -21,9 +21,9 @@ from cartnet.shop.accounts.commands import (
     OpenSession,
     SetOperatorPassword,
 )
+from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.tables import CartRow
-from cartnet.shop.machines.factory import machine_for
 
 T = TypeVar("T")
 

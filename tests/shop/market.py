@@ -17,10 +17,10 @@ from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.accounts.handlers import MailLink
 from cartnet.shop.accounts.passwords import Passwords
-from cartnet.shop.api.directory_handlers import DirectoryHandlers
-from cartnet.shop.api.inventory_handlers import InventoryHandlers
-from cartnet.shop.api.router import Router
-from cartnet.shop.api.shard_handlers import ShardHandlers
+from cartnet.shop.assembly.directory_handlers import DirectoryHandlers
+from cartnet.shop.assembly.inventory_handlers import InventoryHandlers
+from cartnet.shop.assembly.router import Router
+from cartnet.shop.assembly.shard_handlers import ShardHandlers
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.search.sqlite_index import SqliteIndex
 from cartnet.shop.settings.cache import SettingsCache

@@ -32,7 +32,7 @@ from cartnet.replication.objects.layout import create
 from cartnet.replication.objects.store import Versions
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import apply
-from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.assembly.machines import machine_for
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Disk, Network

@@ -6,9 +6,10 @@ from typing import Any
 
 import msgspec
 
-from cartnet.shop.accounts import guest_orders, release_handlers
 from cartnet.shop.accounts.results import UsernameList
-from cartnet.shop.api.shard_handlers import ShardHandlers
+from cartnet.shop.assembly.shard_handlers import ShardHandlers
+from cartnet.shop.customers import guest_orders
+from cartnet.shop.customers import handlers as release_handlers
 from cartnet.verification.simulator.release import load
 from tests.released import LATEST, source
 from tests.simulator.test_shard_map import BALANCERS, Shop, ShopTestCase

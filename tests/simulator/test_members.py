@@ -13,7 +13,7 @@ from cartnet.replication.cluster.topology import group_of_addresses
 from cartnet.replication.raft.raft import Raft
 from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.recovery import force_single_voter
-from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.assembly.machines import machine_for
 from cartnet.verification.simulator.checks.cluster_checks import ClusterChecks
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.options import draw

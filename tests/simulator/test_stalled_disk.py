@@ -14,8 +14,8 @@ from cartnet.base.limits import SESSION_SECONDS_MAX
 from cartnet.replication.raft.timing import DISK_STALL_SECONDS
 from cartnet.replication.replica.leadership import SHUTDOWN_TRANSFER_SECONDS_MAX
 from cartnet.replication.storage import digest
-from cartnet.shop.accounts.session_tokens import hash_token
 from cartnet.shop.carts import rules as carts
+from cartnet.shop.sessions.tokens import hash_token
 from cartnet.verification.simulator.cluster import SMALL_CONFIGURATION, SimulatedCluster
 from tests.simulator.assertions import assert_reached
 from tests.simulator.shopper import Shopper

@@ -10,9 +10,12 @@ from twisted.trial.unittest import SynchronousTestCase
 from tests.system.clusters import temporary_cluster
 
 OWN = {
-    "lb0": {"cartnet.shop.api.directory_handlers", "cartnet.shop.api.router"},
-    "s1r0": {"cartnet.shop.api.shard_handlers", "cartnet.shop.checkout.coordinator"},
-    "it0": {"cartnet.shop.api.inventory_handlers"},
+    "lb0": {"cartnet.shop.assembly.directory_handlers", "cartnet.shop.assembly.router"},
+    "s1r0": {
+        "cartnet.shop.assembly.shard_handlers",
+        "cartnet.shop.checkout.coordinator",
+    },
+    "it0": {"cartnet.shop.assembly.inventory_handlers"},
 }
 
 OPTIONAL_MODULES = {

@@ -22,7 +22,7 @@ from cartnet.config.shop import ShopConfig as Settings
 from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.replica.interfaces import Caller
 from cartnet.replication.rpc.requests import Request
-from cartnet.shop.api.router import Router
+from cartnet.shop.assembly.router import Router
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.results import Inventory
 from cartnet.shop.pictures.library import PictureLibrary

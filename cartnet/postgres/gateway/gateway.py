@@ -14,7 +14,7 @@ from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.listener import Listener, listen_on
 from cartnet.replication.replica.status import Heartbeat, Status
 from cartnet.replication.rpc.handshake import Identity
-from cartnet.shop.api.definitions import CALL_TABLE, decode_arguments
+from cartnet.shop.assembly.definitions import CALL_TABLE, decode_arguments
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -29,7 +29,6 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Caller, RequestHandler
     from cartnet.replication.rpc.arguments import Supervise
     from cartnet.replication.rpc.requests import Request
-    from cartnet.supervisor.interfaces import HostedReplica
 
 
 class Gateway:
@@ -189,7 +188,3 @@ class Gateway:
                 return self._supervise(cast("Supervise", command))
             case _:
                 return self._calls.call(request, caller)
-
-
-if TYPE_CHECKING:
-    _hosted: type[HostedReplica] = Gateway

@@ -23,15 +23,11 @@ from cartnet.shop.accounts.results import (
     Whoami,
 )
 from cartnet.shop.accounts.usernames import canonical_username
-from cartnet.shop.api.arguments import (
-    NoArguments,
-    arguments_for,
-    check_email,
-    describe_type,
-)
+from cartnet.shop.addresses.calls import check_email
+from cartnet.shop.addresses.mail_addresses import is_address
+from cartnet.shop.api.arguments import NoArguments, arguments_for, describe_type
 from cartnet.shop.api.call import Call, by_name
 from cartnet.shop.api.field_types import (
-    OPERATOR,
     Days,
     Email,
     EmailOrEmpty,
@@ -48,7 +44,7 @@ from cartnet.shop.api.field_types import (
     Total,
     Username,
 )
-from cartnet.shop.notifications.mail_addresses import is_address
+from cartnet.shop.sessions.users import OPERATOR
 
 TOKEN_DAYS_DEFAULT: Final = 365
 """The default lifetime of an API token, in days."""

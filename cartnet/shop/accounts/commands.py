@@ -30,28 +30,6 @@ class ReassignShard(AssignShard, frozen=True, tag="reassign_shard"):
     locks = None  # type: ignore[assignment]
 
 
-class RaiseEpoch(Command, frozen=True, tag="raise_epoch"):
-    """Tell a shard that was lost its new epoch in the shard map."""
-
-    since = versions.V8
-    locks = None
-
-    epoch: int
-
-
-class ReleaseName(Command, frozen=True, tag="release_name"):
-    """Erase an account whose username has moved to another shard, but keep its orders.
-
-    :ivar created_at: The account's creation time, which protects a later namesake.
-    """
-
-    since = versions.V8
-    locks = None
-
-    username: str
-    created_at: int
-
-
 class CreateAccount(Command, frozen=True, tag="create_account"):
     """Create an account. If the name is taken, return the existing account instead.
 
@@ -173,16 +151,6 @@ class OpenSession(Command, frozen=True, tag="open_session"):
     session: str
     renewed: str | None = None
     seconds: int | None = None
-
-
-class ExtendSession(Command, frozen=True, tag="keep_session"):
-    """Restart the idle timeout of a session, so that it expires in ``seconds``."""
-
-    since = versions.V6_IDLE_SESSIONS
-    locks = (Lock.SESSION_ACCOUNT,)
-
-    session: str
-    seconds: int
 
 
 class CloseSession(Command, frozen=True, tag="close_session"):

@@ -23,9 +23,9 @@ from cartnet.shop.accounts.commands import AssignShard, ReassignShard
 from cartnet.shop.accounts.results import ShardAssigned
 from cartnet.shop.accounts.tables import ShardAssignmentRow
 from cartnet.shop.accounts.usernames import directory_key
-from cartnet.shop.machines.registry import DirectoryCommand
+from cartnet.shop.assembly.registry import DirectoryCommand
+from cartnet.shop.assembly.tables import DIRECTORY_TABLES
 from cartnet.shop.machines.results import NoResult
-from cartnet.shop.machines.tables import DIRECTORY_TABLES
 from cartnet.shop.shards import rules as shard_map
 
 if TYPE_CHECKING:

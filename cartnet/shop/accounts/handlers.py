@@ -21,15 +21,16 @@ from cartnet.shop.accounts.commands import (
     RevokeResets,
     SetPassword,
 )
-from cartnet.shop.accounts.deletion import GUEST_PREFIX, is_guest
 from cartnet.shop.accounts.results import AccountCreated, AccountDeleted, AccountExists
-from cartnet.shop.accounts.session_tokens import TOKEN_BYTES, hash_token, new_token
 from cartnet.shop.accounts.usernames import is_plain, skeleton
+from cartnet.shop.addresses.mail_addresses import is_address
 from cartnet.shop.api.throttle import RateLimit
-from cartnet.shop.notifications.mail_addresses import is_address
-from cartnet.shop.orders import rules as orders
+from cartnet.shop.sessions.tokens import TOKEN_BYTES, hash_token, new_token
+from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from cartnet.config.shop import ShopConfig
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.accounts.logins import Logins
@@ -127,7 +128,11 @@ class CommonAccountHandlers:
 
 
 class CustomerAccountHandlers(CommonAccountHandlers):
-    """Handles the calls about customers' accounts, on the shard that stores them."""
+    """Handles the calls about customers' accounts, on the shard that stores them.
+
+    :param mail_link: None if the shop sends no mail.
+    :param has_bought: A query for whether a user has a paid or shipped order.
+    """
 
     def __init__(
         self,
@@ -135,13 +140,14 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         logins: Logins,
         shop: ShopConfig,
         mail_link: MailLink | None,
+        has_bought: Callable[[Tables, str], bool],
     ) -> None:
-        """:param mail_link: None if the shop sends no mail."""
         super().__init__(dispatcher, logins)
         environment = dispatcher.environment
         self._token_bytes = environment.token_bytes
         self._shop = shop
         self._mail_link = mail_link
+        self._has_bought = has_bought
         self._mail_limit = RateLimit(
             environment.clock,
             count_max=RESET_MAILS_PER_HOUR_MAX,
@@ -308,7 +314,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             context,
             lambda tables: (
                 accounts.find(tables, username),
-                orders.has_bought(tables, username),
+                self._has_bought(tables, username),
             ),
         )
         if account is not None and account.email is not None:

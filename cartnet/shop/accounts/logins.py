@@ -15,13 +15,14 @@ from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.accounts.commands import CloseSession, OpenSession
 from cartnet.shop.accounts.passwords import is_weak
-from cartnet.shop.accounts.session_tokens import (
+from cartnet.shop.api.throttle import LoginAttempt, LoginFailures, rate_limited
+from cartnet.shop.sessions.rules import UNAUTHENTICATED
+from cartnet.shop.sessions.tokens import (
     TOKEN_BYTES,
     hash_token,
     new_token,
     was_issued_for,
 )
-from cartnet.shop.api.throttle import LoginAttempt, LoginFailures, rate_limited
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
@@ -190,7 +191,7 @@ class Logins:
                 lambda tables: staff_rules.find(tables, session, time_at(tables, now)),
             )
             if staff is None:
-                accounts.UNAUTHENTICATED.raise_()
+                UNAUTHENTICATED.raise_()
             response |= {"user": staff.user, "rights": staff.rights}
         else:
             user = self._dispatcher.user_query(context)

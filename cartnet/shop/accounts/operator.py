@@ -13,7 +13,8 @@ from twisted.internet.defer import CancelledError, Deferred
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.shop.accounts.commands import SetOperatorPassword
-from cartnet.shop.accounts.rules import OPERATOR, find
+from cartnet.shop.accounts.rules import find
+from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
+from cartnet.shop.sessions.users import AccountIdentity
+
 
 class ShardAssigned(msgspec.Struct, frozen=True, omit_defaults=True):
     """The shard that a username is assigned to.
@@ -14,13 +16,6 @@ class ShardAssigned(msgspec.Struct, frozen=True, omit_defaults=True):
 
     shard: str
     epoch: int = 0
-
-
-class AccountIdentity(msgspec.Struct):
-    """A username and creation time, which tell an account from a later namesake."""
-
-    user: str
-    created_at: int
 
 
 class AccountList(msgspec.Struct, frozen=True):

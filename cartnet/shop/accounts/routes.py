@@ -9,14 +9,11 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import client_network, is_loopback
-from cartnet.shop.accounts.deletion import is_guest
-from cartnet.shop.accounts.results import AccountIdentity
 from cartnet.shop.accounts.rules import UNKNOWN_ACCOUNT
 from cartnet.shop.accounts.shard_locator import ShardLocator
-from cartnet.shop.accounts.staff_rules import FORBIDDEN
 from cartnet.shop.accounts.usernames import canonical_username
-from cartnet.shop.api.field_types import OPERATOR
 from cartnet.shop.api.throttle import AddressLoginLimit, RateLimit
+from cartnet.shop.sessions.users import FORBIDDEN, OPERATOR, AccountIdentity, is_guest
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
@@ -24,10 +21,10 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.accounts.rights import RightsChecker
     from cartnet.shop.accounts.shard_locator import LocalLookup
-    from cartnet.shop.api.forwarder import Forwarder
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.routing.forwarder import Forwarder
+    from cartnet.shop.routing.rights import RightsChecker
     from cartnet.shop.settings.cache import SettingsCache
 
 RESET_REQUESTS_PER_MINUTE_MAX: Final = 10

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from cartnet.base.limits import SESSION_SECONDS_MAX, SESSIONS_ENDED_AT_ONCE_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.accounts import deletion
+from cartnet.shop.accounts.erasure import on_session_ended
 from cartnet.shop.accounts.results import (
     AccountCreated,
     AccountDetails,
@@ -24,8 +24,15 @@ from cartnet.shop.accounts.results import (
     SessionClosed,
     SessionOpened,
 )
-from cartnet.shop.accounts.tables import AccountRow, LookAlikeRow, SessionRow
+from cartnet.shop.accounts.tables import AccountRow, LookAlikeRow
 from cartnet.shop.machines import idempotency
+from cartnet.shop.sessions.rules import (
+    UNAUTHENTICATED,
+    extend_session,
+    session_user,
+)
+from cartnet.shop.sessions.tables import SessionRow
+from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -40,12 +47,6 @@ SESSIONS_PER_USER_MAX: Final = 100
 """The most sessions per user. A further login ends the oldest session."""
 
 
-OPERATOR: Final = "operator"
-"""The username of the operator's account, which lives in the inventory group."""
-
-UNAUTHENTICATED: Final = CommandRejected(
-    "unauthenticated", "The session is unknown or has ended; log in again."
-)
 WRONG_CREDENTIALS: Final = CommandRejected(
     "unauthenticated", "The username or the password is wrong."
 )
@@ -57,16 +58,6 @@ UNKNOWN_ACCOUNT: Final = CommandRejected("not_found", "There is no such account.
 
 def find(tables: Tables, username: str) -> AccountRow | None:
     return tables.get(AccountRow, username)
-
-
-def session_user(tables: Tables, session: str | None, now: int) -> str | None:
-    """Return a session's username, or ``None`` if it is unknown or has expired.
-
-    :param session: the SHA-256 of the token, in hex.
-    :param now: the current time, in Unix seconds.
-    """
-    row = tables.get(SessionRow, session)
-    return None if row is None or row.ends_at <= now else row.username
 
 
 def to_response(tables: Tables, account: AccountRow, now: int) -> AccountDetails:
@@ -185,30 +176,6 @@ def open_session(
     return SessionOpened(username)
 
 
-def time_left(tables: Tables, session: str, now: int) -> int | None:
-    """Return the seconds until a session expires, or ``None`` if it cannot be extended.
-
-    A guest's session has no idle timeout, because a guest cannot log in again.
-    """
-    row = tables.get(SessionRow, session)
-    if row is None or row.ends_at <= now or deletion.is_guest(row.username):
-        return None
-    return row.ends_at - now
-
-
-def extend_session(tables: Tables, now: int, session: str, seconds: int) -> None:
-    """Make a session expire in ``seconds``, but not beyond its maximum lifetime."""
-    row = tables.get(SessionRow, session)
-    if row is None or time_left(tables, session, now) is None:
-        return
-    latest = row.latest or row.ends_at
-    ends_at = min(now + seconds, latest)
-    tables.put(replace(row, ends_at=ends_at, latest=latest))
-    # Bring the cached earliest expiry forward. A replica that has just started has no
-    # cached value, and all replicas must drop the session at the same entry.
-    tables.note(SessionRow, min(ends_at, tables.notes.get(SessionRow, 0)))
-
-
 def close_session(
     tables: Tables, now: int, session: str
 ) -> SessionClosed | CommandRejected:
@@ -223,7 +190,7 @@ def close_session(
 
 def _end_session(tables: Tables, session: SessionRow) -> None:
     tables.remove(session)
-    deletion.on_session_ended(tables, session.username)
+    on_session_ended(tables, session.username)
 
 
 def advance(tables: Tables, stamped: int) -> int:

@@ -10,7 +10,6 @@ from cartnet.base import versions
 from cartnet.base.limits import SESSIONS_ENDED_AT_ONCE_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.accounts import deletion, guest_orders, released_names
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
     ChangeAccount,
@@ -20,16 +19,17 @@ from cartnet.shop.accounts.commands import (
     CreateResetToken,
     DeleteAccount,
     EndSessions,
-    ExtendSession,
     OpenSession,
-    RaiseEpoch,
-    ReleaseName,
     RevokeResets,
     SetPassword,
 )
 from cartnet.shop.accounts.results import AccountCreated, AccountDeleted
 from cartnet.shop.accounts.tables import ResetTokenRow
+from cartnet.shop.customers import deletion, guest_orders, released_names
+from cartnet.shop.customers.commands import RaiseEpoch, ReleaseName
 from cartnet.shop.machines.results import NoResult
+from cartnet.shop.sessions.commands import ExtendSession
+from cartnet.shop.sessions.rules import extend_session
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
@@ -82,7 +82,7 @@ def apply_account_command(
         case OpenSession():
             return accounts.open_session(tables, index, now, command)
         case ExtendSession():
-            accounts.extend_session(tables, now, command.session, command.seconds)
+            extend_session(tables, now, command.session, command.seconds)
             return NoResult()
         case CloseSession():
             return accounts.close_session(tables, now, command.session)

@@ -9,10 +9,11 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.accounts.commands import RemoveStaff
-from cartnet.shop.accounts.results import AccountIdentity, AccountList
+from cartnet.shop.accounts.results import AccountList
 from cartnet.shop.accounts.tables import StaffMemberRow
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.sessions.users import AccountIdentity
 
 if TYPE_CHECKING:
     from collections.abc import Callable

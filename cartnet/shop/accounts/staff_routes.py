@@ -10,19 +10,19 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.accounts.session_tokens import TOKEN_BYTES, hash_token
 from cartnet.shop.accounts.usernames import canonical_username
-from cartnet.shop.api.definitions import CALLS
+from cartnet.shop.assembly.definitions import CALLS
+from cartnet.shop.sessions.tokens import TOKEN_BYTES, hash_token
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
 
     from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.accounts.rights import RightsChecker
     from cartnet.shop.accounts.routes import AccountRoutes
-    from cartnet.shop.api.forwarder import Forwarder
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.routing.forwarder import Forwarder
+    from cartnet.shop.routing.rights import RightsChecker
 
 
 class StaffRoutes:

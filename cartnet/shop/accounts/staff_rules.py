@@ -5,10 +5,9 @@ The operator (the shop's administrator) always has all rights.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple, assert_never, get_args
+from typing import TYPE_CHECKING, Final, NamedTuple, assert_never
 
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
     CreateToken,
     PutStaff,
@@ -16,8 +15,9 @@ from cartnet.shop.accounts.commands import (
     RemoveToken,
 )
 from cartnet.shop.accounts.results import Staff, StaffMember, Token, Tokens
-from cartnet.shop.accounts.rules import OPERATOR
 from cartnet.shop.accounts.tables import ApiTokenRow, StaffMemberRow
+from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
+from cartnet.shop.sessions.users import FORBIDDEN, OPERATOR, RIGHTS
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -29,13 +29,6 @@ TOKENS_MAX: Final = 100
 """The most API tokens. Creating another fails with ``too_large``."""
 
 
-Right = Literal["orders", "catalogue", "customers", "payments", "cluster", "settings"]
-
-RIGHTS: Final[tuple[Right, ...]] = get_args(Right)
-
-FORBIDDEN: Final = CommandRejected(
-    "forbidden", "You do not have permission to do that."
-)
 NAME_TAKEN: Final = CommandRejected(
     "conflict",
     "A token with this name already exists. Remove it first, or choose another name.",
@@ -60,7 +53,7 @@ class Principal(NamedTuple):
 
 def find(tables: Tables, session: str | None, now: int) -> Principal | None:
     """Return the operator or API token that ``session`` identifies, or ``None``."""
-    if accounts.session_user(tables, session, now) == OPERATOR:
+    if session_user(tables, session, now) == OPERATOR:
         return Principal(OPERATOR, RIGHTS)
     token = None if session is None else tables.get(ApiTokenRow, session)
     if token is None or token.ends_at <= now:
@@ -72,10 +65,10 @@ def reject_unless_operator(
     tables: Tables, session: str | None, now: int
 ) -> CommandRejected | None:
     """Return ``None`` for the operator's session, and the rejection for any other."""
-    if accounts.session_user(tables, session, now) == OPERATOR:
+    if session_user(tables, session, now) == OPERATOR:
         return None
     known = find(tables, session, now) is not None
-    return FORBIDDEN if known else accounts.UNAUTHENTICATED
+    return FORBIDDEN if known else UNAUTHENTICATED
 
 
 def apply_staff_command(

@@ -17,27 +17,6 @@ class ShardAssignmentRow(msgspec.Struct, frozen=True, gc=False):
     shard: str
 
 
-@stored("epoch", "id")
-class EpochRow(msgspec.Struct, frozen=True, gc=False):
-    """A shard's copy of its epoch in the shard map, as of its last return."""
-
-    id: int
-    epoch: int
-
-
-@stored("released_names", "guest")
-class ReleasedNameRow(msgspec.Struct, frozen=True, gc=False):
-    """A username that was taken while this shard was lost, and that it gave up.
-
-    :ivar guest: The name of the guest to whom the account's orders have passed.
-    :ivar epoch: The epoch in which the shard returned.
-    """
-
-    guest: str
-    username: str
-    epoch: int
-
-
 @stored("accounts", "username")
 class AccountRow(msgspec.Struct, frozen=True, gc=False):
     """An account. A guest's account has a name that is not a valid login.
@@ -79,30 +58,6 @@ class ResetTokenRow(msgspec.Struct, frozen=True, gc=False):
     token: str
     username: str
     ends_at: int
-
-
-@stored(
-    "sessions",
-    "session",
-    indexes=(
-        "sessions_of_user ON sessions (username, opened_index)",
-        "sessions_by_end ON sessions (ends_at)",
-    ),
-    kept=True,
-)
-class SessionRow(msgspec.Struct, frozen=True, gc=False):
-    """A login session.
-
-    :ivar session: The SHA-256 of its token, in hex.
-    :ivar latest: The latest time to which activity can extend the session. 0 means that
-        it cannot be extended beyond ``ends_at``.
-    """
-
-    session: str
-    username: str
-    opened_index: int
-    ends_at: int
-    latest: Annotated[int, Since(6)] = 0
 
 
 @stored("tokens", "session", unique=("name",), kept=True)

@@ -6,10 +6,15 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
+from cartnet.base.escapes import quote_value
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.addresses.mail_addresses import encode_address
 from cartnet.shop.addresses.model import AddressForm, Countries
-from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.arguments import NoArguments, describe_type
 from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.field_types import (
+    Email,
+)
 
 ADDRESS_FIELD_CHARACTERS_MAX: Final = 100
 """The longest field of a structured address, such as its first line."""
@@ -72,3 +77,14 @@ CALLS: Final = by_name(
         errors=("not_found",),
     ),
 )
+
+
+def check_email(name: str, address: str | None) -> None:
+    try:
+        if address:
+            encode_address(address)
+    except ValueError as error:
+        raise ValueError(
+            f"{name} must be {describe_type(Email)}, not {quote_value(address)}: "
+            f"{error}"
+        ) from None

@@ -15,7 +15,6 @@ from typing import Annotated, Any, Final, Literal, get_args, get_origin
 import msgspec
 from msgspec import Meta
 
-from cartnet.base.escapes import quote_value
 from cartnet.base.limits import LOG_LINES_DEFAULT
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index, LogLines, ReplicaName
@@ -25,7 +24,6 @@ from cartnet.shop.api.field_types import (
     ControlCommand,
     Delivery,
     Description,
-    Email,
     Flag,
     GroupId,
     GroupName,
@@ -52,7 +50,6 @@ from cartnet.shop.api.field_types import (
     Weight,
 )
 from cartnet.shop.machines import commands
-from cartnet.shop.notifications.mail_addresses import encode_address
 
 HISTORY_SECONDS_MAX: Final = 7 * 24 * 3600
 """The longest period that ``get_history`` covers."""
@@ -239,17 +236,6 @@ def downgrade_arguments(version: int, args: Any) -> Any:
     return {
         name: args[name] for name in args if OMITTABLE_SINCE.get(name, 0) <= version
     }
-
-
-def check_email(name: str, address: str | None) -> None:
-    try:
-        if address:
-            encode_address(address)
-    except ValueError as error:
-        raise ValueError(
-            f"{name} must be {describe_type(Email)}, not {quote_value(address)}: "
-            f"{error}"
-        ) from None
 
 
 def fields_of(field_type: Any) -> dict[str, msgspec.structs.FieldInfo]:

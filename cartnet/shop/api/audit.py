@@ -13,10 +13,10 @@ from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
 from cartnet.base.limits import SESSIONS_CACHED_MAX
 from cartnet.base.logs.audit import AuditRecord
 from cartnet.replication.cluster.topology import INVENTORY
-from cartnet.shop.accounts.rules import OPERATOR
-from cartnet.shop.accounts.session_tokens import hash_token
-from cartnet.shop.api.definitions import STAFF_WRITES
 from cartnet.shop.api.throttle import RateLimit
+from cartnet.shop.assembly.definitions import STAFF_WRITES
+from cartnet.shop.sessions.tokens import hash_token
+from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
@@ -24,8 +24,8 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.shop.accounts.session_cache import SessionUserCache
     from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.api.session_cache import SessionUserCache
 
 AUDIT_OTHERS_PER_MINUTE_MAX: Final = 60
 """The most rejected requests that each listening port writes to the audit log per

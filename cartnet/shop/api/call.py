@@ -17,7 +17,6 @@ from cartnet.replication.rpc.strict_json import (
     NotJson,
     parse_strictly,
 )
-from cartnet.shop.accounts.staff_rules import Right
 from cartnet.shop.api.arguments import (
     TRUSTED_FIELDS,
     describe_type,
@@ -26,6 +25,7 @@ from cartnet.shop.api.arguments import (
 )
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.sessions.users import Right
 
 Access = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
 """The kinds of caller to which a call can be restricted.

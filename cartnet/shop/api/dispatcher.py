@@ -14,16 +14,16 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import time_at
-from cartnet.shop.accounts.idle_sessions import SessionKeepAlive
-from cartnet.shop.accounts.rules import UNAUTHENTICATED, session_user
-from cartnet.shop.accounts.session_cache import SessionUserCache
-from cartnet.shop.accounts.session_tokens import hash_token
 from cartnet.shop.api.audit import AUDITED, Audit
-from cartnet.shop.api.definitions import CALLS, decode_arguments
 from cartnet.shop.api.errors import read_timed_out, still_upgrading
+from cartnet.shop.api.idle_sessions import SessionKeepAlive
 from cartnet.shop.api.request_context import Handler, RequestContext
-from cartnet.shop.api.witnesses import KnownGroups, known_groups
+from cartnet.shop.api.session_cache import SessionUserCache
+from cartnet.shop.assembly.definitions import CALLS, decode_arguments
+from cartnet.shop.assembly.witnesses import KnownGroups, known_groups
 from cartnet.shop.machines.stored_rejections import reword
+from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
+from cartnet.shop.sessions.tokens import hash_token
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping

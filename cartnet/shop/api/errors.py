@@ -33,3 +33,7 @@ def no_shard_map() -> ApiError:
         "this shop is stored in PostgreSQL, where shards add no capacity and "
         "cannot be changed: add gateway processes or a larger database instead",
     )
+
+
+class LeadershipLostError(Exception):
+    """This replica is no longer the leader. The next leader finishes the order."""

@@ -8,7 +8,7 @@ gets merged changes and uses no extra memory.
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import TYPE_CHECKING, Any, ClassVar, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Generic, TypeAlias, TypeVar
 
 from typing_extensions import override
 
@@ -18,10 +18,15 @@ from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.api.poller import CoalescingPoller
 
 if TYPE_CHECKING:
+    from collections.abc import Callable, Collection
+
+    from twisted.internet.interfaces import IReactorTime
+
+    Listener: TypeAlias = Callable[[Collection[str] | None], None]
     from collections.abc import Callable
 
     from twisted.internet.defer import Deferred
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
+    from twisted.internet.interfaces import IDelayedCall
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
@@ -150,3 +155,9 @@ class StoreFeed(Feed[S]):
         """Run a query within the request timeout."""
         reading = self._store.read(query, stale=stale)
         return with_timeout(self._clock, self._request_timeout, reading, read_timed_out)
+
+
+STALE_EVENTS_MAX = 2
+"""The number of consecutive events marked stale after which the cache subscribes to
+another inventory replica, because the current one may be partitioned.
+"""

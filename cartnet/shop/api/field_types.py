@@ -30,8 +30,8 @@ from cartnet.base.limits import (
     STOCK_MAX,
     USERNAME_CHARACTERS_MAX,
 )
-from cartnet.shop.accounts.staff_rules import RIGHTS, Right
 from cartnet.shop.api.admin_commands import REPLICA_CONTROLS
+from cartnet.shop.sessions.users import RIGHTS, Right
 
 ORDER_ID_CHARACTERS_MAX: Final = 128
 """The longest order id in a request. A longer one is a ``bad_request``."""
@@ -57,9 +57,6 @@ NOTE_CHARACTERS_MAX: Final = 500
 TOKEN_DAYS_MAX: Final = 3_650
 """The longest lifetime of an API token."""
 
-
-OPERATOR: Final = "operator"
-"""The reserved username of the operator, who is the shop's administrator."""
 
 ItemId = Annotated[
     str,
@@ -389,3 +386,8 @@ def is_valid(value: object, field_type: object) -> bool:
     except msgspec.ValidationError:
         return False
     return True
+
+
+Positive = Annotated[
+    int, Meta(ge=1, le=INTEGER_MAX, description=f"an integer from 1 to {INTEGER_MAX}")
+]

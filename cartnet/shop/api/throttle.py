@@ -2,16 +2,24 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING, Final
+
+from cartnet.replication.cluster.address import client_network
+
+if TYPE_CHECKING:
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.shop.api.request_context import Handler, RequestContext
+
 import math
 from collections import OrderedDict, deque
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOGIN_DELAY_SECONDS_MAX, LOGIN_FAILURES_REMEMBERED_MAX
-from cartnet.replication.cluster.address import client_network
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
@@ -220,3 +228,9 @@ def _rate_limit_keys(attempt: LoginAttempt) -> list[str]:
         return []
     address = [] if attempt.address is None else [f"from {attempt.address}"]
     return [f"of {attempt.username}", *address]
+
+
+CALLERS_COUNTED_MAX: Final = 4_096
+"""The most client addresses or accounts that one rate limit tracks. The least recently
+seen are evicted first.
+"""

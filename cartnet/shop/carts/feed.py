@@ -11,10 +11,10 @@ from typing_extensions import override
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN
 from cartnet.replication.objects.group import time_at
-from cartnet.shop.accounts.rules import UNAUTHENTICATED
 from cartnet.shop.api.capabilities import checkout_arguments
 from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
 from cartnet.shop.carts import rules as carts
+from cartnet.shop.sessions.rules import UNAUTHENTICATED
 
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 from msgspec.structs import replace
@@ -13,13 +13,13 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, time_at
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.capabilities import checkout_arguments
+from cartnet.shop.api.errors import LeadershipLostError
+from cartnet.shop.assembly import shard_machine as shard
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart, MergeCart, SetQuantity
 from cartnet.shop.carts.feed import CartFeed
 from cartnet.shop.carts.results import Cart, CartFrozen
 from cartnet.shop.carts.tables import CartRow
-from cartnet.shop.checkout.saga import LeadershipLostError
-from cartnet.shop.machines import shard
 from cartnet.shop.machines.commands import KeyedCommand
 
 if TYPE_CHECKING:
@@ -30,7 +30,6 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.checkout.coordinator import Coordinator
 
 
 class CartHandlers:
@@ -39,17 +38,21 @@ class CartHandlers:
     The checkout handler also uses :meth:`propose`, :meth:`known_result` and
     :meth:`find_item`, because a checkout begins as a command on the cart.
 
-    :param coordinator: Reports when the checkout that has frozen a cart is finished.
+    :param wait_for_checkout: Waits until the order with the given id is no longer
+        pending, or fails with ``LeadershipLostError``.
     :param inventory: The inventory group's client, for looking up items that the
         balancer did not find in its catalogue cache.
     """
 
     def __init__(
-        self, dispatcher: Dispatcher, coordinator: Coordinator, inventory: Client
+        self,
+        dispatcher: Dispatcher,
+        wait_for_checkout: Callable[[str], Deferred[Any]],
+        inventory: Client,
     ) -> None:
         self._dispatcher = dispatcher
         self._store = dispatcher.store
-        self._coordinator = coordinator
+        self._wait_for_checkout = wait_for_checkout
         self._inventory = inventory
         self._feed = CartFeed(
             dispatcher.store,
@@ -209,7 +212,7 @@ class CartHandlers:
     ) -> None:
         """Wait until the checkout that has frozen the cart is finished."""
         try:
-            ended = self._coordinator.wait_for_checkout(frozen.order)
+            ended = self._wait_for_checkout(frozen.order)
             await self._dispatcher.wait_until(context.deadline, ended, _still_frozen)
         except LeadershipLostError:
             raise self._not_leader() from None

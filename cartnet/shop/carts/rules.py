@@ -14,10 +14,10 @@ from cartnet.base.limits import CART_LINES_MAX, QUANTITY_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.layout import interned
 from cartnet.replication.objects.tables import CacheView
-from cartnet.shop.accounts.tables import SessionRow
 from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
 from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.sessions.tables import SessionRow
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

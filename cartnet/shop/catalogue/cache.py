@@ -9,6 +9,7 @@ import msgspec
 from twisted.internet import defer
 
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
+from cartnet.shop.api.feeds import STALE_EVENTS_MAX
 from cartnet.shop.catalogue.results import CatalogueChanges, Inventory, Item
 
 if TYPE_CHECKING:
@@ -26,11 +27,6 @@ CACHED_ITEMS_MAX: Final = 50_000
 CACHED_ABSENCES_MAX: Final = 5_000
 """The most ids for which a balancer or web server remembers that no item has them. They
 are counted separately, so that requests for unknown ids evict no items.
-"""
-
-STALE_EVENTS_MAX = 2
-"""The number of consecutive events marked stale after which the cache subscribes to
-another inventory replica, because the current one may be partitioned.
 """
 
 

@@ -10,11 +10,11 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, time_at
 from cartnet.replication.replica.interfaces import WatchResult
-from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
-from cartnet.shop.api.definitions import writes_via
 from cartnet.shop.api.errors import read_timed_out, still_upgrading
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
+from cartnet.shop.assembly import inventory_machine as inventory
+from cartnet.shop.assembly.definitions import writes_via
 from cartnet.shop.catalogue import import_jobs, size, stock_ledger
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import (
@@ -27,7 +27,8 @@ from cartnet.shop.catalogue.commands import (
 )
 from cartnet.shop.catalogue.feed import CatalogueFeed, too_large_to_watch
 from cartnet.shop.catalogue.merger import ImportMerger
-from cartnet.shop.machines import inventory
+from cartnet.shop.sessions.rules import UNAUTHENTICATED
+from cartnet.shop.sessions.users import FORBIDDEN
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -150,9 +151,9 @@ class CatalogueHandlers:
         def query(tables: Tables) -> None:
             found = staff_rules.find(tables, session, time_at(tables, now))
             if found is None:
-                accounts.UNAUTHENTICATED.raise_()
+                UNAUTHENTICATED.raise_()
             if "catalogue" not in found.rights:
-                staff_rules.FORBIDDEN.raise_()
+                FORBIDDEN.raise_()
 
         return query
 

@@ -35,6 +35,7 @@ from cartnet.shop.catalogue.tables import (
     ItemRow,
     ReloadRow,
 )
+from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
 if TYPE_CHECKING:
@@ -71,7 +72,7 @@ _STILL_STAGING: Final = CommandRejected(
 _OLDER_RELEASES: Final = CommandRejected(
     "unavailable",
     "Import jobs need this release of cartnet on every host.",
-    {size.NEEDS_VERSION: versions.V7},
+    {NEEDS_VERSION: versions.V7},
 )
 
 _encode = msgspec.json.Encoder().encode

@@ -16,6 +16,7 @@ from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import Imported, Staged
 from cartnet.shop.catalogue.tables import StagedItemsRow
+from cartnet.shop.machines.results import NEEDS_VERSION
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -110,7 +111,7 @@ def _dry_run(
         unchanged += catalogue.is_unchanged(tables, old, item)
     rejection = size.check(tables, new_size)
     # A dry run must not cause older releases to be shut out.
-    if rejection and not (command.check and size.NEEDS_VERSION in rejection.details):
+    if rejection and not (command.check and NEEDS_VERSION in rejection.details):
         return rejection
     matched = len(existing)
     removed = size.current(tables).items - matched if command.replace else 0

@@ -9,9 +9,9 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.replica.interfaces import WatchResult
-from cartnet.shop.api.definitions import CALLS
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.api.shared_read import SharedRead
+from cartnet.shop.assembly.definitions import CALLS
 from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
 from cartnet.shop.catalogue.cache_item_feed import ItemFeed
 from cartnet.shop.catalogue.feed import too_large_to_watch
@@ -29,11 +29,11 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.replication.replica.interfaces import Sink, Subscription
-    from cartnet.shop.accounts.rights import RightsChecker
-    from cartnet.shop.api.forwarder import Forwarder
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.catalogue.cache_tracker import ItemTracker
     from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.routing.forwarder import Forwarder
+    from cartnet.shop.routing.rights import RightsChecker
 
 
 class CatalogueRoutes:

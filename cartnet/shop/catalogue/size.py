@@ -27,6 +27,7 @@ from cartnet.shop.catalogue.tables import (
     ItemRow,
     ReloadRow,
 )
+from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
 if TYPE_CHECKING:
@@ -37,12 +38,6 @@ if TYPE_CHECKING:
 SMALL_CATALOGUE_BYTES_MAX: Final = LINE_BYTES_MAX - 4_096
 """The largest encoded size of a small catalogue, without descriptions."""
 
-NEEDS_VERSION: Final = "needs_version"
-"""The detail of a rejection that only stands until older releases are shut out.
-
-A balancer then passes :mod:`cartnet.shop.api.release_gate` and tries again, so such a
-rejection is not stored under the idempotency key.
-"""
 
 TOO_MANY_ITEMS: Final = stored_rejection(
     "too_large", f"The catalogue holds at most {CATALOGUE_ITEMS_MAX} items."

@@ -11,7 +11,8 @@ from msgspec.structs import astuple
 
 from cartnet.base.limits import CART_LINES_MAX, JSON_DELIMITERS_MAX
 from cartnet.replication.rpc.field_types import Index
-from cartnet.shop.api.arguments import arguments_for, check_email
+from cartnet.shop.addresses.calls import check_email
+from cartnet.shop.api.arguments import arguments_for
 from cartnet.shop.api.call import Call, by_name
 from cartnet.shop.api.field_types import (
     Address,

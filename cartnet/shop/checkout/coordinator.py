@@ -13,7 +13,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import Backoff, IterativeSemaphore, pause, with_timeout
 from cartnet.replication.objects.group import group_id, time_at
-from cartnet.shop.api.errors import timed_out
+from cartnet.shop.api.errors import LeadershipLostError, timed_out
 from cartnet.shop.checkout.batches import AllocationBatcher
 from cartnet.shop.checkout.commands import (
     AllocateStock,
@@ -24,12 +24,7 @@ from cartnet.shop.checkout.commands import (
 )
 from cartnet.shop.checkout.messages import call_arguments
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
-from cartnet.shop.checkout.saga import (
-    CheckoutSaga,
-    LeadershipLostError,
-    RestockSaga,
-    SagaOutcome,
-)
+from cartnet.shop.checkout.saga import CheckoutSaga, RestockSaga, SagaOutcome
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import ExpireOrder
 from cartnet.shop.orders.tables import ShardCountersRow

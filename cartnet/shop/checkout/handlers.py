@@ -11,10 +11,9 @@ from msgspec.structs import astuple, replace
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.addresses.countries import format_address, normalise_address
 from cartnet.shop.api.capabilities import CHECKOUT_ARGUMENTS_SINCE, checkout_arguments
-from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.api.errors import LeadershipLostError, still_upgrading
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.results import Cart
 from cartnet.shop.checkout import unpaid_limit
@@ -25,14 +24,15 @@ from cartnet.shop.checkout.commands import (
     Restock,
 )
 from cartnet.shop.checkout.results import CheckoutBegun
-from cartnet.shop.checkout.saga import LeadershipLostError, Superseded
+from cartnet.shop.checkout.saga import Superseded
 from cartnet.shop.machines.idempotency import CONFLICT
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.results import Contact, Order
 from cartnet.shop.orders.views import for_customer
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.quote import NO_CHOICE
-from cartnet.shop.pricing.shop_currency import ShopCurrency, fetch_versions
+from cartnet.shop.sessions.rules import UNAUTHENTICATED
+from cartnet.shop.settings.shop_currency import ShopCurrency, fetch_versions
 
 if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
@@ -247,7 +247,7 @@ class CheckoutHandlers:
             result = await self._carts.known_result(context, command)
         except ApiError:
             raise _undecided() from None
-        return None if result == accounts.UNAUTHENTICATED else result
+        return None if result == UNAUTHENTICATED else result
 
     async def _run_saga(
         self, context: RequestContext, begun: CheckoutBegun

@@ -38,10 +38,6 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
 
 
-class LeadershipLostError(Exception):
-    """This replica is no longer the leader. The next leader finishes the order."""
-
-
 @dataclass(frozen=True)
 class Superseded:
     """The outcome when another coordinator finished the order first.

@@ -8,14 +8,13 @@ from typing import Annotated, Any, Final
 
 from msgspec import Meta
 
+from cartnet.base.arithmetic import parse_percent
 from cartnet.base.escapes import quote_value
-from cartnet.base.limits import INTEGER_MAX
 from cartnet.shop.api.arguments import NoArguments, arguments_for
 from cartnet.shop.api.call import Call, by_name
-from cartnet.shop.api.field_types import Flag, Timestamp, Total
+from cartnet.shop.api.field_types import Flag, Positive, Timestamp, Total
 from cartnet.shop.discounts.commands import PutDiscount, RemoveDiscount
 from cartnet.shop.discounts.results import Discount, Discounts
-from cartnet.shop.pricing.arithmetic import parse_percent
 
 DISCOUNT_CODE_CHARACTERS_MAX: Final = 40
 """The longest discount code."""
@@ -49,9 +48,6 @@ Percent = Annotated[
         pattern=r"\A(100([.,]0{1,4})?|[0-9]{1,2}([.,][0-9]{1,4})?)\Z",
         description='a percentage of at most 100 as a string, such as "12.5"',
     ),
-]
-Positive = Annotated[
-    int, Meta(ge=1, le=INTEGER_MAX, description=f"an integer from 1 to {INTEGER_MAX}")
 ]
 
 

@@ -8,8 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import client_network, is_loopback
-from cartnet.shop.api.rate_limits import CALLERS_COUNTED_MAX
-from cartnet.shop.api.throttle import RateLimit
+from cartnet.shop.api.throttle import CALLERS_COUNTED_MAX, RateLimit
 from cartnet.shop.discounts.calls import normalise_code
 
 if TYPE_CHECKING:

@@ -6,9 +6,9 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from cartnet.base.arithmetic import normalise_percent
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.calls import normalise_code
-from cartnet.shop.pricing.arithmetic import normalise_percent
 
 if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher

@@ -6,7 +6,7 @@ used more often than allowed.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Literal
 
 from msgspec.structs import replace
 
@@ -14,7 +14,6 @@ from cartnet.replication.objects import group
 from cartnet.shop.discounts.results import Discount, Discounts
 from cartnet.shop.discounts.tables import DiscountRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
-from cartnet.shop.pricing.declines import Declined
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.commands import CommandRejected
@@ -37,17 +36,21 @@ def find(tables: Tables, code: str) -> Discount | None:
     return None if row is None or row.removed else _to_response(row)
 
 
-def find_valid(tables: Tables, now: int, code: str) -> Discount | Declined:
+Unusable = Literal["code_unknown", "code_not_started", "code_expired", "code_used_up"]
+"""The reasons why no order may use a code at the moment."""
+
+
+def find_valid(tables: Tables, now: int, code: str) -> Discount | Unusable:
     """Return a code that an order may use now, or the reason why it may not."""
     discount, time = find(tables, code), group.to_wall_time(tables, now)
     if discount is None:
-        return Declined("code_unknown")
+        return "code_unknown"
     if discount.starts_at is not None and time < discount.starts_at:
-        return Declined("code_not_started")
+        return "code_not_started"
     if discount.ends_at is not None and time >= discount.ends_at:
-        return Declined("code_expired")
+        return "code_expired"
     if discount.uses is not None and discount.used >= discount.uses:
-        return Declined("code_used_up")
+        return "code_used_up"
     return discount
 
 

@@ -7,8 +7,18 @@ unchanged, so their field names are part of the API. Amounts are integers in min
 
 from __future__ import annotations
 
+from typing import Final
+
 import msgspec
 
 
 class NoResult(msgspec.Struct, frozen=True):
     """The result of a command that has nothing to return."""
+
+
+NEEDS_VERSION: Final = "needs_version"
+"""The detail of a rejection that only stands until older releases are shut out.
+
+A balancer then passes :mod:`cartnet.shop.shards.release_gate` and tries again, so such
+a rejection is not stored under the idempotency key.
+"""

@@ -5,25 +5,25 @@ there. A subscriber that is down delays only its own events.
 
 Read in this order::
 
-    calls.py           the API calls and their arguments
-    tables.py          the tables of subscribers, and of undelivered and recent mails
-    commands.py        the log entries that change them
-    results.py         the API's responses about them
-    rules.py           undelivered mails in the state machine
-    mail_limit.py      the hourly limit on mails about unpaid orders
-    handlers.py        handles subscriber and mail calls in the inventory
-    errors.py          the ways in which a delivery can fail
-    subscribers.py     creates the configured subscribers
-    delivery.py        sends the order feed to one subscriber
-    webhook.py         sends an event as a signed POST
-    mail_texts.py      the subjects and texts of mails
-    mail_tables.py     the amounts of an order or a refund
-    mail_layout.py     lays out a mail as plain text and as HTML
-    mail_logo.py       prepares the shop's logo for mails
-    mail_addresses.py  encodes and checks e-mail addresses
-    mail.py            encodes a mail and submits it
-    mail_queue.py      defers single mails and retries them
-    smtp.py            the SMTP client
-    smtp_replies.py    decides which rejections are permanent
-    reset_mail.py      mails password reset links
+    calls.py             the API calls and their arguments
+    tables.py            the tables of subscribers, and of undelivered and recent mails
+    commands.py          the log entries that change them
+    results.py           the API's responses about them
+    rules.py             undelivered mails in the state machine
+    subscriber_rules.py  the subscribers' progress in the state machine
+    mail_limit.py        the hourly limit on mails about unpaid orders
+    handlers.py          handles subscriber and mail calls in the inventory
+    errors.py            the ways in which a delivery can fail
+    subscribers.py       creates the configured subscribers
+    delivery.py          sends the order feed to one subscriber
+    webhook.py           sends an event as a signed POST
+    mail_texts.py        the subjects and texts of mails
+    mail_tables.py       the amounts of an order or a refund
+    mail_layout.py       lays out a mail as plain text and as HTML
+    mail_logo.py         prepares the shop's logo for mails
+    mail.py              encodes a mail and submits it
+    mail_queue.py        defers single mails and retries them
+    smtp.py              the SMTP client
+    smtp_replies.py      decides which rejections are permanent
+    reset_mail.py        mails password reset links
 """

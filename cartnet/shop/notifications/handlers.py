@@ -20,6 +20,7 @@ from cartnet.shop.notifications.results import (
     UndeliveredMail,
     UndeliveredMails,
 )
+from cartnet.shop.notifications.subscriber_rules import all_subscribers
 from cartnet.shop.orders import feed_offsets
 
 if TYPE_CHECKING:
@@ -60,7 +61,7 @@ class SubscriberHandlers:
         """Delete subscribers that are no longer configured, and register new ones."""
         store, clock = self._dispatcher.store, self._dispatcher.environment.clock
         deadline = clock.seconds() + self._dispatcher.request_timeout
-        reading = store.read(feed_offsets.subscribers)
+        reading = store.read(all_subscribers)
         subscribers = await self._dispatcher.wait_until(
             deadline, reading, NOT_BOOTSTRAPPED.to_error
         )
@@ -79,7 +80,7 @@ class SubscriberHandlers:
         """
         if self._are_registered or not self._configured:
             return
-        reading = self._dispatcher.store.read(feed_offsets.subscribers)
+        reading = self._dispatcher.store.read(all_subscribers)
         subscribers = await self._dispatcher.wait_until(
             deadline, reading, NOT_BOOTSTRAPPED.to_error
         )
@@ -89,16 +90,14 @@ class SubscriberHandlers:
 
     async def _list_subscribers(self, context: RequestContext) -> object:
         def query(tables: Tables) -> Receivers:
-            subscribers = feed_offsets.subscribers(tables)
+            subscribers = all_subscribers(tables)
             return Receivers(tuple(_describe(tables, each) for each in subscribers))
 
         return await self._dispatcher.read_linearizable(context, query)
 
     async def _resume_subscriber(self, context: RequestContext) -> object:
         name = context.args.name
-        subscribers = await self._dispatcher.read_linearizable(
-            context, feed_offsets.subscribers
-        )
+        subscribers = await self._dispatcher.read_linearizable(context, all_subscribers)
         for each in subscribers:
             if each.name == name and not each.stopped:
                 return await self._list_subscribers(context)

@@ -11,8 +11,8 @@ from email.utils import format_datetime, parseaddr, quote
 from hashlib import sha256
 from typing import TYPE_CHECKING, Any, Literal
 
+from cartnet.shop.addresses.mail_addresses import encode_address
 from cartnet.shop.notifications.errors import MailRejected
-from cartnet.shop.notifications.mail_addresses import encode_address
 from cartnet.shop.notifications.smtp import submit
 
 if TYPE_CHECKING:

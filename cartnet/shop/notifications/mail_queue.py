@@ -22,6 +22,7 @@ from cartnet.base.limits import FEED_RETRY_SECONDS
 from cartnet.base.timeouts import IterativeSemaphore, pause, with_timeout
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import group_id
+from cartnet.shop.addresses.mail_addresses import mailbox_key
 from cartnet.shop.notifications import mail_limit
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.notifications.commands import (
@@ -30,7 +31,6 @@ from cartnet.shop.notifications.commands import (
     RemoveMailFailure,
 )
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mail_addresses import mailbox_key
 from cartnet.shop.notifications.mail_texts import latest_change
 from cartnet.shop.notifications.tables import UndeliveredMailRow
 from cartnet.shop.orders.results import Order

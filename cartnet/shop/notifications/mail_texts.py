@@ -14,7 +14,6 @@ from cartnet.base.i18n import (
     format_money,
     use_language,
 )
-from cartnet.shop.accounts.deletion import is_guest
 from cartnet.shop.notifications.mail_layout import (
     Letterhead,
     Link,
@@ -24,8 +23,9 @@ from cartnet.shop.notifications.mail_layout import (
     isolate_bidi,
 )
 from cartnet.shop.notifications.mail_tables import order_rows, refund_rows
-from cartnet.shop.pricing.shop_currency import configured_currency
 from cartnet.shop.refunds.history import CANCELLATION
+from cartnet.shop.sessions.users import is_guest
+from cartnet.shop.settings.shop_currency import configured_currency
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

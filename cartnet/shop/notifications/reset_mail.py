@@ -12,9 +12,9 @@ from twisted.internet.defer import Deferred
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import DELIVERY_RETRY_SECONDS_MAX, DELIVERY_RETRY_SECONDS_MIN
 from cartnet.base.timeouts import IterativeSemaphore, pause
+from cartnet.shop.addresses.mail_addresses import mailbox_key
 from cartnet.shop.api.throttle import RateLimit
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mail_addresses import mailbox_key
 from cartnet.shop.notifications.mail_texts import password_reset_mail
 
 if TYPE_CHECKING:

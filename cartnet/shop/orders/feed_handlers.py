@@ -14,18 +14,27 @@ from cartnet.shop.orders.new_event_watch import OffsetFeed
 from cartnet.shop.orders.results import OffsetRanges
 
 if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.notifications.handlers import SubscriberHandlers
 
 
 class OffsetHandlers:
-    """Gives the events that shards report their order feed offsets, and lists those."""
+    """Gives the events that shards report their order feed offsets, and lists those.
 
-    def __init__(self, dispatcher: Dispatcher, subscribers: SubscriberHandlers) -> None:
+    :param register_subscribers: Takes a deadline, and records where new subscribers
+        start. It is called before offsets are assigned.
+    """
+
+    def __init__(
+        self,
+        dispatcher: Dispatcher,
+        register_subscribers: Callable[[float], Awaitable[None]],
+    ) -> None:
         self._dispatcher = dispatcher
-        self._subscribers = subscribers
+        self._register_subscribers = register_subscribers
         self._feed = OffsetFeed(
             dispatcher.store,
             dispatcher.environment.clock,
@@ -51,7 +60,7 @@ class OffsetHandlers:
         self._feed.stop()
 
     async def _assign_offsets(self, context: RequestContext) -> object:
-        await self._subscribers.register_new(context.deadline)
+        await self._register_subscribers(context.deadline)
         args, version = context.args, self._dispatcher.store.version
         shard = args.shard if version >= versions.V7 else None
         command = AssignOffsets(args.group_id, args.events, shard)

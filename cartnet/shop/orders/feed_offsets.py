@@ -1,4 +1,4 @@
-"""The inventory's side of the order feed: event offsets and subscribers' progress."""
+"""The inventory's side of the order feed: the offsets of the events."""
 
 from __future__ import annotations
 
@@ -8,14 +8,11 @@ from msgspec.structs import replace
 
 from cartnet.shop.checkout.tables import ShardProgressRow
 from cartnet.shop.machines.results import NoResult
-from cartnet.shop.notifications import rules as undelivered
-from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.results import OffsetRange
 from cartnet.shop.orders.tables import FeedOffsetsRow, InventoryCountersRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.notifications.commands import PruneSubscribers, UpdateSubscriber
     from cartnet.shop.orders.commands import AssignOffsets
 
 RANGES_AFTER: Final = "place > ? ORDER BY place LIMIT ?"
@@ -49,39 +46,6 @@ def shards_with_orders(tables: Tables) -> list[str]:
     """Return the names of the shards that have reported events, where known."""
     reports = tables.select(ShardProgressRow, "TRUE")
     return sorted({each.shard for each in reports if each.shard is not None})
-
-
-def update_subscriber(tables: Tables, command: UpdateSubscriber) -> NoResult:
-    """Record a subscriber's progress. A new one starts at the end of the feed."""
-    known = tables.get(SubscriberRow, command.name)
-    if known is None:
-        tables.put(SubscriberRow(command.name, last_offset(tables)))
-    else:
-        tables.put(
-            SubscriberRow(
-                command.name,
-                max(command.place, known.place),
-                command.failing_since,
-                command.why,
-                command.stopped,
-            )
-        )
-    return NoResult()
-
-
-def prune_subscribers(tables: Tables, command: PruneSubscribers) -> NoResult:
-    """Delete the unlisted subscribers and their undelivered mails."""
-    for each in subscribers(tables):
-        if each.name not in command.names:
-            tables.remove(each)
-            for mail in undelivered.of_subscriber(tables, each.name):
-                tables.remove(mail)
-    return NoResult()
-
-
-def subscribers(tables: Tables) -> list[SubscriberRow]:
-    """Return all subscribers, sorted by name."""
-    return tables.select(SubscriberRow, "TRUE ORDER BY name")
 
 
 def ranges_after(tables: Tables, offset: int, limit: int) -> tuple[OffsetRange, ...]:

@@ -11,17 +11,16 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import group_id
-from cartnet.shop.accounts.deletion import GUEST_PREFIX
-from cartnet.shop.api.definitions import writes_via
-from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.api.errors import LeadershipLostError, still_upgrading
+from cartnet.shop.assembly.definitions import writes_via
 from cartnet.shop.checkout.results import RestockBegun
-from cartnet.shop.checkout.saga import LeadershipLostError
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders import search
 from cartnet.shop.orders.commands import ConfirmPayment
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.views import for_customer, for_staff
+from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Callable

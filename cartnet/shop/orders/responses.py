@@ -13,14 +13,15 @@ from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.results import Order, Paid, ShownLine
 from cartnet.shop.orders.tables import HoldRow, OrderRow, PaymentRow
 from cartnet.shop.payments.sessions import grace_seconds
-from cartnet.shop.pricing import rules as currency
 from cartnet.shop.pricing.sale import decode_breakdown
+from cartnet.shop.pricing.tables import CurrencyRow
 from cartnet.shop.refunds import history
 from cartnet.shop.refunds.rules import is_test_payment
 from cartnet.shop.settings.model import Seller
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.tables import OrderRow
     from cartnet.shop.pricing.results import Breakdown, Charge
 
 _decode_seller = msgspec.json.Decoder(Seller).decode
@@ -33,7 +34,7 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
     """
     lines = [ShownLine(ln.item, ln.name, ln.quantity, ln.price) for ln in order.lines]
     status = order.status or ("pending" if order.placed_at is None else "placed")
-    code, decimals = currency.of_order(tables, order)
+    code, decimals = stored_currency(tables, order)
     response = Order(
         order.order_id,
         status,
@@ -111,3 +112,11 @@ def _with_money(tables: Tables, row: OrderRow, order: Order) -> Order:
     return replace(
         order, changes=tuple(changes), payment=payment, refunds=tuple(refunds)
     )
+
+
+def stored_currency(tables: Tables, order: OrderRow) -> tuple[str | None, int | None]:
+    """Return an order's currency code and number of decimals, where they are known."""
+    known = None if order.currency else tables.get(CurrencyRow, 1)
+    if known is not None and order.decimals in (None, known.first_decimals):
+        return known.first_code, known.first_decimals
+    return order.currency, order.decimals

@@ -11,9 +11,9 @@ from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.base.timeouts import gather
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts.usernames import canonical_username
-from cartnet.shop.api.definitions import CALLS
 from cartnet.shop.api.field_types import GroupId, is_valid
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
+from cartnet.shop.assembly.definitions import CALLS
 from cartnet.shop.orders import views
 from cartnet.shop.orders.feed import OrderFeed, OrderSubscription
 from cartnet.shop.orders.fulfilment import UNKNOWN
@@ -28,10 +28,10 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.accounts.rights import CallerRights, RightsChecker
-    from cartnet.shop.api.forwarder import Forwarder
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.orders.shard_ids import ShardIds
+    from cartnet.shop.routing.forwarder import Forwarder
+    from cartnet.shop.routing.rights import CallerRights, RightsChecker
 
 
 class _SortFields(msgspec.Struct):

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from cartnet.shop.accounts.deletion import GUEST_PREFIX
+from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
     from cartnet.shop.orders.results import Order

@@ -10,10 +10,10 @@ from bisect import bisect_right
 from collections import defaultdict
 from typing import TYPE_CHECKING, Final
 
+from cartnet.shop.orders.responses import stored_currency
 from cartnet.shop.orders.search import HAS_REFUND_DUE
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.overview.results import OrderCounts, SalesPart, Subtotal
-from cartnet.shop.pricing import rules as currencies
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -94,7 +94,7 @@ def sum_sales(
         indexes, totals, refunds = zip(*orders, strict=True)
         sample = tables.get(OrderRow, indexes[0])
         assert sample is not None, "placed orders are never deleted"
-        code, decimals = currencies.of_order(tables, sample)
+        code, decimals = stored_currency(tables, sample)
         subtotals.append(
             Subtotal(code, decimals, day, len(orders), sum(totals), sum(refunds))
         )

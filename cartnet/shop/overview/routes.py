@@ -32,11 +32,11 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.accounts.rights import RightsChecker
-    from cartnet.shop.api.forwarder import Forwarder
     from cartnet.shop.api.request_context import Handler, RequestContext
     from cartnet.shop.catalogue.cache import CatalogueCache
     from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.routing.forwarder import Forwarder
+    from cartnet.shop.routing.rights import RightsChecker
     from cartnet.shop.settings.cache import SettingsCache
 
 LOW_ITEMS_LISTED_MAX: Final = 20

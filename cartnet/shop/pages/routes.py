@@ -16,9 +16,9 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from cartnet.base.environment import Environment
-    from cartnet.shop.accounts.rights import RightsChecker
-    from cartnet.shop.api.forwarder import Forwarder
     from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.routing.forwarder import Forwarder
+    from cartnet.shop.routing.rights import RightsChecker
 
 
 class PageRoutes:

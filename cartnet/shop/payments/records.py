@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.field_types import GroupId, is_valid
 from cartnet.shop.orders.fulfilment import UNKNOWN
@@ -18,6 +19,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.orders.results import Order
     from cartnet.shop.orders.shard_ids import ShardIds
     from cartnet.shop.payments.results import StripeTask, UnmatchedPayment
 
@@ -214,3 +216,8 @@ def _mismatch(payment: Payment, order: Order | None) -> str | None:
     if payment.amount != order.total or payment.currency not in (None, order.currency):
         return "wrong_amount"
     return None
+
+
+def currency_of(order: Order) -> Currency:
+    """Return an order's currency. An order that has none is not supported."""
+    return order.currency_or(Currency(None, 2))

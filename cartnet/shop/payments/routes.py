@@ -9,11 +9,11 @@ import msgspec
 from twisted.internet.defer import Deferred, gatherResults
 
 from cartnet.base.errors import ApiError
+from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.base.timeouts import with_timeout
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.payments.records import Payment
 from cartnet.shop.payments.results import StripeStatus, StuckRefund
-from cartnet.shop.payments.stripe.api import StripeRefusedError
 from cartnet.shop.payments.stripe.service import not_payable
 from cartnet.shop.refunds.failures import is_dispute
 from cartnet.shop.settings.file_warning import STRIPE_KEYS_MISSING
@@ -24,12 +24,12 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.accounts.rights import RightsChecker
-    from cartnet.shop.api.forwarder import Forwarder
     from cartnet.shop.api.request_context import Handler, RequestContext
     from cartnet.shop.orders.routes import OrderRoutes
     from cartnet.shop.payments.records import PaymentRecords
     from cartnet.shop.payments.stripe.service import StripeService
+    from cartnet.shop.routing.forwarder import Forwarder
+    from cartnet.shop.routing.rights import RightsChecker
     from cartnet.shop.settings.cache import SettingsCache
 
 CANCEL_WAIT_SECONDS_MAX: Final = 3.0

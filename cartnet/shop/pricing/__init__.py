@@ -2,20 +2,19 @@
 
 Read in this order::
 
-    calls.py          the API calls and their arguments
-    results.py        the inputs and results of the calculation
-    arithmetic.py     rounds amounts, and splits them in proportion
-    quote.py          the one calculation behind carts, quotes and checkouts
-    shipping.py       chooses and prices a shipping method
-    tax.py            finds the tax rates, and calculates the tax
-    declines.py       the reasons why a cart cannot be sold
-    sale.py           runs the calculation in the inventory's state machine
-    choices.py        normalises the customer's choices
-    handlers.py       handles quotes in a shard and in the inventory
-    routes.py         routes quotes at a balancer
-    cart_prices.py    adds names, prices and the total to a cart
-    tables.py         the recorded currency
-    commands.py       the command that records it
-    rules.py          applies that command in the state machine
-    shop_currency.py  determines the shop's currency, and records it
+    calls.py              the API calls and their arguments
+    results.py            the inputs and results of the calculation
+    quote.py              the one calculation behind carts, quotes and checkouts
+    shipping.py           chooses and prices a shipping method
+    tax.py                finds the tax rates, and calculates the tax
+    declines.py           the reasons why a cart cannot be sold
+    sale.py               runs the calculation in the inventory's state machine
+    choices.py            normalises the customer's choices
+    handlers.py           handles quotes in a shard and in the inventory
+    routes.py             routes quotes at a balancer
+    cart_prices.py        adds names, prices and the total to a cart
+    tables.py             the recorded currency
+    commands.py           the command that records it
+    rules.py              applies that command in the state machine
+    currency_recorder.py  the leader's task that proposes that command
 """

@@ -13,11 +13,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, NamedTuple, Protocol
 
 from cartnet.base import versions
-from cartnet.shop.pricing.arithmetic import percent_of, spread
+from cartnet.base.arithmetic import percent_of, spread
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.results import Charge, Choice, Tax
 from cartnet.shop.pricing.shipping import Parcel, Shipping, choose_shipping
-from cartnet.shop.pricing.tax import LocalRates, apply_tax, depends_on_region, home_of
+from cartnet.shop.pricing.tax import LocalRates, apply_tax, home_of
+from cartnet.shop.settings.model import depends_on_region
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

@@ -11,8 +11,8 @@ from cartnet.shop.pricing.handlers import explain_old_release
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from cartnet.shop.api.forwarder import Forwarder
     from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.routing.forwarder import Forwarder
 
 
 class QuoteRoutes:

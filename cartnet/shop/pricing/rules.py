@@ -16,7 +16,6 @@ from cartnet.shop.pricing.tables import CurrencyRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.tables import OrderRow
     from cartnet.shop.pricing.commands import RecordCurrency
 
 
@@ -35,11 +34,3 @@ def latest(tables: Tables) -> Currency | None:
     """Return the currency that was recorded last, if any was."""
     known = tables.get(CurrencyRow, 1)
     return None if known is None else Currency(known.code, known.decimals)
-
-
-def of_order(tables: Tables, order: OrderRow) -> tuple[str | None, int | None]:
-    """Return an order's currency code and number of decimals, where they are known."""
-    known = None if order.currency else tables.get(CurrencyRow, 1)
-    if known is not None and order.decimals in (None, known.first_decimals):
-        return known.first_code, known.first_decimals
-    return order.currency, order.decimals

@@ -157,8 +157,8 @@ def _price(
 ) -> Prices | Declined:
     code = choice.discount_code
     discount = None if code is None else discounts.find_valid(tables, now, code)
-    if isinstance(discount, Declined):
-        return discount
+    if isinstance(discount, str):
+        return Declined(discount)
     prices = quote(lines, settings, choice, discount, version=group.version(tables))
     # Older releases cannot decode a decline, but their prices cannot reach this limit.
     subtotal = sum([item.price * quantity for item, quantity in lines])

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from cartnet.base import versions
-from cartnet.shop.pricing.arithmetic import (
+from cartnet.base.arithmetic import (
     normalise_percent,
     parse_percent,
     percent_of,
@@ -13,7 +13,11 @@ from cartnet.shop.pricing.arithmetic import (
     tax_included_in,
 )
 from cartnet.shop.pricing.results import Charge, Tax
-from cartnet.shop.settings.model import NO_TAX, STANDARD_CLASS, TAX_LIKE_GOODS
+from cartnet.shop.settings.model import (
+    NO_TAX,
+    STANDARD_CLASS,
+    TAX_LIKE_GOODS,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -83,11 +87,6 @@ def home_of(settings: Settings) -> tuple[str | None, str | None]:
     if settings.country is None and settings.tax_rates:
         return settings.tax_rates[0].country, settings.tax_rates[0].region
     return settings.country, settings.region
-
-
-def depends_on_region(settings: Settings, country: str) -> bool:
-    """Return whether any of a country's regions has tax rates of its own."""
-    return any(each.country == country and each.region for each in settings.tax_rates)
 
 
 def apply_tax(

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
 
-from cartnet.shop.pricing.arithmetic import divide, spread
+from cartnet.base.arithmetic import divide, spread
 from cartnet.shop.pricing.results import Breakdown, Charge, Tax
 from cartnet.shop.refunds.results import Credit, RefundedLine
 

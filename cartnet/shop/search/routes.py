@@ -8,8 +8,8 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.accounts.rights import RightsChecker
     from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.routing.rights import RightsChecker
     from cartnet.shop.settings.cache import SettingsCache
 
 

@@ -2,18 +2,20 @@
 
 Read in this order::
 
-    model.py          the settings, with tax rates, shipping methods and payment methods
-    accent.py         derives readable colours from the accent colour
-    calls.py          the API calls and their arguments
-    languages.py      the languages that the owner can choose from
-    validation.py     merges changes into the settings, and validates the result
-    tables.py         the row that stores the settings
-    commands.py       the command that saves them
-    rules.py          reads and saves them in the state machine
-    handlers.py       the inventory group's handlers
-    routes.py         forwards the calls from a balancer
-    feed.py           sends each change to the other processes
-    cache.py          a process's copy of the settings
-    file_warning.py   warns when the configuration file does not fit the settings
-    file_registry.py  compares the configuration files of all processes
+    model.py           the settings, with tax rates and shipping and payment methods
+    accent.py          derives readable colours from the accent colour
+    calls.py           the API calls and their arguments
+    languages.py       the languages that the owner can choose from
+    validation.py      merges changes into the settings, and validates the result
+    stripe_amounts.py  Stripe's currencies, minor units and minimum charges
+    tables.py          the row that stores the settings
+    commands.py        the command that saves them
+    rules.py           reads and saves them in the state machine
+    handlers.py        the inventory group's handlers
+    routes.py          forwards the calls from a balancer
+    feed.py            sends each change to the other processes
+    cache.py           a process's copy of the settings
+    shop_currency.py   finds the currency that the configuration implies
+    file_warning.py    warns when the configuration file does not fit the settings
+    file_registry.py   compares the configuration files of all processes
 """

@@ -10,7 +10,7 @@ from twisted.internet import defer
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.shop.catalogue.cache import STALE_EVENTS_MAX
+from cartnet.shop.api.feeds import STALE_EVENTS_MAX
 from cartnet.shop.settings.feed import SettingsEvent
 from cartnet.shop.settings.model import Settings, settings_from_file
 

@@ -12,8 +12,15 @@ from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import AddressText, Country
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call, by_name
-from cartnet.shop.api.field_types import Flag, Price, Quantity, SingleLine, Stock, Total
-from cartnet.shop.discounts.calls import Positive
+from cartnet.shop.api.field_types import (
+    Flag,
+    Positive,
+    Price,
+    Quantity,
+    SingleLine,
+    Stock,
+    Total,
+)
 from cartnet.shop.pages.calls import SLUG
 from cartnet.shop.pictures.calls import PictureName
 from cartnet.shop.settings.commands import SaveSettings

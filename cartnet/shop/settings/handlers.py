@@ -17,8 +17,8 @@ from cartnet.shop.settings.validation import apply_changes
 if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.pricing.shop_currency import ShopCurrency
     from cartnet.shop.settings.model import Settings
+    from cartnet.shop.settings.shop_currency import ShopCurrency
 
 
 class SettingsHandlers:

@@ -210,3 +210,8 @@ def settings_from_file(shop: ShopConfig) -> Settings:
         payment_url=shop.payment_url,
         payment_text=shop.payment_text,
     )
+
+
+def depends_on_region(settings: Settings, country: str) -> bool:
+    """Return whether any of a country's regions has tax rates of its own."""
+    return any(each.country == country and each.region for each in settings.tax_rates)

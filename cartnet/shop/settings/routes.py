@@ -16,8 +16,8 @@ from cartnet.shop.settings.model import Settings
 
 if TYPE_CHECKING:
     from cartnet.shop.api.request_context import Handler, RequestContext
-    from cartnet.shop.pricing.shop_currency import ShopCurrency
     from cartnet.shop.settings.cache import SettingsCache
+    from cartnet.shop.settings.shop_currency import ShopCurrency
 
 
 class SettingsRoutes:

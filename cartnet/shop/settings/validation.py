@@ -13,6 +13,7 @@ from babel import Locale, UnknownLocaleError
 from msgspec.structs import replace
 
 from cartnet.base import timezones
+from cartnet.base.arithmetic import normalise_percent
 from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
@@ -21,15 +22,14 @@ from cartnet.shop.addresses.countries import (
     country_codes,
     normalise_place,
 )
-from cartnet.shop.payments.stripe import amounts as stripe_amounts
-from cartnet.shop.pricing.arithmetic import normalise_percent
-from cartnet.shop.pricing.tax import depends_on_region
+from cartnet.shop.settings import stripe_amounts
 from cartnet.shop.settings.model import (
     NO_TAX,
     OTHER_COUNTRIES,
     STANDARD_CLASS,
     TAX_LIKE_GOODS,
     Settings,
+    depends_on_region,
 )
 
 if TYPE_CHECKING:

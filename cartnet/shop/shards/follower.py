@@ -21,8 +21,8 @@ from cartnet.base.logs.terminal import print_line
 from cartnet.base.timeouts import pause
 from cartnet.replication.cluster.topology import BALANCERS, INVENTORY, shard_order
 from cartnet.shop.api.errors import still_upgrading
-from cartnet.shop.api.missing_shards import describe_missing
 from cartnet.shop.shards.calls import ShardList
+from cartnet.shop.shards.missing_shards import describe_missing
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Mapping

@@ -14,17 +14,16 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.shop.api.errors import read_timed_out
-from cartnet.shop.api.release_gate import ReleaseGate
 from cartnet.shop.shards import rules
 from cartnet.shop.shards.calls import ShardIdentity
 from cartnet.shop.shards.clients import missing_shard
 from cartnet.shop.shards.commands import AdoptShards, MapCommand, UpdateShard
 from cartnet.shop.shards.follower import MAP_POLL_SECONDS
 from cartnet.shop.shards.probe import is_response
-from cartnet.shop.shards.returns import release_taken_names
+from cartnet.shop.shards.release_gate import ReleaseGate
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Awaitable, Callable, Mapping
 
     from twisted.python.failure import Failure
 
@@ -43,11 +42,18 @@ class MapKeeper:
     """Adopts configured shards, opens joining ones, and records addresses and ids.
 
     :ivar clients: This replica's client for each group, by name.
+    :param release_names: Takes a returning shard and its epoch, and makes it give up
+        the usernames that were taken while it was lost.
     """
 
     def __init__(
-        self, dispatcher: Dispatcher, shard_map: ShardMap, clients: Mapping[str, Client]
+        self,
+        dispatcher: Dispatcher,
+        shard_map: ShardMap,
+        clients: Mapping[str, Client],
+        release_names: Callable[[Client, int], Awaitable[None]],
     ) -> None:
+        self._release_names = release_names
         self.shard_map = shard_map
         self._membership = shard_map.membership
         self._dispatcher = dispatcher
@@ -156,9 +162,7 @@ class MapKeeper:
             args = {"group_id": group_id, "events": 0, "shard": name}
             await self.clients[INVENTORY].call("place_events", args, resend=True)
             if row.epoch:
-                await release_taken_names(
-                    self._dispatcher, self.clients[name], row.epoch
-                )
+                await self._release_names(self.clients[name], row.epoch)
             epoch = self._later_epoch(row, shard)
             command = UpdateShard(name, row.state, row.addresses, group_id, epoch)
             await self.propose(command, self._deadline())

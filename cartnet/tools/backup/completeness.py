@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from cartnet.ops.backups.format import OMISSION, column
 from cartnet.ops.errors import ToolError
-from cartnet.shop.api.missing_shards import describe_missing, shards_with_files
+from cartnet.shop.shards.missing_shards import describe_missing, shards_with_files
 from cartnet.shop.shards.tables import ShardRow
 
 if TYPE_CHECKING:

@@ -30,8 +30,8 @@ from cartnet.replication.storage import (
 from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.folders import make_folder, sync_folder
 from cartnet.replication.storage.owner import FILE_ID_BYTES, Owner, StartError
-from cartnet.shop.api.missing_shards import shards_with_files
-from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.assembly.machines import machine_for
+from cartnet.shop.shards.missing_shards import shards_with_files
 from cartnet.tools.backup.picture_sources import replica_folders
 from cartnet.tools.backup.pipeline import Destination
 from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy

@@ -17,7 +17,6 @@ from msgspec.structs import replace
 
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import group_id
-from cartnet.shop.accounts.rules import OPERATOR
 from cartnet.shop.checkout import messages
 from cartnet.shop.checkout.commands import (
     AlreadyFinished,
@@ -49,6 +48,7 @@ from cartnet.shop.payments.tables import UnmatchedPaymentRow
 from cartnet.shop.refunds.history import credit_of
 from cartnet.shop.refunds.rules import cancels_by_refund
 from cartnet.shop.refunds.tables import RefundRow
+from cartnet.shop.sessions.users import OPERATOR
 from cartnet.tools.backup import allocations
 
 if TYPE_CHECKING:

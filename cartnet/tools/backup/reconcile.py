@@ -20,7 +20,7 @@ from cartnet.replication.objects import group as groups
 from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.storage.recovery import index_after_gap
 from cartnet.shop.accounts import directory
-from cartnet.shop.accounts.deletion import is_guest, on_session_ended
+from cartnet.shop.accounts.erasure import on_session_ended
 from cartnet.shop.accounts.tables import AccountRow, ShardAssignmentRow
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.catalogue import size
@@ -28,6 +28,7 @@ from cartnet.shop.catalogue.tables import ItemRow, ReloadRow
 from cartnet.shop.checkout.tables import AllocationRow
 from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.tables import InventoryCountersRow, OrderRow
+from cartnet.shop.sessions.users import is_guest
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.settings.tables import SettingsRow
 from cartnet.tools.backup.allocations import (

@@ -29,7 +29,7 @@ from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.recovery import force_single_voter
 from cartnet.server import command_reactor
 from cartnet.server.clients import group_clients
-from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.assembly.machines import machine_for
 from cartnet.tools.backup.reconcile import after_recovery
 from cartnet.tools.backup.recover_files import SurvivingFile, lock_surviving_files
 from cartnet.tools.backup.working_copy import GroupCopy

@@ -17,7 +17,7 @@ from cartnet.replication.storage.recovery import (
     force_single_voter,
     latest_configuration,
 )
-from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.assembly.machines import machine_for
 from cartnet.verification.offline import digests, raft_logs
 from cartnet.verification.offline.files import copy_database, open_copies
 from cartnet.verification.report import CheckReport

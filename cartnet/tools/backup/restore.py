@@ -18,7 +18,7 @@ from cartnet.config.listeners import check_address_conflicts
 from cartnet.ops.errors import ToolError
 from cartnet.replication.objects import group as groups
 from cartnet.replication.storage import apply, digest
-from cartnet.shop.api.missing_shards import describe_missing
+from cartnet.shop.shards.missing_shards import describe_missing
 from cartnet.tools.backup.archive import open_backup
 from cartnet.tools.backup.file_writer import (
     add_empty_group,

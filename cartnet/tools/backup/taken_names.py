@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.shop.accounts import directory, released_names
+from cartnet.shop.accounts import directory
 from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.customers import released_names
 from cartnet.shop.shards import rules as shard_map
 
 if TYPE_CHECKING:

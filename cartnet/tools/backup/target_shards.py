@@ -8,10 +8,10 @@ from msgspec.structs import replace
 
 from cartnet.ops.errors import ToolError
 from cartnet.replication.objects.commands import InitGroup
-from cartnet.shop.accounts import released_names
-from cartnet.shop.accounts.tables import EpochRow
 from cartnet.shop.api.leader_tasks import GROUP_ID_BYTES
-from cartnet.shop.api.missing_shards import describe_missing
+from cartnet.shop.customers import released_names
+from cartnet.shop.customers.tables import EpochRow
+from cartnet.shop.shards.missing_shards import describe_missing
 from cartnet.shop.shards.rules import all_shards
 from cartnet.shop.shards.tables import ShardRow
 from cartnet.tools.backup.file_writer import add_empty_group

@@ -13,8 +13,8 @@ from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.directory import shards_in_use
+from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.catalogue import size
-from cartnet.shop.machines.factory import machine_for
 from cartnet.shop.orders.feed_offsets import shards_with_orders
 from cartnet.shop.shards.rules import all_shards
 from cartnet.tools.backup.completeness import needed_shards

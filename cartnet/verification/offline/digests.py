@@ -17,7 +17,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import digest, journal
 from cartnet.replication.storage.apply import apply, migrate
-from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.assembly.machines import machine_for
 from cartnet.verification.offline.files import ReplicaFile, voters
 from cartnet.verification.report import Progress, ReportSection
 

@@ -13,12 +13,12 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from cartnet.base import stripe_api
 from cartnet.base.errors import ApiError
 from cartnet.replication.raft import messages
 from cartnet.replication.rpc.raft_messages import encode_message
 from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.syncs import SyncFailed
-from cartnet.shop.payments.stripe import api as stripe_api
 
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred

@@ -13,7 +13,7 @@ from twisted.internet.defer import Deferred, execute, succeed
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.payments.stripe.api import (
+from cartnet.base.stripe_api import (
     Event,
     NewSession,
     RefundEvent,

@@ -17,7 +17,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import STOCK_MAX
 from cartnet.base.timeouts import gather, pause
-from cartnet.shop.api.responses import ShopInfo
+from cartnet.shop.assembly.shop_info import ShopInfo
 from cartnet.shop.catalogue.results import DescribedItems
 from cartnet.shop.catalogue.spreadsheets.columns.headers import parse_column_map
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile

@@ -15,9 +15,9 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.currencies import Currency, format_amount
-from cartnet.shop.accounts.deletion import is_guest
 from cartnet.shop.catalogue.spreadsheets.text import escape_cell as escape_text
 from cartnet.shop.orders.results import Contact
+from cartnet.shop.sessions.users import is_guest
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable

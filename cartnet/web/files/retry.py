@@ -9,7 +9,7 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.replication.rpc.requests import Request
-from cartnet.shop.api.rate_limits import FollowUpCaller
+from cartnet.shop.assembly.rate_limits import FollowUpCaller
 from cartnet.web.http.requests import HttpCaller, session_of
 
 if TYPE_CHECKING:

@@ -10,7 +10,7 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import use_language
 from cartnet.base.resources import resource
-from cartnet.shop.api.responses import ShopInfo
+from cartnet.shop.assembly.shop_info import ShopInfo
 from cartnet.shop.catalogue.results import DescribedItems, Item, SelectedItems
 from cartnet.shop.catalogue.spreadsheets.writer import CsvExport
 from cartnet.shop.pictures.names import is_intact

@@ -10,7 +10,7 @@ import re
 from typing import Final, get_args, get_origin, get_type_hints
 
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.definitions import CALLS
+from cartnet.shop.assembly.definitions import CALLS
 from cartnet.web.definitions import CONSOLE_CALLS
 
 PREFIX: Final = "/api/v1"

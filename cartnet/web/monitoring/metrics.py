@@ -16,7 +16,7 @@ from prometheus_client import (
 )
 from prometheus_client.core import GaugeMetricFamily
 
-from cartnet.shop.api.definitions import CALLS
+from cartnet.shop.assembly.definitions import CALLS
 from cartnet.supervisor.shard_admin import ShardState
 from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.monitoring.report import OutageCause

@@ -11,7 +11,7 @@ from twisted.internet.defer import Deferred
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import observe, with_timeout
 from cartnet.replication.rpc.requests import Request
-from cartnet.shop.api.rate_limits import FollowUpCaller
+from cartnet.shop.assembly.rate_limits import FollowUpCaller
 from cartnet.shop.search.results import Product
 
 if TYPE_CHECKING:

@@ -9,7 +9,7 @@ from twisted.internet import defer
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.replica.interfaces import WatchResult
-from cartnet.shop.catalogue.cache import STALE_EVENTS_MAX
+from cartnet.shop.api.feeds import STALE_EVENTS_MAX
 from cartnet.shop.catalogue.cache_tracker import FETCH_SECONDS_MAX, Interest
 from cartnet.shop.pricing.cart_prices import ShardCart, decode_cart
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client, WatchHandle
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.api.router import Router
+    from cartnet.shop.assembly.router import Router
 
 _encode = msgspec.json.Encoder().encode
 

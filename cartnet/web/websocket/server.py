@@ -23,7 +23,7 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.replication.replica.rejection_log import RejectionLog
-from cartnet.shop.api.definitions import CALL_TABLE
+from cartnet.shop.assembly.definitions import CALL_TABLE
 from cartnet.web.http.cookies import is_cross_origin, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of
 from cartnet.web.http.requests import header

@@ -30,7 +30,9 @@ class Member:
 
     def __init__(self, module: Callable[[str], Any], kind: str) -> None:
         self._module = module
-        self._machine = module("shop.machines.factory").machine_for(kind)
+        is_current = module is _current_module
+        factory = "shop.assembly.machines" if is_current else "shop.machines.factory"
+        self._machine = module(factory).machine_for(kind)
         self.cursor = sqlite3.connect(":memory:", isolation_level=None).cursor()
         module("replication.objects.layout").create(self.cursor, self._machine.kinds)
         self.tables = module("replication.objects.tables").Tables(self.cursor)

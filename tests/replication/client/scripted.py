@@ -16,7 +16,7 @@ from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.topology import Group, Member
 from cartnet.replication.rpc.framing import LineSplitter
 from cartnet.replication.rpc.handshake import Handshake, HandshakeError, Identity
-from cartnet.shop.api.definitions import CALL_TABLE
+from cartnet.shop.assembly.definitions import CALL_TABLE
 from cartnet.verification.simulator.network import NetworkLink
 from cartnet.verification.simulator.world import World
 

@@ -11,7 +11,7 @@ from cartnet.replication.client.discovery import MEMBERS_POLL_SECONDS, Discovery
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import Topology
-from cartnet.shop.api.definitions import CALL_TABLE
+from cartnet.shop.assembly.definitions import CALL_TABLE
 from tests.replication.client.scripted import (
     CLUSTER,
     SECRETS,

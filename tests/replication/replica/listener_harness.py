@@ -30,7 +30,7 @@ from cartnet.replication.rpc.handshake import (
     peer_mismatch,
 )
 from cartnet.replication.rpc.requests import Request, encode_request
-from cartnet.shop.api.definitions import CALL_TABLE
+from cartnet.shop.assembly.definitions import CALL_TABLE
 
 REQUEST_TIMEOUT = 3.0
 SECRETS = (b"a long random string",)

@@ -24,7 +24,7 @@ from cartnet.replication.replica.gated_environment import GatedClock, GatedNetwo
 from cartnet.replication.replica.interfaces import Sink, WatchResult
 from cartnet.replication.replica.listener import Listener
 from cartnet.server.system_environment import SocketNetwork
-from cartnet.shop.api.definitions import CALL_TABLE
+from cartnet.shop.assembly.definitions import CALL_TABLE
 from tests.replication.replica.listener_harness import (
     REQUEST_TIMEOUT,
     FakeConnection,

@@ -25,7 +25,7 @@ from cartnet.replication.replica import peers
 from cartnet.replication.replica.listener import Listener
 from cartnet.replication.replica.peers import RECONNECT_SECONDS_MAX, Peers
 from cartnet.replication.rpc.handshake import Identity, PeerNotReady, peer_mismatch
-from cartnet.shop.api.definitions import CALL_TABLE
+from cartnet.shop.assembly.definitions import CALL_TABLE
 from cartnet.verification.simulator.world import World
 from tests.replication.replica.listener_harness import (
     REQUEST_TIMEOUT,

@@ -16,7 +16,7 @@ from cartnet.replication.replica.peer_sessions import HELLO_RETRY_SECONDS
 from cartnet.replication.replica.peers import Peers
 from cartnet.replication.rpc.handshake import Identity
 from cartnet.server.replicas import ReplicaFactory
-from cartnet.shop.api.definitions import CALL_TABLE
+from cartnet.shop.assembly.definitions import CALL_TABLE
 from cartnet.verification.simulator.cluster import SMALL_CONFIGURATION, SimulatedCluster
 from tests.replication.replica.listener_harness import REQUEST_TIMEOUT
 

@@ -18,7 +18,7 @@ from cartnet.replication.rpc.dialer import OutboundConnection, dial
 from cartnet.replication.rpc.handshake import Handshake, HandshakeError
 from cartnet.replication.rpc.replies import decode_reply
 from cartnet.replication.rpc.requests import encode_request
-from cartnet.shop.api.definitions import CALL_TABLE
+from cartnet.shop.assembly.definitions import CALL_TABLE
 from tests.replication.replica.listener_harness import (
     SECRETS,
     FakeResponder,

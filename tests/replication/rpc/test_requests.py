@@ -17,7 +17,7 @@ from cartnet.replication.rpc.requests import (
     encode_request,
 )
 from cartnet.replication.rpc.strict_json import JSON_DEPTH_MAX, NotJson, parse_strictly
-from cartnet.shop.api.definitions import CALL_TABLE, decode_arguments
+from cartnet.shop.assembly.definitions import CALL_TABLE, decode_arguments
 from tests.replication.rpc.garbage import lines_like
 
 text = st.text(st.characters(exclude_categories=["Cs"], exclude_characters="\0"))

@@ -24,9 +24,9 @@ from cartnet.replication.storage.storage import (
     WriteResult,
 )
 from cartnet.shop.accounts.commands import CreateAccount, OpenSession
+from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.checkout.commands import BeginCheckout
-from cartnet.shop.machines.factory import machine_for
 from tests.replication.storage.doubles import InlineDisk, entry, read_flushed, storage
 
 

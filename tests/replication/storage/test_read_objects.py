@@ -12,9 +12,9 @@ from cartnet.replication.objects.tables import NotInMemory
 from cartnet.replication.storage.storage import Write
 from cartnet.replication.storage.transaction import WriterState
 from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.accounts.tables import SessionRow
+from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.carts.commands import AddToCart, RemoveFromCart
-from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.sessions.tables import SessionRow
 from tests.replication.storage.doubles import Contents, InlineDisk, entry, storage
 from tests.shop import log_fixture
 

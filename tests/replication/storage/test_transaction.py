@@ -27,8 +27,8 @@ from cartnet.replication.storage.storage import (
 )
 from cartnet.replication.storage.transaction import WriterState
 from cartnet.shop.accounts.commands import AssignShard
+from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.carts.tables import CartRow
-from cartnet.shop.machines.factory import machine_for
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.tables import OrderRow
 from tests.replication.storage.doubles import (

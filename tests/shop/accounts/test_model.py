@@ -18,7 +18,6 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.limits import SESSION_SECONDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.machine import CommandResult
-from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
     ChangeAccount,
     CloseSession,
@@ -46,6 +45,7 @@ from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.commands import MarkOrder
 from cartnet.shop.orders.results import Contact
+from cartnet.shop.sessions.rules import session_user
 from tests import examples
 from tests.shop.log_fixture import shard
 
@@ -278,9 +278,7 @@ class AccountModel(RuleBasedStateMachine):
         time = self.group.time
         for name, user in self.users.items():
             for session in user.sessions:
-                found = self.group.read(
-                    lambda t, s=session: accounts.session_user(t, s, time)
-                )
+                found = self.group.read(lambda t, s=session: session_user(t, s, time))
                 assert found == name
         rows = self.group.replica.rows("sessions")
         known = {s for user in self.users.values() for s in user.sessions}

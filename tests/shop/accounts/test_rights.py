@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.accounts.staff_rules import RIGHTS
-from cartnet.shop.api.definitions import CALLS
+from cartnet.shop.assembly.definitions import CALLS
+from cartnet.shop.sessions.users import RIGHTS
 from tests.shop.orders.test_routes import MarketCase
 
 ITEM = {"item": "A"}

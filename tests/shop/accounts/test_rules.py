@@ -9,7 +9,6 @@ from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
     CloseSession,
     CreateAccount,
-    ExtendSession,
     OpenSession,
     SetOperatorPassword,
 )
@@ -19,18 +18,17 @@ from cartnet.shop.accounts.results import (
     SessionClosed,
     SessionOpened,
 )
-from cartnet.shop.accounts.rules import (
-    SESSIONS_PER_USER_MAX,
-    UNAUTHENTICATED,
-    WRONG_CREDENTIALS,
-)
+from cartnet.shop.accounts.rules import SESSIONS_PER_USER_MAX, WRONG_CREDENTIALS
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.carts.commands import RemoveFromCart
+from cartnet.shop.sessions import rules as sessions
+from cartnet.shop.sessions.commands import ExtendSession
+from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from tests.shop.log_fixture import LogFixture, inventory, shard
 
 
 def session_user(group: LogFixture, session: str) -> str | None:
-    return group.read(lambda c: accounts.session_user(c, session, group.time))
+    return group.read(lambda c: sessions.session_user(c, session, group.time))
 
 
 class AccountTests(SynchronousTestCase):

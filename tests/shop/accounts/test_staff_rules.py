@@ -16,11 +16,11 @@ from cartnet.shop.accounts.commands import (
     SetPassword,
 )
 from cartnet.shop.accounts.results import Staff, StaffMember, Tokens
-from cartnet.shop.accounts.rules import UNAUTHENTICATED
 from cartnet.shop.accounts.staff_rules import STAFF_MAX, TOKENS_MAX
+from cartnet.shop.assembly import inventory_machine as shop
 from cartnet.shop.catalogue.commands import PutItem
 from cartnet.shop.catalogue.results import InventoryChanged
-from cartnet.shop.machines import inventory as shop
+from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from tests.shop.log_fixture import inventory
 
 DAY = 24 * 3_600

@@ -11,8 +11,8 @@ from cartnet.config.shop import ShopConfig
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.rpc.requests import Request, decode_request
-from cartnet.shop.api.definitions import CALL_TABLE
-from cartnet.shop.api.router import Router
+from cartnet.shop.assembly.definitions import CALL_TABLE
+from cartnet.shop.assembly.router import Router
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.verification.simulator.world import World

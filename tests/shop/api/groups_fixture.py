@@ -17,9 +17,9 @@ from cartnet.base.timeouts import with_timeout
 from cartnet.config import shop as topology
 from cartnet.replication.rpc.requests import decode_request, encode_request
 from cartnet.shop.accounts.passwords import Passwords
-from cartnet.shop.api.definitions import CALL_TABLE
-from cartnet.shop.api.inventory_handlers import InventoryHandlers
-from cartnet.shop.api.shard_handlers import ShardHandlers
+from cartnet.shop.assembly.definitions import CALL_TABLE
+from cartnet.shop.assembly.inventory_handlers import InventoryHandlers
+from cartnet.shop.assembly.shard_handlers import ShardHandlers
 from cartnet.shop.search.sqlite_index import SqliteIndex
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.memory import FastHasher, MemoryGroup, counting_bytes, memory_seams

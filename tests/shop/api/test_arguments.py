@@ -22,7 +22,7 @@ from cartnet.shop.accounts.calls import (
     LoginArgs,
 )
 from cartnet.shop.api.arguments import NoArguments
-from cartnet.shop.api.definitions import CALLS, decode_arguments
+from cartnet.shop.assembly.definitions import CALLS, decode_arguments
 from cartnet.shop.carts.calls import SetQuantityArgs
 from cartnet.shop.catalogue.calls import FindItemArgs, WatchInventoryArgs
 from cartnet.shop.checkout.calls import AllocateStockArgs, CheckoutArgs

@@ -7,7 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.commands import AssignShard
-from cartnet.shop.api.directory_handlers import (
+from cartnet.shop.assembly.directory_handlers import (
     LOCAL_LOOKUP_SECONDS_MAX,
     DirectoryHandlers,
     local_locator,

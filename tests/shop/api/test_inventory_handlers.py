@@ -13,8 +13,8 @@ from cartnet.base.logs.rate_limit import UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MA
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.accounts import staff_rules
 from cartnet.shop.api.leader_tasks import LEADER_TASK_RETRY_SECONDS_MAX
+from cartnet.shop.sessions.users import OPERATOR, RIGHTS
 from tests.shop.api.groups_fixture import REQUEST_TIMEOUT, STRANGER, ShopFixture
 
 LEADER, FOLLOWER = "it0", "it1"
@@ -279,9 +279,7 @@ class OperatorTests(InventoryTestCase):
         session = self.login(self._published_password())
 
         who = self.ok("whoami", session=session)
-        self.assertEqual(
-            who, {"user": "operator", "shard": None, "rights": [*staff_rules.RIGHTS]}
-        )
+        self.assertEqual(who, {"user": "operator", "shard": None, "rights": [*RIGHTS]})
         self.ok("logout", session=session)
         self.assertEqual(
             self.error_of("whoami", session=session).code, "unauthenticated"
@@ -495,7 +493,7 @@ class InitialisationTests(InventoryTestCase):
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
         account = self.shop.inventory.query(
-            lambda cursor: accounts.find(cursor, accounts.OPERATOR)
+            lambda cursor: accounts.find(cursor, OPERATOR)
         )
         self.assertIsNone(account)
 

@@ -7,7 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.errors import ApiError
 from cartnet.config.sections import ConfigurationError, Section
 from cartnet.config.shop import ShopConfig, parse_shop
-from cartnet.shop.api.rate_limits import unknown_calls
+from cartnet.shop.assembly.rate_limits import unknown_calls
 from tests.shop.api.groups_fixture import FakeConnection
 from tests.shop.market import Market
 

@@ -13,8 +13,9 @@ from cartnet.base.timeouts import pause
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import minimum_version
 from cartnet.replication.objects.store import ClientProcess, Versions
-from cartnet.shop.api import release_gate
 from cartnet.shop.catalogue import size
+from cartnet.shop.machines.results import NEEDS_VERSION
+from cartnet.shop.shards import release_gate
 from tests.shop.market import TIMEOUT, Market
 
 CODE = {"code": "TEN", "percent": "10"}
@@ -201,7 +202,7 @@ def test_item_that_makes_the_catalogue_large_passes_the_gate(monkeypatch) -> Non
 def test_version_of_a_later_release_is_left_to_that_release(monkeypatch) -> None:
     """A process must not shut itself out because a newer group asks for that."""
     later = versions.NEWEST + 1
-    rejection = CommandRejected("too_large", "No room.", {size.NEEDS_VERSION: later})
+    rejection = CommandRejected("too_large", "No room.", {NEEDS_VERSION: later})
     market = GatedMarket()
     market.reports = dict.fromkeys(market.groups, Versions(later))
     monkeypatch.setattr(size, "check", lambda *args, **options: rejection)

@@ -12,7 +12,7 @@ from cartnet.base import versions
 from cartnet.base.errors import CODES, ApiError
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts.routes import REGISTRATIONS_PER_MINUTE_MAX
-from cartnet.shop.api.definitions import CALLS
+from cartnet.shop.assembly.definitions import CALLS
 from tests import examples
 from tests.replication.client.scripted import error, ok
 from tests.shop.api.balancer_fixture import (

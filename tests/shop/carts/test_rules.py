@@ -7,8 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.limits import CART_LINES_MAX, QUANTITY_MAX, SESSION_SECONDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import CacheView, Tables
-from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.accounts.rules import UNAUTHENTICATED
+from cartnet.shop.assembly.shard_machine import UNKNOWN_ITEM
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import (
     AddToCart,
@@ -20,7 +19,7 @@ from cartnet.shop.carts.commands import (
 from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
 from cartnet.shop.carts.rules import LINES_TOO_MANY, QUANTITY_TOO_LARGE
 from cartnet.shop.checkout.commands import BeginCheckout
-from cartnet.shop.machines.shard import UNKNOWN_ITEM
+from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 from tests.shop.log_fixture import LogFixture, shard
 
 
@@ -161,7 +160,7 @@ class StatesTests(SynchronousTestCase):
         def both_ways(tables: Tables) -> dict[str, carts.CartState]:
             searched = carts.states(tables, sessions, now)
             for session in sessions:
-                carts.find(tables, accounts.session_user(tables, session, now) or "")
+                carts.find(tables, session_user(tables, session, now) or "")
             self.assertEqual(carts.states(CacheView(tables), sessions, now), searched)
             return searched
 

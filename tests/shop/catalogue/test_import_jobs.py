@@ -30,6 +30,7 @@ from cartnet.shop.catalogue.commands import (
     StageItems,
 )
 from cartnet.shop.checkout.commands import AllocateStock, RequestedLine, Restock
+from cartnet.shop.machines.results import NEEDS_VERSION
 from tests.shop.accounting import assert_conserved
 from tests.shop.catalogue.job_scenarios import IDS, Scenario, appearance
 from tests.shop.log_fixture import LogFixture, inventory
@@ -140,8 +141,8 @@ def test_no_step_costs_more_in_a_larger_catalogue():
 def test_catalogue_only_grows_large_once_older_releases_are_shut_out(monkeypatch):
     monkeypatch.setattr(size, "SMALL_CATALOGUE_ITEMS_MAX", 3)
     group, put = inventory(), PutItem(None, "key", "D", "Item D", 1, 1)
-    assert group.do(put).details == {size.NEEDS_VERSION: 7}
-    assert group.do(BeginImport(None, None, "b")).details == {size.NEEDS_VERSION: 7}
+    assert group.do(put).details == {NEEDS_VERSION: 7}
+    assert group.do(BeginImport(None, None, "b")).details == {NEEDS_VERSION: 7}
     assert group.replica.rows("catalogue") == []
     small_at = group.read(view.revision)
 

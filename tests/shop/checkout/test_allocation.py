@@ -8,6 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.replication.objects.commands import Command, InitGroup, TimestampedCommand
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED
 from cartnet.replication.objects.machine import CommandResult
+from cartnet.shop.assembly import inventory_machine as inventory
 from cartnet.shop.catalogue.commands import (
     ChangeItem,
     ChangeStock,
@@ -26,7 +27,6 @@ from cartnet.shop.checkout.commands import (
     RequestedLine,
     Shortage,
 )
-from cartnet.shop.machines import inventory
 from tests.shop.accounting import assert_conserved
 from tests.shop.log_fixture import START, MachineFixture
 from tests.shop.log_fixture import inventory as inventory_group

@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import CART_LINES_MAX
-from cartnet.shop.api.definitions import decode_arguments
+from cartnet.shop.assembly.definitions import decode_arguments
 from cartnet.shop.checkout.batches import (
     BATCH_WAIT_SECONDS_MAX,
     UNBATCHED_SECONDS,

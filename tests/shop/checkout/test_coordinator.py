@@ -7,6 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import Terms
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.api.errors import LeadershipLostError
 from cartnet.shop.checkout.batches import BATCH_WAIT_SECONDS_MAX
 from cartnet.shop.checkout.commands import Allocated, FinishCheckout
 from cartnet.shop.checkout.coordinator import (
@@ -15,7 +16,7 @@ from cartnet.shop.checkout.coordinator import (
     SETTLEMENTS_AT_ONCE_MAX,
 )
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
-from cartnet.shop.checkout.saga import LeadershipLostError, SagaOutcome
+from cartnet.shop.checkout.saga import SagaOutcome
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import CancelOrder
 from cartnet.shop.orders.results import Order

@@ -16,13 +16,13 @@ from hypothesis.stateful import (
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.api.errors import LeadershipLostError
 from cartnet.shop.carts.results import CartFrozen
 from cartnet.shop.checkout.coordinator import (
     PENDING_SCAN_SECONDS,
     SETTLEMENT_RETRY_SECONDS_MAX,
 )
 from cartnet.shop.checkout.results import CheckoutBegun
-from cartnet.shop.checkout.saga import LeadershipLostError
 from cartnet.shop.orders.results import Order
 from tests import examples
 from tests.shop.checkout.world import REQUEST_TIMEOUT, World

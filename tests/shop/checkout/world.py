@@ -17,6 +17,7 @@ from cartnet.config.shop import Terms
 from cartnet.replication.objects.commands import InitGroup
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import CreateAccount, OpenSession
+from cartnet.shop.assembly import inventory_machine as inventory
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.catalogue.commands import SetStock
@@ -27,7 +28,6 @@ from cartnet.shop.checkout.commands import (
     Restock,
 )
 from cartnet.shop.checkout.coordinator import Coordinator
-from cartnet.shop.machines import inventory
 from cartnet.shop.orders import rules as orders
 from tests.shop.memory import MemoryGroup, quiet
 

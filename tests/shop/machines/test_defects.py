@@ -5,7 +5,7 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.accounts.rules import UNAUTHENTICATED
+from cartnet.shop.assembly import inventory_machine as inventory
 from cartnet.shop.carts.commands import AddToCart, SetQuantity
 from cartnet.shop.catalogue.commands import ChangeStock, SetStock
 from cartnet.shop.checkout.commands import (
@@ -17,8 +17,8 @@ from cartnet.shop.checkout.commands import (
     RequestedLine,
 )
 from cartnet.shop.checkout.results import CheckoutBegun
-from cartnet.shop.machines import inventory
 from cartnet.shop.orders.results import Order
+from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from tests.shop.accounting import assert_conserved
 from tests.shop.log_fixture import inventory as inventory_group
 from tests.shop.log_fixture import shard

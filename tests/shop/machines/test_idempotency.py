@@ -7,7 +7,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX, QUANTITY_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.machine import CommandResult
-from cartnet.shop.accounts.rules import UNAUTHENTICATED
+from cartnet.shop.assembly import shard_machine as shard
+from cartnet.shop.assembly.shard_machine import EMPTY_CART, UNKNOWN_ITEM
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart, RemoveFromCart, SetQuantity
 from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
@@ -22,10 +23,9 @@ from cartnet.shop.checkout.commands import (
     PriceChanged,
     Shortage,
 )
-from cartnet.shop.machines import shard
 from cartnet.shop.machines.idempotency import CONFLICT, KEYS_EXPIRED_AT_ONCE_MAX
-from cartnet.shop.machines.shard import EMPTY_CART, UNKNOWN_ITEM
 from cartnet.shop.orders.results import Order
+from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from tests.shop.log_fixture import shard as shard_group
 
 TAKEN = Allocated((AllocatedLine("A", "Item A", 1, 100),), 100, 1_700_000_000)

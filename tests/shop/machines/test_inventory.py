@@ -14,7 +14,8 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.objects.commands import Command, CommandRejected, InitGroup
 from cartnet.replication.objects.machine import CommandResult
-from cartnet.shop.accounts.rules import UNAUTHENTICATED
+from cartnet.shop.assembly import inventory_machine as inventory
+from cartnet.shop.assembly.inventory_machine import ITEM_UNKNOWN
 from cartnet.shop.catalogue.commands import (
     ChangeItem,
     ChangeStock,
@@ -31,9 +32,8 @@ from cartnet.shop.catalogue.results import (
 )
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS, STOCK_TOO_LARGE, STOCK_TOO_SMALL
 from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
-from cartnet.shop.machines import inventory
 from cartnet.shop.machines.idempotency import CONFLICT
-from cartnet.shop.machines.inventory import ITEM_UNKNOWN
+from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from tests.shop.log_fixture import inventory as inventory_group
 
 

@@ -17,6 +17,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.commands import Command, CommandRejected
 from cartnet.replication.objects.machine import CommandResult
+from cartnet.shop.assembly import inventory_machine as inventory
 from cartnet.shop.catalogue.commands import (
     ChangeStock,
     PutItem,
@@ -39,7 +40,6 @@ from cartnet.shop.checkout.commands import (
     Restock,
     Shortage,
 )
-from cartnet.shop.machines import inventory
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders.commands import AssignOffsets
 from tests import examples

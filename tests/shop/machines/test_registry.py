@@ -8,13 +8,13 @@ import pytest
 
 from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
 from cartnet.replication.objects.layout import LAYOUTS
-from cartnet.shop.machines.factory import machine_for
-from cartnet.shop.machines.registry import (
+from cartnet.shop.assembly.machines import machine_for
+from cartnet.shop.assembly.registry import (
     DirectoryCommand,
     InventoryCommand,
     ShardCommand,
 )
-from cartnet.shop.machines.tables import TABLES
+from cartnet.shop.assembly.tables import TABLES
 
 COMMANDS = [
     command

@@ -18,7 +18,7 @@ from cartnet.base.limits import KEY_SECONDS_MAX, SESSION_SECONDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.accounts.commands import OpenSession
-from cartnet.shop.accounts.rules import UNAUTHENTICATED
+from cartnet.shop.assembly.shard_machine import EMPTY_CART, UNKNOWN_ITEM, CartCommand
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart, RemoveFromCart, SetQuantity
 from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
@@ -43,9 +43,9 @@ from cartnet.shop.checkout.rejections import (
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.machines.idempotency import CONFLICT
 from cartnet.shop.machines.results import NoResult
-from cartnet.shop.machines.shard import EMPTY_CART, UNKNOWN_ITEM, CartCommand
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Order, ShownLine
+from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from tests import examples
 from tests.shop.log_fixture import shard
 

@@ -8,8 +8,8 @@ import msgspec
 import pytest
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.api.definitions import CALLS
-from cartnet.shop.notifications.mail_addresses import encode_address
+from cartnet.shop.addresses.mail_addresses import encode_address
+from cartnet.shop.assembly.definitions import CALLS
 
 VALID = {
     "Ann.O'Hara+shop@Example.org": "Ann.O'Hara+shop@Example.org",

@@ -10,6 +10,7 @@ from cartnet.base.limits import CART_LINES_MAX, ORDERS_PAGE_BYTES_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED
 from cartnet.replication.objects.machine import CommandResult
+from cartnet.shop.assembly.shard_machine import EMPTY_CART, ShardMachine
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.carts.results import Cart
@@ -26,7 +27,6 @@ from cartnet.shop.checkout.commands import (
 )
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.machines.results import NoResult
-from cartnet.shop.machines.shard import EMPTY_CART, ShardMachine
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Order, Orders, ShownLine
 from tests.shop.log_fixture import MachineFixture, shard

@@ -11,9 +11,9 @@ from stripe.params.checkout import SessionCreateParams
 
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
-from cartnet.shop.payments.stripe import amounts
-from cartnet.shop.payments.stripe.api import RefundEvent
+from cartnet.base.stripe_api import RefundEvent
 from cartnet.shop.payments.stripe.library import REFUND_EVENTS, SESSION_EVENTS
+from cartnet.shop.settings import stripe_amounts as amounts
 from tests.fake_stripe import errors, parameters
 from tests.fake_stripe.server import sign
 from tests.shop.payments.card_shop import inline_library

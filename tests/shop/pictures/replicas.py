@@ -15,7 +15,7 @@ from twisted.logger import Logger, formatEvent
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
-from cartnet.shop.api.definitions import decode_arguments
+from cartnet.shop.assembly.definitions import decode_arguments
 from cartnet.shop.pictures.cache import DiskCache
 from cartnet.shop.pictures.folder import PictureFolder
 from cartnet.shop.pictures.legacy_folder import LegacyFolder

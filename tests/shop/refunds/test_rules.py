@@ -17,10 +17,10 @@ from hypothesis.stateful import (
 from msgspec.structs import replace
 
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.accounts import deletion
 from cartnet.shop.catalogue.commands import PutItem
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.results import RestockBegun
+from cartnet.shop.customers import deletion
 from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders import search

@@ -10,7 +10,7 @@ from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig, Terms
 from cartnet.replication.cluster.topology import Topology
 from cartnet.shop.api.arguments import downgrade_arguments
-from cartnet.shop.api.router import Router
+from cartnet.shop.assembly.router import Router
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.file_registry import FILE_REMEMBERED_SECONDS
 from cartnet.shop.settings.model import Settings

@@ -14,7 +14,7 @@ from typing_extensions import override
 from cartnet.replication.objects.layout import create
 from cartnet.replication.objects.machine import Machine
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.assembly.machines import machine_for
 from cartnet.verification.simulator.checks import tables
 from cartnet.verification.simulator.checks.directory_model import DirectoryModel
 from cartnet.verification.simulator.checks.inventory_model import InventoryModel

@@ -9,11 +9,11 @@ from typing import Any
 import msgspec
 
 from cartnet.base import versions
+from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.shop.checkout import allocation, restocks
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.payments import unmatched
-from cartnet.shop.payments.stripe.api import StripeRefusedError
 from cartnet.shop.payments.stripe.refunds import StripeRefunds
 from cartnet.shop.payments.stripe.service import StripeService
 from cartnet.shop.pricing import quote

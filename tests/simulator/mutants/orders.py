@@ -8,7 +8,6 @@ from typing import Any
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.accounts.rights import RightsChecker
 from cartnet.shop.checkout import allocation, restocks
 from cartnet.shop.checkout.commands import Restock
 from cartnet.shop.checkout.coordinator import Coordinator
@@ -17,6 +16,7 @@ from cartnet.shop.checkout.tables import RestockRow, ShardProgressRow
 from cartnet.shop.orders import feed_offsets, fulfilment
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.tables import FeedOffsetsRow, HoldRow, OrderRow, PaymentRow
+from cartnet.shop.routing.rights import RightsChecker
 from tests.simulator.mutants.mutant import Replace, mutant
 
 changed = msgspec.structs.replace

@@ -18,7 +18,6 @@ from cartnet.replication.replica.replica import Replica
 from cartnet.shop.accounts import handlers, logins
 from cartnet.shop.accounts.passwords import Passwords
 from cartnet.shop.accounts.shard_locator import ShardLocator
-from cartnet.shop.api.forwarder import Forwarder
 from cartnet.shop.api.throttle import LoginFailures
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
@@ -29,6 +28,7 @@ from cartnet.shop.checkout.batches import AllocationBatcher
 from cartnet.shop.checkout.commands import Allocated, OutOfStock, Shortage
 from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.checkout.saga import CheckoutSaga
+from cartnet.shop.routing.forwarder import Forwarder
 from tests.simulator.mutants.mutant import Replace, mutant
 
 

@@ -6,15 +6,16 @@ from typing import Any
 
 from twisted.internet.defer import succeed
 
-from cartnet.shop.accounts import released_names, staff_rules
-from cartnet.shop.api.release_gate import ReleaseGate
-from cartnet.shop.api.shard_handlers import ShardHandlers
+from cartnet.shop.accounts import staff_rules
+from cartnet.shop.assembly.shard_handlers import ShardHandlers
+from cartnet.shop.customers import released_names, returns
 from cartnet.shop.orders import routes as order_routes
 from cartnet.shop.orders.shard_ids import ShardIds
-from cartnet.shop.shards import returns, rules
+from cartnet.shop.shards import rules
 from cartnet.shop.shards.clients import ShardClients
 from cartnet.shop.shards.keeper import MapKeeper
 from cartnet.shop.shards.probe import ShardProbe
+from cartnet.shop.shards.release_gate import ReleaseGate
 from cartnet.shop.shards.tables import ShardRow
 from tests.simulator.mutants.mutant import Replace, mutant
 

@@ -13,6 +13,7 @@ from cartnet.shop.accounts import directory
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.results import AccountCreated, SessionClosed
 from cartnet.shop.accounts.tables import AccountRow, ShardAssignmentRow
+from cartnet.shop.assembly import inventory_machine as inventory
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.catalogue import imports, view
@@ -21,7 +22,7 @@ from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout import allocation
 from cartnet.shop.checkout.commands import Allocated
 from cartnet.shop.checkout.results import BatchDecided
-from cartnet.shop.machines import idempotency, inventory
+from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.tables import OrderRow

@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from cartnet.shop.accounts.commands import RaiseEpoch, ReassignShard, ReleaseName
+from cartnet.shop.accounts.commands import ReassignShard
 from cartnet.shop.checkout.commands import FinishCheckout
+from cartnet.shop.customers.commands import RaiseEpoch, ReleaseName
 from cartnet.shop.shards.commands import SetShardState, UpdateShard
 from cartnet.shop.shards.tables import State
 from tests.tools.backup.test_shards import Shop, checked

@@ -17,6 +17,7 @@ from cartnet.replication.raft.messages import Entry, HardState
 from cartnet.replication.storage.journal import NULL_COMMAND
 from cartnet.replication.storage.storage import Owner, Storage, Write
 from cartnet.shop.accounts.commands import AssignShard, CreateAccount, OpenSession
+from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
@@ -33,7 +34,6 @@ from cartnet.shop.checkout.commands import (
     FinishCheckout,
 )
 from cartnet.shop.checkout.results import CheckoutBegun
-from cartnet.shop.machines.factory import machine_for
 from cartnet.shop.shards.commands import AddShard, AdoptShards, UpdateShard
 from tests.replication.storage.doubles import InlineDisk
 

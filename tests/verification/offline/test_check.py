@@ -20,8 +20,8 @@ from cartnet.replication.raft.messages import HardState
 from cartnet.replication.storage import journal, owner
 from cartnet.replication.storage.lock import FileLock
 from cartnet.replication.storage.storage import Storage
+from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.checkout.commands import AllocateStock, FinishCheckout
-from cartnet.shop.machines.factory import machine_for
 from cartnet.tools.main import main
 from cartnet.verification.offline.check import run
 from cartnet.verification.report import CheckReport

@@ -9,7 +9,7 @@ from typing import Any
 import jsonschema_rs
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.shop.api.definitions import CALLS
+from cartnet.shop.assembly.definitions import CALLS
 from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.files.routes import FILE_ROUTES
 from cartnet.web.http.openapi import document

@@ -2,9 +2,7 @@
 
 Read in this order::
 
-    amounts.py   converts amounts to and from Stripe's minor units
-    api.py       the part of Stripe's API that the shop uses
-    library.py   implements that part with Stripe's own library
+    library.py   implements base/stripe_api.py with Stripe's own library
     problems.py  remembers a rejected key or webhook, for the owner
     service.py   keeps orders in step with their sessions, and handles events
     refunds.py   sends refunds, and records their state

@@ -8,8 +8,8 @@ import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import ApiError
+from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.base.timeouts import Backoff, pause
-from cartnet.shop.payments.stripe.api import StripeRefusedError
 from cartnet.shop.refunds.failures import is_indeterminate
 
 if TYPE_CHECKING:
@@ -18,10 +18,10 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.base.environment import Environment
+    from cartnet.base.stripe_api import Event
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.payments.records import PaymentRecords
     from cartnet.shop.payments.results import StripeTask
-    from cartnet.shop.payments.stripe.api import Event
     from cartnet.shop.payments.stripe.service import StripeService
 
 STRIPE_POLL_SECONDS: Final = 1.0

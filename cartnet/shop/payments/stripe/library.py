@@ -17,9 +17,7 @@ from twisted.internet.threads import deferToThreadPool
 from twisted.python.threadpool import ThreadPool
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.api.field_types import OrderId, is_valid
-from cartnet.shop.payments.stripe import problems
-from cartnet.shop.payments.stripe.api import (
+from cartnet.base.stripe_api import (
     OrderLabel,
     RefundEvent,
     Session,
@@ -28,6 +26,8 @@ from cartnet.shop.payments.stripe.api import (
     StripeRefusedError,
     StripeUnavailableError,
 )
+from cartnet.shop.api.field_types import OrderId, is_valid
+from cartnet.shop.payments.stripe import problems
 from cartnet.shop.refunds.failures import SERVER_ERROR_CODE
 
 if TYPE_CHECKING:
@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     from stripe.params.checkout import SessionCreateParams
     from twisted.logger import Logger
 
-    from cartnet.shop.payments.stripe.api import Event, NewSession
+    from cartnet.base.stripe_api import Event, NewSession
 
 T = TypeVar("T")
 
@@ -78,7 +78,7 @@ _OUTCOMES: Final[Mapping[str, Literal["succeeded", "failed"]]] = {
 
 
 class StripeLibrary:
-    """A :class:`~cartnet.shop.payments.stripe.api.StripeApi` that uses HTTP.
+    """A :class:`~cartnet.base.stripe_api.StripeApi` that uses HTTP.
 
     :param webhook_secret: None if the shop accepts no webhook requests.
     """

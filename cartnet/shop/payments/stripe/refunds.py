@@ -4,16 +4,17 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.shop.payments.stripe import amounts
-from cartnet.shop.payments.stripe.api import StripeRefusedError, StripeUnavailableError
+from cartnet.base.stripe_api import StripeRefusedError, StripeUnavailableError
+from cartnet.shop.payments.records import currency_of
 from cartnet.shop.refunds.failures import DISPUTE_CODES, KEY_SECONDS, is_indeterminate
+from cartnet.shop.settings import stripe_amounts as amounts
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from cartnet.base.stripe_api import StripeApi, StripeRefund
     from cartnet.shop.orders.results import Order, Paid
     from cartnet.shop.payments.records import PaymentRecords
-    from cartnet.shop.payments.stripe.api import StripeApi, StripeRefund
     from cartnet.shop.refunds.results import Refund
 
 _CLOCK_SKEW_SECONDS: Final = 3600
@@ -76,7 +77,7 @@ class StripeRefunds:
         )
 
     async def _send_refund(self, order: Order, payment: str, refund: Refund) -> None:
-        amount = amounts.to_stripe(refund.amount, amounts.currency_of(order))
+        amount = amounts.to_stripe(refund.amount, currency_of(order))
         key = f"cartnet-refund-{order.id}-{refund.id}"
         try:
             created = await self._api.create_refund(payment, amount, refund.id, key)
@@ -109,7 +110,7 @@ class StripeRefunds:
         await self._records.call_shard(
             "update_refund",
             order.id,
-            amount=amounts.from_stripe(refund.amount, amounts.currency_of(order)),
+            amount=amounts.from_stripe(refund.amount, currency_of(order)),
             outcome=refund.outcome,
             refund=refund.refund,
             reference=refund.id,

@@ -14,17 +14,17 @@ import msgspec
 from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
-from cartnet.shop.payments.records import Payment, is_paid_by
-from cartnet.shop.payments.stripe import amounts
-from cartnet.shop.payments.stripe.api import (
+from cartnet.base.stripe_api import (
     NewSession,
     OrderLabel,
     SessionEvent,
     StripeRefusedError,
 )
+from cartnet.shop.payments.records import Payment, currency_of, is_paid_by
 from cartnet.shop.payments.stripe.refunds import StripeRefunds
 from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.refunds.rules import STRIPE
+from cartnet.shop.settings import stripe_amounts as amounts
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -32,10 +32,10 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.base.environment import Environment
+    from cartnet.base.stripe_api import Event, Session, StripeApi
     from cartnet.shop.orders.results import Order
     from cartnet.shop.payments.records import PaymentRecords
     from cartnet.shop.payments.results import PaymentState
-    from cartnet.shop.payments.stripe.api import Event, Session, StripeApi
 
 _SESSION_SECONDS_MIN: Final = 40 * 60
 _SESSION_SECONDS_MAX: Final = 23 * 3600
@@ -136,12 +136,12 @@ class StripeService:
             order.status == "unpaid"
             and order.payment_method is not None
             and order.payment_method.id == STRIPE
-            and amounts.is_supported(amounts.currency_of(order))
+            and amounts.is_supported(currency_of(order))
             and self._wall() < (order.pay_by or 0)
         )
 
     def _describe_session(self, order: Order) -> NewSession:
-        currency = amounts.currency_of(order)
+        currency = currency_of(order)
         now = int(self._wall())
         seconds = max(_SESSION_SECONDS_MIN, (order.pay_by or 0) - now)
         page = f"{self._url}/#/orders/{order.id}"

@@ -13,7 +13,7 @@ from cartnet.base import versions
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from cartnet.shop.payments.stripe.api import Session
+    from cartnet.base.stripe_api import Session
     from cartnet.verification.simulator.checks.shard_model import ShardModel
     from cartnet.verification.simulator.stripe import SimulatedStripe
     from cartnet.verification.workload.findings import Tally

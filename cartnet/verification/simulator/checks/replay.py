@@ -10,7 +10,7 @@ from cartnet.replication.objects.layout import create
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import digest, journal
 from cartnet.replication.storage.apply import apply
-from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.assembly.machines import machine_for
 
 if TYPE_CHECKING:
     from collections.abc import Callable

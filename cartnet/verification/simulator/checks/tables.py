@@ -6,7 +6,7 @@ from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Any, assert_never
 
 from cartnet.base import versions
-from cartnet.shop.pricing.arithmetic import normalise_percent
+from cartnet.base.arithmetic import normalise_percent
 from cartnet.verification.simulator.checks import catalogue
 from cartnet.verification.simulator.checks.directory_model import DirectoryModel
 from cartnet.verification.simulator.checks.inventory_model import InventoryModel

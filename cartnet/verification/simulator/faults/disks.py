@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.replication.storage.schema import OWN_TABLES
 from cartnet.replication.storage.syncs import SyncFailed
-from cartnet.shop.api.witnesses import WITNESS_WAIT_SECONDS
+from cartnet.shop.assembly.witnesses import WITNESS_WAIT_SECONDS
 from cartnet.verification.simulator.disk import DiskSpeed
 from cartnet.verification.simulator.faults.hooks import Hooks
 

@@ -28,7 +28,7 @@ from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.rpc.handshake import Handshake
 from cartnet.replication.rpc.tls.cluster import Credentials, SecureNetwork
 from cartnet.server.system_environment import SocketNetwork, system_environment
-from cartnet.shop.api.definitions import CALL_TABLE
+from cartnet.shop.assembly.definitions import CALL_TABLE
 from cartnet.tools import certificates
 from tests.replication.replica.listener_harness import (
     SECRETS,

@@ -1,0 +1,229 @@
+"""Assembles the inventory group's handlers and leader tasks from the features."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base import versions
+from cartnet.base.timeouts import pause
+from cartnet.config.shop import ShopConfig
+from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, first_version, group_id
+from cartnet.shop.accounts.handlers import CommonAccountHandlers
+from cartnet.shop.accounts.logins import Logins
+from cartnet.shop.accounts.operator import OperatorAccount
+from cartnet.shop.accounts.staff_handlers import StaffHandlers
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.leader_tasks import LeaderTasks
+from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.catalogue.handlers import CatalogueHandlers
+from cartnet.shop.checkout.handlers import AllocationHandlers
+from cartnet.shop.discounts.handlers import DiscountHandlers
+from cartnet.shop.notifications.handlers import SubscriberHandlers
+from cartnet.shop.orders.feed_handlers import OffsetHandlers
+from cartnet.shop.pages.handlers import PageHandlers
+from cartnet.shop.payments.handlers import UnmatchedPaymentHandlers
+from cartnet.shop.pricing.currency_recorder import CurrencyRecorder
+from cartnet.shop.pricing.handlers import PricingHandlers
+from cartnet.shop.search.handlers import SearchHandlers
+from cartnet.shop.settings.handlers import SettingsHandlers
+from cartnet.shop.settings.model import settings_from_file
+from cartnet.shop.settings.shop_currency import ShopCurrency
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from twisted.internet.defer import Deferred
+    from twisted.logger import Logger
+    from twisted.python.failure import Failure
+
+    from cartnet.base.environment import Environment
+    from cartnet.replication.objects.store import Store
+    from cartnet.replication.replica.interfaces import Caller
+    from cartnet.replication.rpc.requests import Request
+    from cartnet.shop.accounts.operator import InitialPasswordStore
+    from cartnet.shop.accounts.passwords import Passwords
+    from cartnet.shop.api.leader_tasks import LeaderTask
+    from cartnet.shop.pictures.replica import PictureReplica
+    from cartnet.shop.search.schema import Index
+
+
+UPGRADE_WAIT_SECONDS: Final = 1.0
+"""The longest that a newly created inventory group delays its first command, while it
+waits to reach the newest format version.
+"""
+
+UPGRADE_POLL_SECONDS: Final = 0.01
+
+
+class InventoryHandlers:
+    """Handles the inventory's calls on one replica. Followers also serve its feeds.
+
+    :param operator_password: The configured password, or None to generate one.
+    :param first_password: Stores a generated password where the operator can find it.
+    :param leader_task: An additional task to run while this replica is the leader.
+    :param receivers: The names of the configured subscribers to the order feed.
+    :param shop: The shop's settings, for the currency and the idle timeout of sessions.
+    :param has_stripe: Whether Stripe's keys are configured.
+    :param pictures: This replica's copy of the pictures, if it keeps one.
+    :param search_index: The storage of the search index. Without it, searches fail.
+    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
+    """
+
+    def __init__(
+        self,
+        store: Store,
+        environment: Environment,
+        passwords: Passwords,
+        request_timeout: float,
+        logger: Logger,
+        on_fatal_error: Callable[[Failure], None],
+        *,
+        operator_password: str | None,
+        first_password: InitialPasswordStore,
+        leader_task: LeaderTask | None = None,
+        receivers: tuple[str, ...] = (),
+        shop: ShopConfig | None = None,
+        has_stripe: bool = False,
+        search_index: Index | None = None,
+        pictures: PictureReplica | None = None,
+    ) -> None:
+        shop = shop or ShopConfig()
+        self._clock = environment.clock
+        self._leader_task = leader_task
+        self._dispatcher = dispatcher = Dispatcher(
+            store,
+            environment,
+            request_timeout,
+            logger,
+            on_fatal_error,
+            idle_minutes=shop.idle_minutes,
+        )
+        self._operator = OperatorAccount(
+            store,
+            environment,
+            passwords,
+            request_timeout,
+            logger,
+            on_fatal_error,
+            password=operator_password,
+            password_store=first_password,
+        )
+        # Each of these registers its calls with the dispatcher.
+        CommonAccountHandlers(dispatcher, Logins(dispatcher, passwords, None, logger))
+        StaffHandlers(dispatcher)
+        AllocationHandlers(dispatcher)
+        DiscountHandlers(dispatcher)
+        PageHandlers(dispatcher)
+        UnmatchedPaymentHandlers(dispatcher)
+        from_file = settings_from_file(shop)
+        currency = ShopCurrency(shop, self._first_version)
+        PricingHandlers(dispatcher)
+        self._settings = SettingsHandlers(
+            dispatcher, from_file, currency, has_stripe=has_stripe
+        )
+        self._catalogue = CatalogueHandlers(dispatcher)
+        self._search = (
+            None if search_index is None else SearchHandlers(dispatcher, search_index)
+        )
+        self._subscribers = SubscriberHandlers(dispatcher, receivers)
+        self._offsets = OffsetHandlers(dispatcher, self._subscribers.register_new)
+        dispatcher.add_internal(
+            {
+                "get_origin": self._get_first_version,
+                "reset_operator_password": self._reset_operator_password,
+            }
+        )
+        self._pictures = pictures
+        if pictures is not None:
+            dispatcher.add_internal(pictures.handlers)
+        recorder = CurrencyRecorder(
+            currency, store, self._clock, request_timeout, logger
+        )
+        self._leader_tasks = LeaderTasks(
+            store,
+            environment,
+            request_timeout,
+            logger,
+            on_fatal_error,
+            before=(
+                self._operator.ensure_exists,
+                self._subscribers.sync_with_configuration,
+                self._await_upgrade,
+            ),
+            after=(recorder.record,),
+        )
+
+    # --- Called by the replica -------------------------------------------------------
+
+    def call(self, request: Request, caller: Caller) -> Deferred[object]:
+        """Handle one request. The Deferred fails with ``ApiError``."""
+        return self._dispatcher.dispatch(request, caller)
+
+    def on_elected(self) -> None:
+        """Start the leader's tasks, which also initialise a new inventory."""
+        self._subscribers.on_elected()
+        self._leader_tasks.on_elected()
+        if self._leader_task is not None:
+            self._leader_task.on_elected()
+        self._catalogue.on_elected()
+
+    def on_step_down(self) -> None:
+        """Stop the leader's tasks."""
+        self._leader_tasks.on_step_down()
+        if self._leader_task is not None:
+            self._leader_task.on_step_down()
+
+    def on_applied(self, index: int) -> None:
+        """After entries are applied, wake the feeds and the operator account set-up."""
+        self._catalogue.on_applied()
+        if self._search is not None:
+            self._search.indexer.on_applied()
+        self._settings.on_applied()
+        self._offsets.on_applied()
+        self._operator.on_applied()
+
+    def stop(self) -> None:
+        """Cancel all requests, subscriptions and tasks."""
+        self.on_step_down()
+        self._dispatcher.stop()
+        self._operator.stop()
+        self._catalogue.stop()
+        if self._search is not None:
+            self._search.indexer.stop()
+        self._settings.stop()
+        self._offsets.stop()
+        if self._pictures is not None:
+            self._pictures.stop()
+
+    async def _reset_operator_password(self, _: RequestContext) -> object:
+        return {"password": await self._operator.reset_password()}
+
+    # --- The version that created the shop -------------------------------------------
+
+    async def _await_upgrade(self) -> None:
+        """Let a new group reach the newest format version before its first command.
+
+        The version in force at the first command later distinguishes new shops from
+        upgraded ones. If all members run this release, the wait is at most one Raft
+        tick.
+        """
+        store, clock = self._dispatcher.store, self._clock
+        deadline = clock.seconds() + self._dispatcher.request_timeout
+        if await self._dispatcher.wait_until(
+            deadline, store.read(group_id), NOT_BOOTSTRAPPED.to_error
+        ):
+            return
+        deadline = clock.seconds() + UPGRADE_WAIT_SECONDS
+        while store.version < versions.NEWEST and clock.seconds() < deadline:
+            await pause(clock, UPGRADE_POLL_SECONDS)
+
+    async def _first_version(self, deadline: float) -> int:
+        # The value never changes, so a stale read is correct.
+        reading = self._dispatcher.store.read(first_version, stale=True)
+        return await self._dispatcher.wait_until(
+            deadline, reading, NOT_BOOTSTRAPPED.to_error
+        )
+
+    async def _get_first_version(self, context: RequestContext) -> object:
+        first = await self._first_version(context.deadline)
+        return {"version": first, "current": self._dispatcher.store.version}

@@ -1,0 +1,111 @@
+"""The configured limits on calls per minute, for each client address and account."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING
+
+from twisted.internet.defer import Deferred
+
+from cartnet.config.shop import ALL_CALLS
+from cartnet.replication.cluster.address import client_network, is_loopback
+from cartnet.shop.api.throttle import CALLERS_COUNTED_MAX, RateLimit
+from cartnet.shop.assembly.definitions import CALLS, INTERNAL
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Mapping
+
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.config.shop import PerMinute, ShopConfig
+    from cartnet.replication.replica.interfaces import Caller
+    from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.api.session_cache import SessionUserCache
+    from cartnet.shop.routing.rights import RightsChecker
+
+
+def unknown_calls(shop: ShopConfig) -> list[str]:
+    """Return the calls that have a configured rate limit but are not routed."""
+    known = CALLS.keys() - {*INTERNAL, "ping", "cancel", "status", "heartbeat"}
+    limited = dict(shop.address_limit + shop.account_limit)
+    return sorted(limited.keys() - known - {ALL_CALLS})
+
+
+class FollowUpCaller:
+    """Marks a caller's second and later calls within one file upload or download.
+
+    These calls do not count towards the rate limit named ``all``.
+    """
+
+    trusted = False
+
+    def __init__(self, caller: Caller) -> None:
+        self.address = caller.address
+
+
+class CallRateLimits:
+    """Enforces the per-minute call limits at a balancer or the web server."""
+
+    def __init__(
+        self,
+        shop: ShopConfig,
+        users: SessionUserCache,
+        rights: RightsChecker,
+        clock: IReactorTime,
+    ) -> None:
+        self._users = users
+        self._rights = rights
+        self._address_limits = _limits(shop.address_limit, clock)
+        self._account_limits = _limits(shop.account_limit, clock)
+
+    def wrap(self, handlers: Mapping[str, Handler]) -> dict[str, Handler]:
+        """Return ``handlers``, with a check added to those that have a limit."""
+        limited = self._address_limits.keys() | self._account_limits.keys()
+        return {
+            name: partial(self._admit_and_call, handler)
+            if limited & {name, ALL_CALLS}
+            else handler
+            for name, handler in handlers.items()
+        }
+
+    def _admit_and_call(
+        self, handler: Handler, context: RequestContext
+    ) -> Awaitable[object]:
+        request, address = context.request, context.caller.address
+        callers = []
+        if address and not is_loopback(address):
+            callers.append((self._address_limits, client_network(address)))
+        is_limited_account = (
+            self._account_limits
+            and not self._rights.is_inventory_session(request.session)
+        )
+        user = self._users.get(request.session) if is_limited_account else None
+        if user is not None:
+            callers.append((self._account_limits, user))
+        shared_limits = (
+            () if isinstance(context.caller, FollowUpCaller) else (ALL_CALLS,)
+        )
+        counted = [
+            (limits[call], key)
+            for limits, key in callers
+            for call in (request.call, *shared_limits)
+            if call in limits
+        ]
+        for limit, key in counted:
+            limit.check(key)
+        for limit, key in counted:
+            limit.count(key)
+        if is_limited_account and user is None:
+            # Do not wait for the lookup, or later requests on the connection could
+            # overtake this one.
+            Deferred.fromCoroutine(self._users.load(context))
+        return handler(context)
+
+
+def _limits(rates: PerMinute, clock: IReactorTime) -> dict[str, RateLimit]:
+    return {
+        call: RateLimit(
+            clock, count_max=count_max, seconds=60, keys_max=CALLERS_COUNTED_MAX
+        )
+        for call, count_max in rates
+    }

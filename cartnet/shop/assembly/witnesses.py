@@ -1,0 +1,118 @@
+"""Lets a group with empty databases ask the other groups whether it once had data.
+
+The directory and the inventory record the ids of the shards. Nobody records their own
+ids, but a shard can have no account without the directory, and no order without the
+inventory.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import gather, pause
+from cartnet.replication.cluster.topology import BALANCERS, INVENTORY
+from cartnet.replication.raft.quorum import majority
+from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.orders import events
+from cartnet.shop.orders.feed_offsets import shards_with_orders
+from cartnet.shop.sessions.users import GUEST_PREFIX
+from cartnet.shop.shards.rules import all_shards
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.cluster.topology import Group, Topology
+    from cartnet.replication.objects.tables import Tables
+
+WITNESS_WAIT_SECONDS: Final = 2.0
+"""The longest that a new group waits for another group's replicas to start."""
+
+WITNESS_REPLY_SECONDS: Final = 1.0
+WITNESS_POLL_SECONDS: Final = 0.05
+
+
+class KnownGroups(msgspec.Struct, frozen=True):
+    """The response to ``list_known_groups``.
+
+    :ivar groups: The other groups that have had data, as this replica's tables show.
+    """
+
+    replica: str
+    groups: list[str]
+
+
+def known_groups(group: Group, tables: Tables) -> list[str]:
+    """Return the other groups that have had data, according to a group's tables."""
+    if group.kind == "balancer":
+        return [row.name for row in all_shards(tables) if row.group_id is not None]
+    if group.kind == "inventory":
+        return shards_with_orders(tables)
+    if events.count(tables):
+        return [BALANCERS, INVENTORY]
+    return [BALANCERS] if shard_has_data(tables) else []
+
+
+def shard_has_data(tables: Tables) -> bool:
+    """Return whether a shard has any registered account or order event."""
+    # Two ranges of the primary key skip the guests without a scan.
+    after_guests = chr(ord(GUEST_PREFIX) + 1)
+    registered = tables.select(
+        AccountRow, "username < ? OR username >= ? LIMIT 1", GUEST_PREFIX, after_guests
+    )
+    return bool(registered) or events.count(tables) > 0
+
+
+async def find_witness(
+    group: Group, topology: Topology, clients: Mapping[str, Client], clock: IReactorTime
+) -> str | None:
+    """Return the name of a replica that knows that ``group`` has had data, or None.
+
+    A shard needs the answers of most balancers, without which it would get no users
+    anyway. Any other group may stay silent, because it may never have been started.
+
+    :raises ApiError: ``unavailable`` if too few balancers have answered a shard.
+    """
+    is_shard = group.kind == "shard"
+    silent = [BALANCERS, INVENTORY] if is_shard else [s.name for s in topology.shards]
+    deadline = clock.seconds() + WITNESS_WAIT_SECONDS
+    while True:
+        results = await gather(_ask(clients[name], group.name) for name in silent)
+        if witness := next((each for each, _ in results if each is not None), None):
+            return witness
+        silent = [
+            name
+            for name, (_, has_answered) in zip(silent, results, strict=True)
+            if not has_answered
+        ]
+        if not silent or clock.seconds() >= deadline:
+            break
+        await pause(clock, WITNESS_POLL_SECONDS)
+    if BALANCERS in silent:
+        raise ApiError(
+            "unavailable",
+            "most of the balancers must be running, to confirm that this shard is new",
+        )
+    return None
+
+
+async def _ask(client: Client, about: str) -> tuple[str | None, bool]:
+    """Return a member that knows the group ``about``, and whether most answered."""
+    outcomes = await client.call_members(
+        "list_known_groups", timeout=WITNESS_REPLY_SECONDS
+    )
+    answers = 0
+    for outcome in outcomes:
+        if isinstance(outcome, ApiError):
+            answers += outcome.code == "bad_request"  # It runs an older release.
+            continue
+        known = msgspec.json.decode(outcome, type=KnownGroups)
+        if about in known.groups:
+            return known.replica, True
+        answers += 1
+    return None, answers >= majority(len(outcomes))

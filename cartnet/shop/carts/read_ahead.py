@@ -1,0 +1,49 @@
+"""Preloads recent sessions into a shard's in-memory row cache when a replica starts.
+
+A cache miss costs a database transaction, and delays all later log entries.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base.limits import OBJECTS_CACHED_MAX
+from cartnet.shop.carts import rules as carts
+from cartnet.shop.machines import idempotency
+from cartnet.shop.sessions.tables import SessionRow
+
+if TYPE_CHECKING:
+    from cartnet.base.environment import Cursor
+    from cartnet.replication.objects.machine import ReadAhead
+    from cartnet.replication.objects.tables import Tables
+
+SESSIONS_READ_AHEAD_MAX: Final = 20_000
+"""The number of recent sessions that are preloaded, with their carts, at start-up."""
+
+ROWS_READ_AHEAD_MAX: Final = 512
+"""The approximate number of rows that are preloaded into the cache per Raft tick, while
+the database's writer thread is idle.
+"""
+
+
+def plan(cursor: Cursor) -> ReadAhead | None:
+    """Return a function that loads the newest sessions, or None if there are none."""
+    cursor.execute(
+        "SELECT session FROM sessions ORDER BY ends_at DESC LIMIT ?",
+        (SESSIONS_READ_AHEAD_MAX,),
+    )
+    sessions = [session for (session,) in reversed(cursor.fetchall())]
+    return partial(_load_batch, sessions) if sessions else None
+
+
+def _load_batch(sessions: list[str], tables: Tables) -> bool:
+    """Pop some sessions off the list, and load their carts and idempotency keys."""
+    rows = 0
+    while sessions and rows < ROWS_READ_AHEAD_MAX:
+        rows += 1
+        if (session := tables.get(SessionRow, sessions.pop())) is not None:
+            rows += 1 + len(carts.find(tables, session.username).lines)
+            rows += idempotency.read_ahead(tables, session.username)
+    # Leave half the cache for live traffic.
+    return bool(sessions) and tables.extra_size <= OBJECTS_CACHED_MAX // 2

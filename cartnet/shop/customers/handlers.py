@@ -1,0 +1,72 @@
+"""A shard's handlers for giving up the usernames that were taken while it was lost."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.shop.accounts.results import AccountDeleted, AccountList, UsernameList
+from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.customers import released_names
+from cartnet.shop.customers.commands import RaiseEpoch, ReleaseName
+from cartnet.shop.customers.tables import ReleasedNameRow
+from cartnet.shop.sessions.users import AccountIdentity
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
+
+NAMES_PER_PAGE_MAX: Final = 200
+"""The most usernames in one response. An empty page ends a list."""
+
+
+class ReleaseHandlers:
+    """Handles the calls of :mod:`cartnet.shop.customers.returns`."""
+
+    def __init__(self, dispatcher: Dispatcher) -> None:
+        self._dispatcher = dispatcher
+        dispatcher.add_internal(
+            {
+                "raise_epoch": self._raise_epoch,
+                "list_accounts": self._list_accounts,
+                "release_name": self._release,
+                "list_released_names": self._list_released,
+            }
+        )
+
+    async def _raise_epoch(self, context: RequestContext) -> object:
+        await self._dispatcher.propose(RaiseEpoch(context.args.epoch), context.deadline)
+        return {}
+
+    async def _list_accounts(self, context: RequestContext) -> AccountList:
+        page = "username > ? ORDER BY username LIMIT ?"
+        rows = await self._dispatcher.read_linearizable(
+            context,
+            lambda tables: tables.select(
+                AccountRow, page, context.args.after, NAMES_PER_PAGE_MAX
+            ),
+        )
+        return AccountList([AccountIdentity(r.username, r.created_at) for r in rows])
+
+    async def _release(self, context: RequestContext) -> object:
+        command = ReleaseName(context.args.user, context.args.created_at)
+        while True:
+            result = await self._dispatcher.propose(command, context.deadline)
+            assert isinstance(result, AccountDeleted)
+            if result.done:
+                return {}
+
+    async def _list_released(self, context: RequestContext) -> UsernameList:
+        """List the names that the shard gave up when it last returned."""
+
+        def query(tables: Tables) -> list[ReleasedNameRow]:
+            if not (epoch := released_names.epoch(tables)):
+                return []
+            page = "epoch = ? AND username > ? ORDER BY username LIMIT ?"
+            after = context.args.after
+            return tables.select(
+                ReleasedNameRow, page, epoch, after, NAMES_PER_PAGE_MAX
+            )
+
+        rows = await self._dispatcher.read_linearizable(context, query)
+        return UsernameList([row.username for row in rows])

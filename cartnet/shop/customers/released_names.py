@@ -1,0 +1,86 @@
+"""State machine rules by which a shard that was lost gives up the names taken from it.
+
+The username now belongs to an account on another shard, so the old account is erased.
+Its orders are the shop's business records, and may still have to be shipped. They pass
+to a guest, and stay reachable for staff and by their private links.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.base import versions
+from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.accounts.erasure import erase_user
+from cartnet.shop.accounts.results import AccountDeleted
+from cartnet.shop.carts import rules as carts
+from cartnet.shop.customers import guest_orders
+from cartnet.shop.customers.tables import EpochRow, ReleasedNameRow
+from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.sessions.users import GUEST_PREFIX
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.customers.commands import ReleaseName
+
+OUTDATED_ASSIGNMENT: Final = CommandRejected(
+    "unavailable", "The username may have moved to another shard. Please try again."
+)
+
+
+def epoch(tables: Tables) -> int:
+    """Return the epoch in which this shard last returned, or 0."""
+    row = tables.get(EpochRow, 1) if group.version(tables) >= versions.V8 else None
+    return 0 if row is None else row.epoch
+
+
+def raise_epoch(tables: Tables, new_epoch: int) -> None:
+    """Refuse to create accounts on the strength of an earlier epoch's assignments."""
+    if new_epoch > epoch(tables):
+        tables.put(EpochRow(1, new_epoch))
+
+
+def release(tables: Tables, command: ReleaseName) -> AccountDeleted:
+    """Apply one step of a release. The caller repeats it until ``done`` is set."""
+    username = command.username
+    account = accounts.find(tables, username)
+    if account is not None and account.created_at == command.created_at:
+        guest = guest_name(username, epoch(tables))
+        if not hand_over(tables, username, guest):
+            return AccountDeleted(done=False)
+        tables.put(ReleasedNameRow(guest, username, epoch(tables)))
+    return AccountDeleted(done=True)
+
+
+def guest_name(username: str, return_epoch: int) -> str:
+    """Name the guest who gets an account's orders, so that staff can recognise them."""
+    return f"{GUEST_PREFIX}{username}~{return_epoch}"
+
+
+def hand_over(tables: Tables, username: str, guest: str) -> bool:
+    """Pass one batch of an account's orders to a guest, and at last erase the account.
+
+    :return: Whether the account is gone.
+    """
+    oldest = "username = ? ORDER BY log_index LIMIT ?"
+    orders = tables.select(OrderRow, oldest, username, guest_orders.ORDERS_MAX + 1)
+    for order in orders[: guest_orders.ORDERS_MAX]:
+        guest_orders.transfer(tables, order, guest)
+    if len(orders) > guest_orders.ORDERS_MAX:
+        return False
+    # A pending order is the newest, so it has moved in this batch. It needs its cart.
+    cart = carts.find(tables, username)
+    if cart.pending is not None:
+        tables.put(replace(cart, username=guest, version=carts.ABANDONED_VERSION))
+    erase_user(tables, username)
+    return True
+
+
+def forget(tables: Tables, guest: str) -> None:
+    """Erase the former username of a guest whose data has been deleted."""
+    if epoch(tables) and (row := tables.get(ReleasedNameRow, guest)):
+        tables.remove(row)

@@ -1,0 +1,52 @@
+"""Makes a shard that was lost give up the usernames that were taken meanwhile.
+
+This runs on the directory's leader while the shard is joining. In that state the shard
+serves no customer, and no further name can be taken from it. The directory stores only
+hashes of most names, so the shard's accounts are compared with it one page at a time.
+Every step is idempotent, so the next leader simply starts again.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from cartnet.shop.accounts import directory
+from cartnet.shop.accounts.results import AccountList
+from cartnet.shop.api.errors import read_timed_out
+from cartnet.shop.sessions.users import AccountIdentity
+
+if TYPE_CHECKING:
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.api.dispatcher import Dispatcher
+
+
+async def release_taken_names(
+    dispatcher: Dispatcher, shard: Client, epoch: int
+) -> None:
+    """Erase each account of a shard whose username is now assigned to another shard.
+
+    :raises ApiError: The shard or the directory did not respond.
+    """
+    name, after = shard.group.name, ""
+    # This comes first, so that a delayed sign-up cannot add an account behind the scan.
+    await shard.call("raise_epoch", {"epoch": epoch}, resend=True)
+    while True:
+        response = await shard.call("list_accounts", {"after": after}, resend=True)
+        page = msgspec.json.decode(response, type=AccountList).accounts
+        if not page:
+            return
+        reading = dispatcher.store.read(partial(_select_taken, name, page))
+        deadline = dispatcher.environment.clock.seconds() + dispatcher.request_timeout
+        for account in await dispatcher.wait_until(deadline, reading, read_timed_out):
+            await shard.call("release_name", msgspec.to_builtins(account), resend=True)
+        after = page[-1].user
+
+
+def _select_taken(
+    shard: str, accounts: list[AccountIdentity], tables: Tables
+) -> list[AccountIdentity]:
+    return [e for e in accounts if directory.is_elsewhere(tables, e.user, shard)]

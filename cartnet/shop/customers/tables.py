@@ -1,0 +1,28 @@
+"""Tables about the usernames that a shard has given up."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.replication.objects.layout import stored
+
+
+@stored("epoch", "id")
+class EpochRow(msgspec.Struct, frozen=True, gc=False):
+    """A shard's copy of its epoch in the shard map, as of its last return."""
+
+    id: int
+    epoch: int
+
+
+@stored("released_names", "guest")
+class ReleasedNameRow(msgspec.Struct, frozen=True, gc=False):
+    """A username that was taken while this shard was lost, and that it gave up.
+
+    :ivar guest: The name of the guest to whom the account's orders have passed.
+    :ivar epoch: The epoch in which the shard returned.
+    """
+
+    guest: str
+    username: str
+    epoch: int

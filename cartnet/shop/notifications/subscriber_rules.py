@@ -1,0 +1,47 @@
+"""State machine rules for the progress of the order feed's subscribers."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.shop.machines.results import NoResult
+from cartnet.shop.notifications import rules as undelivered
+from cartnet.shop.notifications.tables import SubscriberRow
+from cartnet.shop.orders.feed_offsets import last_offset
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.notifications.commands import PruneSubscribers, UpdateSubscriber
+
+
+def update_subscriber(tables: Tables, command: UpdateSubscriber) -> NoResult:
+    """Record a subscriber's progress. A new one starts at the end of the feed."""
+    known = tables.get(SubscriberRow, command.name)
+    if known is None:
+        tables.put(SubscriberRow(command.name, last_offset(tables)))
+    else:
+        tables.put(
+            SubscriberRow(
+                command.name,
+                max(command.place, known.place),
+                command.failing_since,
+                command.why,
+                command.stopped,
+            )
+        )
+    return NoResult()
+
+
+def prune_subscribers(tables: Tables, command: PruneSubscribers) -> NoResult:
+    """Delete the unlisted subscribers and their undelivered mails."""
+    for each in all_subscribers(tables):
+        if each.name not in command.names:
+            tables.remove(each)
+            for mail in undelivered.of_subscriber(tables, each.name):
+                tables.remove(mail)
+    return NoResult()
+
+
+def all_subscribers(tables: Tables) -> list[SubscriberRow]:
+    """Return all subscribers, sorted by name."""
+    return tables.select(SubscriberRow, "TRUE ORDER BY name")

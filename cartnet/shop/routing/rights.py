@@ -1,0 +1,106 @@
+"""Looks up a caller's identity and staff rights, for a balancer or the web server."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.sessions.users import FORBIDDEN, RIGHTS, AccountIdentity, Right
+
+if TYPE_CHECKING:
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.shards.clients import ShardClients
+
+
+class CallerRights(msgspec.Struct):
+    """A caller's username and staff rights.
+
+    :ivar rights: defaults to all rights. A server on release 0.1.0 omits the field, and
+        its only staff member is the operator, who has all rights.
+    """
+
+    user: str
+    rights: tuple[str, ...] = RIGHTS
+
+
+_RIGHTS_DECODER = msgspec.json.Decoder(CallerRights)
+_IDENTITY_DECODER = msgspec.json.Decoder(AccountIdentity)
+
+
+class RightsChecker:
+    """Checks that callers have the staff rights that their calls need.
+
+    :param inventory: the group that stores the operator's sessions, API tokens and the
+        rights of staff accounts.
+    :param shards: the groups that store customers' sessions, by name.
+    """
+
+    def __init__(self, inventory: Client, shards: ShardClients) -> None:
+        self._inventory = inventory
+        self._shards = shards
+
+    def is_inventory_session(self, session: str | None) -> bool:
+        """Return whether a session is the operator's or is an API token."""
+        return (
+            session is not None
+            and session.partition(".")[0] == self._inventory.group.name
+        )
+
+    async def find(self, session: str | None, deadline: float) -> CallerRights:
+        """Return the user and the rights of a session.
+
+        :raises ApiError: ``unauthenticated`` if the session is invalid, or
+            ``unavailable`` or ``timeout`` if a group does not respond.
+        """
+        if session is None:
+            raise ApiError("unauthenticated", "log in first: this call needs a session")
+        if self.is_inventory_session(session):
+            response = await self._inventory.call(
+                "whoami", session=session, resend=True, deadline=deadline
+            )
+            return _RIGHTS_DECODER.decode(response)
+        shard = await self._shards.find_issuer(session, deadline)
+        try:
+            response = await shard.call(
+                "get_account", {}, session=session, resend=True, deadline=deadline
+            )
+            account = _IDENTITY_DECODER.decode(response)
+            return CallerRights(account.user, await self.rights_of(account, deadline))
+        except ApiError as refused:
+            if refused.code != "bad_request":
+                raise
+            # An older release rejects the call. It has no staff accounts.
+            return CallerRights("", ())
+
+    async def rights_of(
+        self, account: AccountIdentity, deadline: float
+    ) -> tuple[str, ...]:
+        """Return the staff rights of a customer's account."""
+        response = await self._inventory.call(
+            "find_staff",
+            {"user": account.user, "created_at": account.created_at},
+            resend=True,
+            deadline=deadline,
+        )
+        return _RIGHTS_DECODER.decode(response).rights
+
+    async def confirm(self, session: str | None, right: Right, deadline: float) -> str:
+        """Check a right as :meth:`require` does, and return the caller's username."""
+        return (await self.require(session, right, deadline)).user
+
+    async def require(
+        self, session: str | None, right: Right, deadline: float
+    ) -> CallerRights:
+        """Check that the caller has a right, and return the caller.
+
+        :raises ApiError: as :meth:`find` does, or ``forbidden`` if the caller lacks the
+            right.
+        """
+        staff = await self.find(session, deadline)
+        if not staff.rights:
+            raise ApiError("forbidden", "only staff may make this call")
+        if right not in staff.rights:
+            FORBIDDEN.raise_()
+        return staff

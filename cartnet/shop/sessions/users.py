@@ -1,0 +1,41 @@
+"""The kinds of user to which a session can belong, and the rights of staff."""
+
+from __future__ import annotations
+
+from typing import Final, Literal, get_args
+
+import msgspec
+
+from cartnet.replication.objects.commands import CommandRejected
+
+OPERATOR: Final = "operator"
+"""The reserved username of the shop's administrator, whose account lives in the
+inventory group.
+"""
+
+GUEST_PREFIX: Final = "~"
+"""The prefix of every guest's username, which no registered account may use.
+
+The bare prefix also replaces the username in the orders of a deleted account.
+"""
+
+Right = Literal["orders", "catalogue", "customers", "payments", "cluster", "settings"]
+
+RIGHTS: Final[tuple[Right, ...]] = get_args(Right)
+
+
+def is_guest(username: str) -> bool:
+    """Return whether a username belongs to a customer without an account."""
+    return username.startswith(GUEST_PREFIX)
+
+
+FORBIDDEN: Final = CommandRejected(
+    "forbidden", "You do not have permission to do that."
+)
+
+
+class AccountIdentity(msgspec.Struct):
+    """A username and creation time, which tell an account from a later namesake."""
+
+    user: str
+    created_at: int

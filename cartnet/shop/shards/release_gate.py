@@ -1,0 +1,250 @@
+"""Shuts out older processes before the shop first uses a feature of a format version.
+
+A group's upgrade does not wait for the processes that only call it, such as consoles.
+An older process would ignore the saved settings, or misread refunds. So the first call
+that needs a version waits until no older process is left, and then makes every group
+refuse them for good. To protect another call, add it to :data:`GATED`.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import gather, pause
+from cartnet.replication.objects.store import Versions
+from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.assembly.definitions import CALLS
+from cartnet.shop.catalogue.commands import needs_version_7
+from cartnet.shop.machines.results import NEEDS_VERSION
+from cartnet.shop.shards.clients import ShardClients
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping
+
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.cluster.topology import Topology
+    from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.routing.rights import RightsChecker
+    from cartnet.shop.shards.follower import ShardMap
+
+GATE_SECONDS_MAX: Final = 2.0
+"""The longest that the first use of a new feature waits for an upgrade to finish."""
+
+POLL_SECONDS: Final = 0.25
+
+MEMBER_SECONDS_MAX: Final = 1.0
+"""The longest wait for a replica's list of the older processes connected to it.
+
+The wait is also limited to a third of the request's remaining time, so that a silent
+replica leaves enough time for the write.
+"""
+
+_decode_versions = msgspec.json.Decoder(Versions).decode
+
+
+def _item_version(*changes: Any) -> int:
+    return versions.V7 if any(map(needs_version_7, changes)) else 0
+
+
+GATED: Final[Mapping[str, Callable[[Any], int]]] = {
+    "change_settings": lambda _: versions.V7,
+    "put_discount": lambda _: versions.V7,
+    "put_page": lambda _: versions.V7,
+    "refund_order": lambda _: versions.V7,
+    "extend_payment": lambda _: versions.V7,
+    "confirm_refund": lambda args: 0 if args.refund is None else versions.V7,
+    "put_item": _item_version,
+    "change_item": _item_version,
+    "stage_items": lambda args: _item_version(*args.items),
+    "import_items": lambda _: 0,
+    "begin_import": lambda _: versions.V7,
+}
+"""The staff calls that may shut out older processes. Each has a function that returns
+the format version that its arguments need, or 0.
+
+A call also needs a version if its group says so with the error detail
+``NEEDS_VERSION``, for example because the catalogue would become large.
+"""
+
+
+class ReleaseGate:
+    """Makes sure that only processes which support a format version can use the shop.
+
+    :param groups: A client for each group, by name.
+    :param shard_map: None if the configured shards are fixed, as on PostgreSQL.
+    """
+
+    def __init__(
+        self,
+        topology: Topology,
+        groups: Mapping[str, Client],
+        clock: IReactorTime,
+        shard_map: ShardMap | None = None,
+    ) -> None:
+        self._balancers = groups[topology.balancers.name]
+        self._shards = ShardClients(topology, groups, shard_map)
+        self._inventory = groups[topology.inventory.name]
+        self._clients = groups
+        self._clock = clock
+        self._minimum = 0  # The highest version that is known to be required.
+
+    @property
+    def _groups(self) -> list[Client]:
+        shards = [self._clients[name] for name in self._shards if name in self._clients]
+        # The inventory comes last, so its minimum version vouches for all groups.
+        return [self._balancers, *shards, self._inventory]
+
+    def wrap(
+        self, handlers: Mapping[str, Handler], rights: RightsChecker
+    ) -> dict[str, Handler]:
+        """Return the handlers, with the gate in front of those in :data:`GATED`."""
+        return {
+            name: partial(self._call, handler, rights) if name in GATED else handler
+            for name, handler in handlers.items()
+        }
+
+    async def _call(
+        self, handler: Handler, rights: RightsChecker, context: RequestContext
+    ) -> object:
+        request = context.request
+        version = GATED[request.call](context.args)
+        if version > self._minimum:
+            right = CALLS[request.call].right
+            assert right is not None, "only staff can shut processes out"
+            await rights.require(request.session, right, context.deadline)
+            await self.require(version, context.deadline)
+        try:
+            return await handler(context)
+        except ApiError as error:
+            version = error.details.get(NEEDS_VERSION, 0)
+            # A group of a later release may need a version that this process lacks.
+            if version not in versions.RELEASES:
+                raise
+        # The group has checked the caller's right, and has changed nothing.
+        self._minimum = 0
+        await self.require(version, context.deadline)
+        return await handler(context)
+
+    async def require(
+        self, version: int, deadline: float, *, wait: bool = True
+    ) -> None:
+        """Shut out the processes below a format version, unless that has been done.
+
+        The search for older processes only avoids cutting off one that is in use. It
+        may miss a process that connects later, or only to a replica that does not
+        respond. Each replica disconnects such a process when it applies the change.
+
+        :param wait: Whether to give an upgrade a moment to finish.
+        :raises ApiError: ``unavailable`` if a group or an older process is in the way.
+        """
+        if version <= self._minimum:
+            return
+        reports = await self._ask_members(self._inventory, deadline)
+        if _highest_minimum(reports) < version:
+            await self._await_upgrade(version, reports, deadline, wait)
+            for group in self._groups:
+                await _require_version(group, version, deadline)
+        self._minimum = max(self._minimum, version)
+
+    async def extend_to(self, shard: Client, deadline: float) -> None:
+        """Make a joining shard refuse the processes that the other groups refuse.
+
+        Call :meth:`require` first.
+        """
+        reports = await self._ask_members(self._inventory, deadline)
+        minimum = max(self._minimum, _highest_minimum(reports))
+        await _require_version(shard, minimum, deadline)
+
+    async def _await_upgrade(
+        self,
+        version: int,
+        inventory_reports: list[Versions],
+        deadline: float,
+        wait: bool,
+    ) -> None:
+        give_up_at = min(deadline, self._clock.seconds() + GATE_SECONDS_MAX)
+        reports = await self._ask_groups(self._groups[:-1], deadline)
+        reports[self._inventory.group.name] = inventory_reports
+        while blocker := _find_blocker(version, reports):
+            if not wait or self._clock.seconds() + POLL_SECONDS >= give_up_at:
+                release = versions.RELEASES[version]
+                raise still_upgrading(
+                    "the shop",
+                    f"this needs cartnet {release} everywhere, but {blocker}",
+                )
+            await pause(self._clock, POLL_SECONDS)
+            reports = await self._ask_groups(self._groups, deadline)
+
+    async def _ask_groups(
+        self, groups: list[Client], deadline: float
+    ) -> dict[str, list[Versions]]:
+        """Ask several groups at once, and return their members' reports by group."""
+        reports = await gather(self._ask_members(each, deadline) for each in groups)
+        return dict(zip((each.group.name for each in groups), reports, strict=True))
+
+    async def _ask_members(self, group: Client, deadline: float) -> list[Versions]:
+        """Return the reports of those members of a group that run 0.6.0 or later.
+
+        :raises ApiError: ``unavailable`` if no member of any release responds.
+        """
+        remaining = max(0.0, deadline - self._clock.seconds())
+        timeout = min(MEMBER_SECONDS_MAX, remaining / 3)
+        outcomes = await group.call_members("get_versions", timeout=timeout)
+        # An older release does not know the call.
+        if all(isinstance(e, ApiError) and e.code != "bad_request" for e in outcomes):
+            raise ApiError(
+                "unavailable", f"group {group.group.name} is not responding: try again"
+            )
+        return [
+            _decode_versions(each) for each in outcomes if isinstance(each, msgspec.Raw)
+        ]
+
+
+def _highest_minimum(reports: list[Versions]) -> int:
+    return max((report.minimum for report in reports), default=0)
+
+
+def _find_blocker(
+    version: int, reports_by_group: Mapping[str, list[Versions]]
+) -> str | None:
+    """Describe the groups that are not upgraded, or else the older processes."""
+    behind: list[str] = []
+    names_by_host: dict[str, set[str]] = {}
+    for name, reports in reports_by_group.items():
+        if all(report.version < version for report in reports):
+            behind.append(f"group {name}")
+        for client in [each for report in reports for each in report.older_clients]:
+            if client.speaks < version:
+                names_by_host.setdefault(client.host, set()).add(client.name)
+    if behind:
+        return (
+            f"the upgrade of {', '.join(behind)} has not finished "
+            "(`cartnet ctl list` shows why)"
+        )
+    hosts = [
+        f"{host} ({', '.join(sorted(names))})"
+        for host, names in sorted(names_by_host.items())
+    ]
+    return f"an older release still runs on {', '.join(hosts)}" if hosts else None
+
+
+async def _require_version(group: Client, version: int, deadline: float) -> None:
+    """Make one group refuse the processes below a format version."""
+    try:
+        await group.call(
+            "require_version", {"version": version}, resend=True, deadline=deadline
+        )
+    except ApiError as error:
+        if error.code != "timeout":
+            raise
+        # The caller's own write has certainly not happened.
+        raise ApiError(
+            "unavailable", f"group {group.group.name} is not responding: try again"
+        ) from error
