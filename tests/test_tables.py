@@ -133,11 +133,11 @@ def compare(page: str, head: str, *tables: Iterable[list[str]]) -> None:
 def test_calls() -> None:
     """``protocol.md`` lists every public call as it is defined."""
     sections = (
-        definitions.SHOPPING,
-        definitions.ACCOUNTS,
-        definitions.CATALOGUE,
-        definitions.ORDERS,
-        definitions.SETTINGS,
+        definitions.PUBLIC_CALLS["shopping"],
+        definitions.PUBLIC_CALLS["accounts"],
+        definitions.PUBLIC_CALLS["catalogue"],
+        definitions.PUBLIC_CALLS["orders"],
+        definitions.PUBLIC_CALLS["settings"],
         CONSOLE_CALLS,
     )
     head = "| call | args | ok | description | access | specific errors |"

@@ -2,19 +2,25 @@
 
 A release supports every version from :data:`FIRST` to :data:`NEWEST`. A Raft group
 moves to a newer version through a log entry, once all its members support that version.
+
+Declarations, such as a command's ``since``, name a version. Code that behaves
+differently during an upgrade asks whether a :class:`Capability` is available.
 """
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, NamedTuple
 
 FIRST: Final = 2
 """The format version of release 0.1.0, which sends no version number to its peers."""
 
-V4_FULFILMENT: Final = 4
+V3: Final = 3
+"""Adds the cart's version to a checkout, and changes of single fields of an item."""
+
+V4: Final = 4
 """Adds order fulfilment: orders can be paid, packed and cancelled."""
 
-V5_ITEM_DETAILS: Final = 5
+V5: Final = 5
 """Adds item descriptions, pictures and variants, atomic catalogue imports, account
 addresses, and staff accounts.
 """
@@ -25,8 +31,8 @@ V6_BATCHED_LOG: Final = 6
 V6_MEMBERSHIP: Final = 6
 """Adds membership changes: the log records the group's members."""
 
-V6_IDLE_SESSIONS: Final = 6
-"""Adds the idle timeout for sessions."""
+V6: Final = 6
+"""Adds the columns, tables and commands of release 0.5.0."""
 
 V7: Final = 7
 """Adds the columns, tables and commands of release 0.6.0."""
@@ -41,3 +47,97 @@ NEWEST: Final = V8
 """The newest format version that this release supports. Every database file that a
 replica opens is marked with this version.
 """
+
+
+class Capability(NamedTuple):
+    """Something that the shop can do from the format version ``since`` on."""
+
+    since: int
+
+    def is_available(self, version: int) -> bool:
+        """Return whether a group or process at a format version has the capability."""
+        return version >= self.since
+
+
+FULFILMENT: Final = Capability(V4)
+"""Orders can be paid, packed and cancelled, and have a feed."""
+
+ITEM_DETAILS: Final = Capability(V5)
+"""Items have descriptions, pictures and variants, and imports are atomic."""
+
+ACCOUNT_DETAILS: Final = Capability(V5)
+"""Accounts have e-mail addresses, Unicode names and renewable password hashes."""
+
+IDLE_SESSIONS: Final = Capability(V6)
+"""Sessions can have an idle timeout."""
+
+RELEASE_GATE: Final = Capability(V7)
+"""A group can shut out the processes of older releases."""
+
+SHARD_MAP: Final = Capability(V7)
+"""The directory lists the shards, and the inventory knows their names."""
+
+SAVED_SETTINGS: Final = Capability(V7)
+"""The inventory stores the settings, and staff can have the right to change them."""
+
+CHECKOUT_CHOICES: Final = Capability(V7)
+"""A checkout has an address, a discount code, and methods of shipping and payment."""
+
+PRIVATE_LINKS: Final = Capability(V7)
+"""An order has a private link, and records its currency and seller."""
+
+CARD_PAYMENTS: Final = Capability(V7)
+"""Orders can be paid through Stripe, and unmatched payments are recorded."""
+
+PARTIAL_REFUNDS: Final = Capability(V7)
+"""A part of an order can be refunded and restocked."""
+
+LARGE_CATALOGUES: Final = Capability(V7)
+"""Catalogues can be large, and are imported by jobs."""
+
+SALES_FIELDS: Final = Capability(V7)
+"""Items have sale prices, weights, tax classes, options and several pictures."""
+
+GUEST_ORDERS_MOVE: Final = Capability(V7)
+"""A guest's orders can move to a new account."""
+
+REVOKED_RESETS: Final = Capability(V7)
+"""Changes to an account revoke its password reset links."""
+
+TRACKED_DELIVERIES: Final = Capability(V7)
+"""Subscribers register before the first order, and get events in batches. Mails
+that were not delivered are stored.
+"""
+
+CURRENCIES: Final = Capability(V7)
+"""Groups record their currency, which has the decimals of ISO 4217."""
+
+RELEASED_NAMES: Final = Capability(V8)
+"""The usernames of a lost shard can be registered again."""
+
+TEST_PAYMENTS: Final = Capability(V8)
+"""A payment records whether it was made in Stripe's test mode."""
+
+REFUND_FAILURES: Final = Capability(V8)
+"""A refund records why Stripe refused it, and whether the payment is disputed."""
+
+REFUND_CANCELS: Final = Capability(V8)
+"""A full refund in Stripe's dashboard cancels the order."""
+
+ANONYMISED_COUNTRY: Final = Capability(V8)
+"""An anonymised order keeps its country and region."""
+
+UNPAID_LIMIT: Final = Capability(V8)
+"""The state machine enforces the limit on unpaid units."""
+
+SHIPPING_TAXED_LIKE_ITEMS: Final = Capability(V8)
+"""Shipping is taxed also where only the items have rates."""
+
+PICKUP_WITH_ADDRESS: Final = Capability(V8)
+"""A shop that only offers pickup accepts an address."""
+
+REGION_LABELS: Final = Capability(V8)
+"""Address labels print the name or postal code of a region."""
+
+STANDARD_TIME_ZONES: Final = Capability(V8)
+"""A saved time zone is read under its standard name."""

@@ -16,7 +16,13 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.postgres import backlog, restores
 from cartnet.postgres.dialect import GroupCursor
-from cartnet.postgres.locks import lock, lock_for_checkout, lock_for_restock, prefetch
+from cartnet.postgres.locks import (
+    changes_order,
+    lock,
+    lock_for_checkout,
+    lock_for_restock,
+    prefetch,
+)
 from cartnet.postgres.objects import NEXT_EVENT_NUMBER, TransactionObjects
 from cartnet.replication.objects.commands import (
     CommandRejected,
@@ -27,7 +33,6 @@ from cartnet.replication.objects.commands import (
 from cartnet.replication.objects.group import GroupRow, group_id
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.assembly.machines import machine_for
-from cartnet.shop.assembly.shard_machine import BackgroundCommand, OrderCommand
 from cartnet.shop.checkout import allocation, messages
 from cartnet.shop.checkout.commands import BeginCheckout, Decision, FinishRestock
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
@@ -43,9 +48,6 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster import topology
     from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.machine import CommandResult, Machine
-
-OrderChange = BeginCheckout | OrderCommand | BackgroundCommand
-"""The commands that can create an order event, or change stock from a shard."""
 
 # Without the backlog, an event gets its feed offset at once. This locks the counter's
 # row until the commit, so feed offsets commit in order.
@@ -165,7 +167,7 @@ class CommandRunner:
         An event in the backlog is numbered with the sum of that counter and its log
         index. Both are read after its order is locked, so an order's numbers ascend.
         """
-        if not isinstance(command, OrderChange):
+        if not changes_order(command):
             return list
         return cursor.queue(
             f'SELECT revision FROM counters, "{self._inventory.name}".machine'

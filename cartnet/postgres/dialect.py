@@ -8,7 +8,7 @@ from itertools import count
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.postgres.backlog_queries import QUERIES
-from cartnet.shop.assembly.tables import TABLES
+from cartnet.shop.assembly.machines import TABLES
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable

@@ -12,12 +12,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final, assert_never
 
 from cartnet.postgres import backlog
-from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
-from cartnet.shop.assembly.shard_machine import (
-    BackgroundCommand,
-    CartCommand,
-    OrderCommand,
-)
+from cartnet.replication.objects.commands import Command, InitGroup, RecordClockSkew
+from cartnet.shop.carts.machine import CartCommand
 from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.tables import CatalogueRow, ImportedItemRow, ItemRow
@@ -49,15 +45,10 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
     from cartnet.postgres.objects import TransactionObjects
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.assembly.registry import (
-        DirectoryCommand,
-        InventoryCommand,
-        ShardCommand,
-    )
     from cartnet.shop.checkout.commands import Restock
     from cartnet.shop.checkout.results import CheckoutBegun
 
-    AnyCommand = DirectoryCommand | ShardCommand | InventoryCommand
+_ON_CART: Final = CartCommand | BeginCheckout
 
 _TERMS: Final = int.from_bytes(b"cartnetT")
 """The id of the advisory lock on the terms of sale: the settings and discount codes.
@@ -91,14 +82,15 @@ WHERE s.session = ? ORDER BY l.added_index
 _BY_ORDER = "username = (SELECT username FROM orders WHERE log_index = ?)"
 
 
-def lock(tables: TransactionObjects, command: AnyCommand) -> None:
+def lock(tables: TransactionObjects, command: Command) -> None:
     """Lock the rows that a command declares, so that conflicting commands wait."""
     if isinstance(command, InitGroup | RecordClockSkew):
         return  # The command runner locks the group's row before it reads it.
-    assert command.locks is not None, (
+    locks: tuple[Lock, ...] | None = getattr(command, "locks", None)
+    assert locks is not None, (
         "a command that declares no locks can only run as part of another command"
     )
-    for rows in command.locks:
+    for rows in locks:
         _lock_rows(tables, rows, command)
 
 
@@ -229,23 +221,29 @@ def _lock_and_cache_items(tables: Tables, condition: str, items: list[str]) -> N
         tables.cache(ItemRow(*row))
 
 
-def prefetch(tables: TransactionObjects, command: AnyCommand) -> None:
+def changes_order(command: Command) -> bool:
+    """Return whether a command can create an order event, or move an order's stock."""
+    locks = getattr(command, "locks", None) or ()
+    return Lock.ORDER in locks or isinstance(command, BeginCheckout)
+
+
+def prefetch(tables: TransactionObjects, command: Command) -> None:
     """Read the rows that a command needs in one round trip. Call this after locking."""
     fetches: list[Callable[[], object]] = []
-    if isinstance(command, OrderCommand | BackgroundCommand | BeginCheckout):
+    if changes_order(command):
         # An order without a currency of its own is shown in the recorded one.
         fetches.append(tables.queue_get(CurrencyRow, 1))
-    if isinstance(command, OrderCommand | BackgroundCommand):
-        fetches += _queue_order(tables, command.order)
+        if order := getattr(command, "order", None):
+            fetches += _queue_order(tables, order)
     _prefetch_session(tables, command)
     for fetch in fetches:
         fetch()
 
 
-def _prefetch_session(tables: TransactionObjects, command: AnyCommand) -> None:
+def _prefetch_session(tables: TransactionObjects, command: Command) -> None:
     if not isinstance(command, KeyedCommand) or command.session is None:
         return
-    needs_cart = isinstance(command, CartCommand)
+    needs_cart = isinstance(command, _ON_CART)
     tables.cursor.execute(
         _SELECT_SESSION_AND_CART if needs_cart else _SELECT_SESSION,
         (command.key, command.session),

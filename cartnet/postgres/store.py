@@ -17,9 +17,10 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import DATABASE_RETRY_SECONDS
 from cartnet.base.timeouts import with_timeout
 from cartnet.postgres import backlog, older_releases
-from cartnet.postgres.command_runner import CommandRunner, OrderChange
+from cartnet.postgres.command_runner import CommandRunner
 from cartnet.postgres.connection import DatabaseConnection, DatabaseLost
 from cartnet.postgres.heartbeat import commit_heartbeat
+from cartnet.postgres.locks import changes_order
 from cartnet.postgres.restores import UncheckedServer
 from cartnet.postgres.transaction import (
     BEGIN_CLEANUP,
@@ -162,7 +163,7 @@ class DatabaseStore:
             partial(self._transact, command), idempotent=idempotent, writes=True
         )
         self._on_change(self.group)
-        if isinstance(command, OrderChange):
+        if changes_order(command):
             if self._runner.uses_backlog and not isinstance(result, CommandRejected):
                 await self._await_drain()
             self._on_change(self._topology.inventory)  # The stock or the feed changed.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, cast
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, cast
 
 from twisted.internet.defer import Deferred, DeferredLock
 from twisted.python.failure import Failure
@@ -11,10 +11,12 @@ from twisted.python.failure import Failure
 from cartnet.base.errors import ApiError, Code
 from cartnet.base.timeouts import observe, with_timeout
 from cartnet.replication.replica.interfaces import WatchResult
+from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
 from cartnet.shop.api.audit import Audit
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
+from cartnet.web import definitions as calls
 from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.monitoring.report import ShardsReport
 
@@ -24,20 +26,25 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.replication.replica.interfaces import Caller, Sink, Subscription
     from cartnet.replication.rpc.requests import Request
+    from cartnet.shop.api.call import Call
+    from cartnet.shop.api.request_context import Handler
     from cartnet.shop.assembly.router import Router
+    from cartnet.shop.shards.calls import AddShardArgs
     from cartnet.supervisor.cluster import Cluster
     from cartnet.web.cluster_rights import ClusterAuthorizer
     from cartnet.web.monitoring.report import EventKind
+
+A = TypeVar("A", bound=Arguments)
 
 CallListener: TypeAlias = Callable[[str, float, Code | None], None]
 """A callback that receives each finished call's name, duration in seconds and error
 code (None on success).
 """
 
-_AUDITED: Final = frozenset(
+_ADMIN_CALLS: Final = frozenset(
     {"control_replica", "transfer", "create_shard", "control_shard"}
+    | {"get_shards", "get_log", "get_history"}
 )
-_ADMIN_CALLS: Final = _AUDITED | {"get_shards", "get_log", "get_history"}
 """The calls that administer replicas rather than the shop."""
 
 _REPLICA_ONLY_CALLS: Final = frozenset({"status", "heartbeat"})
@@ -101,20 +108,21 @@ class ConsoleDispatcher:
         self._audit = Audit(self._users, environment.clock, logger)
         self._logout_listeners: list[Callable[[str], None]] = []
         self._call_listeners: list[CallListener] = []
-        methods: dict[str, Callable[[RequestContext], Awaitable[object]]] = {
-            "watch_cart": carts.watch,
-            "watch_cluster": self._watch_cluster,
-            "get_cluster": self._get_cluster,
-            "control_replica": self._control_replica,
-            "transfer": self._transfer,
-            "get_shards": self._get_shards,
-            "create_shard": self._create_shard,
-            "control_shard": self._control_shard,
-            "get_log": self._get_log,
-            "get_history": self._get_history,
-        }
-        self._methods = self._audit.wrap(methods, _AUDITED)
+        self._methods: dict[str, Handler] = {}
+        self._serve(calls.WATCH_CART, carts.watch)
+        self._serve(calls.WATCH_CLUSTER, self._watch_cluster)
+        self._serve(calls.GET_CLUSTER, self._get_cluster)
+        self._serve(calls.CONTROL_REPLICA, self._control_replica)
+        self._serve(calls.TRANSFER, self._transfer)
+        self._serve(calls.GET_SHARDS, self._get_shards)
+        self._serve(calls.CREATE_SHARD, self._create_shard)
+        self._serve(calls.CONTROL_SHARD, self._control_shard)
+        self._serve(calls.GET_LOG, self._get_log)
+        self._serve(calls.GET_HISTORY, self._get_history)
         assert self._methods.keys() == CONSOLE_CALLS.keys()
+
+    def _serve(self, call: Call[A], handler: Handler[A]) -> None:
+        self._methods[call.name] = self._audit.wrap(call, handler)
 
     def add_logout_listener(self, listener: Callable[[str], None]) -> None:
         """Call ``listener`` with each session that logs out through this console."""
@@ -154,7 +162,7 @@ class ConsoleDispatcher:
             call = CONSOLE_CALLS[request.call]
             args = call.decode(bytes(request.args), trusted=False)
             deadline = self._clock.seconds() + self._request_timeout
-            return await method(RequestContext(request, caller, args, deadline))
+            return await method(RequestContext(request, caller, call, args, deadline))
         if request.call in _REPLICA_ONLY_CALLS:
             raise ApiError(
                 "bad_request",
@@ -217,7 +225,9 @@ class ConsoleDispatcher:
         await self._authorize(context)
         return await self._observer.report()
 
-    async def _control_replica(self, context: RequestContext) -> object:
+    async def _control_replica(
+        self, context: RequestContext[calls.ControlReplica]
+    ) -> object:
         user = await self._authorize(context)
         command, name = context.args.command, context.args.replica
         await self._cluster.control(command, name)
@@ -229,7 +239,7 @@ class ConsoleDispatcher:
         )
         return {"done": f"{past_tense} {name}"}
 
-    async def _transfer(self, context: RequestContext) -> object:
+    async def _transfer(self, context: RequestContext[calls.Transfer]) -> object:
         user = await self._authorize(context)
         group, target = context.args.group, context.args.to
         await self._cluster.transfer(group, target)
@@ -242,23 +252,25 @@ class ConsoleDispatcher:
         shards = self._cluster.shards
         return ShardsReport(shards.known(), shards.suggest())
 
-    async def _create_shard(self, context: RequestContext) -> object:
+    async def _create_shard(self, context: RequestContext[AddShardArgs]) -> object:
         await self._authorize(context)
         args = context.args
         return await self._cluster.shards.add(args.name, args.addresses, wait=False)
 
-    async def _control_shard(self, context: RequestContext) -> object:
+    async def _control_shard(
+        self, context: RequestContext[calls.ControlShard]
+    ) -> object:
         await self._authorize(context)
         args = context.args
         return await self._cluster.shards.change(args.command, args.name, wait=False)
 
-    async def _get_history(self, context: RequestContext) -> object:
+    async def _get_history(self, context: RequestContext[calls.GetHistory]) -> object:
         await self._authorize(context)
         # Read one history at a time, to leave the other threads free for password
         # hashing.
         return await self._history_lock.run(self._history, context.args.seconds)
 
-    async def _get_log(self, context: RequestContext) -> object:
+    async def _get_log(self, context: RequestContext[calls.GetLog]) -> object:
         try:
             await self._authorize(context)
         except ApiError as error:

@@ -6,8 +6,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import InitGroup
 from cartnet.replication.objects.group import group_id
-from cartnet.shop.assembly.inventory_machine import find, items
 from cartnet.shop.catalogue.commands import SetStock
+from cartnet.shop.catalogue.rules import find, items
 from cartnet.shop.machines.results import NoResult
 from tests.shop.memory import MemoryGroup
 

@@ -9,7 +9,7 @@ from typing import Any, Final
 import msgspec
 
 from cartnet.replication.cluster.topology import Kind
-from cartnet.shop.assembly.tables import TABLES
+from cartnet.shop.assembly.machines import TABLES
 
 FORMAT: Final = 2
 """The newest format. It adds shared pictures, which release 0.5.0 would ignore."""

@@ -164,7 +164,9 @@ class GroupClient:
         line = encode_request(
             request_id,
             pending.call,
-            self._calls.downgrade_arguments(link.peer_version, pending.args),
+            self._calls.downgrade_arguments(
+                link.peer_version, pending.call, pending.args
+            ),
             session=pending.session,
             key=pending.key,
             stale=pending.stale,

@@ -104,7 +104,9 @@ class Watch:
         self._request_id = request_id = next(self._members.ids)
         link.feeds[request_id] = self._on_reply
         feed = self._feed
-        args = self._calls.downgrade_arguments(link.peer_version, feed.resume())
+        args = self._calls.downgrade_arguments(
+            link.peer_version, feed.call, feed.resume()
+        )
         link.send_line(
             encode_request(request_id, feed.call, args, session=feed.session)
         )

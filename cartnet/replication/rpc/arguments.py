@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
-
 import msgspec
 
 from cartnet.base.limits import LOG_LINES_DEFAULT
@@ -21,12 +19,7 @@ from cartnet.replication.rpc.field_types import (
 class Arguments(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
 ):
-    """Base class of every call's arguments.
-
-    :cvar command_type: The command that is built from the fields of the same names.
-    """
-
-    command_type: ClassVar[type[Any] | None] = None
+    """Base class of every call's arguments."""
 
 
 class Cancel(Arguments, frozen=True):

@@ -28,12 +28,12 @@ class CallTable:
     :ivar reads: the calls that change nothing, and may therefore be ``stale``.
     :ivar internal: the calls that only the cluster's own processes may make.
     :ivar large: the calls whose reply may fill a whole line.
-    :ivar downgrade_arguments: takes a peer's format version and a call's arguments, and
-        omits the optional ones that this version does not know.
+    :ivar downgrade_arguments: takes a peer's format version, a call's name and its
+        arguments, and omits the optional ones that this version does not know.
     """
 
     reads: frozenset[str]
     internal: frozenset[str]
     large: frozenset[str]
     decode_arguments: ArgumentDecoder
-    downgrade_arguments: Callable[[int, Any], Any]
+    downgrade_arguments: Callable[[int, str, Any], Any]

@@ -10,7 +10,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.rate_limit import LogRateLimit
 from cartnet.replication.cluster.topology import INVENTORY
-from cartnet.shop.accounts import directory
+from cartnet.shop.accounts import calls, directory
 from cartnet.shop.accounts.commands import AssignShard, ReassignShard
 from cartnet.shop.accounts.results import AccountList, ShardAssigned
 from cartnet.shop.accounts.usernames import directory_key, is_plain
@@ -42,18 +42,21 @@ class ShardAssigner:
         self._keeper = keeper
         self._probe = ShardProbe(keeper.clients, clock) if keeper else None
         self._log_limit = LogRateLimit(dispatcher.logger, clock)
-        dispatcher.add_internal({"locate": self._locate, "assign": self._assign})
+        dispatcher.serve(calls.LOCATE, self._locate)
+        dispatcher.serve(calls.ASSIGN, self._assign)
 
-    async def _locate(self, context: RequestContext) -> object:
+    async def _locate(self, context: RequestContext[calls.LocateArgs]) -> object:
         key = directory_key(context.args.username)
         found = await self._dispatcher.read(
             context, lambda tables: directory.find(tables, key)
         )
         return {"shard": None} if found is None else msgspec.to_builtins(found)
 
-    async def _assign(self, context: RequestContext) -> object:
+    async def _assign(self, context: RequestContext[calls.AssignArgs]) -> object:
         username, version = context.args.username, self._dispatcher.store.version
-        if version < versions.V5_ITEM_DETAILS and not is_plain(username):
+        if not versions.ACCOUNT_DETAILS.is_available(version) and not is_plain(
+            username
+        ):
             raise ApiError(
                 "bad_request",
                 "until the cluster's upgrade has finished, usernames can only "
@@ -70,16 +73,20 @@ class ShardAssigner:
             await self._prepare_reassignment(context)
         # The result names another shard if the name has one, or this one is not open.
         command = (ReassignShard if is_lost else AssignShard)(
-            directory_key(username), shard, preferred and version >= versions.V7
+            directory_key(username),
+            shard,
+            preferred and versions.GUEST_ORDERS_MOVE.is_available(version),
         )
         result = await self._dispatcher.propose(command, context.deadline)
         assert isinstance(result, ShardAssigned)
         return msgspec.to_builtins(result)
 
-    def _candidates(self, preferred: str) -> tuple[list[str], bool]:
+    def _candidates(self, preferred: str | None) -> tuple[list[str], bool]:
         """Return the shards to try, and whether that is only the preferred one."""
         known = self._keeper.shard_map if self._keeper else None
-        if preferred in self._shards or (known and preferred in known.rows):
+        if preferred and (
+            preferred in self._shards or (known and preferred in known.rows)
+        ):
             return [preferred], True
         names = [*(known.open if known else self._shards)]
         # Shuffle here, because the state machine must be deterministic.
@@ -87,7 +94,7 @@ class ShardAssigner:
         return names, False
 
     async def _read_assignment(
-        self, context: RequestContext
+        self, context: RequestContext[calls.AssignArgs]
     ) -> tuple[ShardAssigned | None, bool]:
         """Return the username's assignment, and whether its shard is lost."""
         key = directory_key(context.args.username)
@@ -98,13 +105,17 @@ class ShardAssigner:
 
         return await self._dispatcher.read_linearizable(context, query)
 
-    async def _prepare_reassignment(self, context: RequestContext) -> None:
+    async def _prepare_reassignment(
+        self, context: RequestContext[calls.AssignArgs]
+    ) -> None:
         """Shut out older processes, and take the old account off the staff."""
         keeper, deadline = self._keeper, context.deadline
         assert keeper is not None, "only a shard map can have a lost shard"
         try:
             # An older process would go on sending the name's logins to the old shard.
-            await keeper.gate.require(versions.V8, deadline, wait=False)
+            await keeper.gate.require(
+                versions.RELEASED_NAMES.since, deadline, wait=False
+            )
         except ApiError as error:
             # The reason can name hosts, which a shopper must not see.
             if self._log_limit.allow():

@@ -2,14 +2,20 @@
 
 from __future__ import annotations
 
-from typing import Any, Final
+from typing import Annotated, Any, Final
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.base.escapes import quote_value
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Hash, Index
-from cartnet.shop.accounts.commands import CreateToken, PutStaff, RemoveToken
+from cartnet.shop.accounts.commands import (
+    CreateToken,
+    PutStaff,
+    RemoveStaff,
+    RemoveToken,
+)
 from cartnet.shop.accounts.results import (
     Account,
     GuestSession,
@@ -25,8 +31,8 @@ from cartnet.shop.accounts.results import (
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.addresses.calls import check_email
 from cartnet.shop.addresses.mail_addresses import is_address
-from cartnet.shop.api.arguments import NoArguments, arguments_for, describe_type
-from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.arguments import NoArguments, describe_type
+from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
     Days,
     Email,
@@ -44,10 +50,13 @@ from cartnet.shop.api.field_types import (
     Total,
     Username,
 )
+from cartnet.shop.api.marks import Logged, Omittable, Trusted
 from cartnet.shop.sessions.users import OPERATOR
 
 TOKEN_DAYS_DEFAULT: Final = 365
 """The default lifetime of an API token, in days."""
+
+ClientAddress = Annotated[Trusted[Host], Omittable(versions.V3)]
 
 
 def _canonicalise_username(credentials: Any, username: str) -> str:
@@ -70,9 +79,9 @@ class CredentialsArgs(Arguments, frozen=True):
     throttle password guessing.
     """
 
-    username: Username
+    username: Logged[Username]
     password: Password
-    address: Host | None = None
+    address: ClientAddress | None = None
 
     def __post_init__(self) -> None:
         _canonicalise_username(self, self.username)
@@ -85,8 +94,8 @@ class CreateAccountArgs(CredentialsArgs, frozen=True):
     """
 
     email: Email | None = None
-    keep_orders: Flag = False
-    shard_epoch: Index = 0
+    keep_orders: Annotated[Flag, Omittable(versions.V7)] = False
+    shard_epoch: Trusted[Index] = 0
 
     def __post_init__(self) -> None:
         typed = self.username
@@ -104,7 +113,7 @@ class LoginArgs(CredentialsArgs, frozen=True):
     client's address may only log in with an earlier session of the account.
     """
 
-    retry_after: Total | None = None
+    retry_after: Annotated[Trusted[Total], Omittable(versions.V8)] | None = None
 
 
 class ChangePasswordArgs(Arguments, frozen=True):
@@ -112,7 +121,7 @@ class ChangePasswordArgs(Arguments, frozen=True):
 
     password: Password
     new_password: Password
-    address: Host | None = None
+    address: ClientAddress | None = None
 
 
 class AccountArgs(Arguments, frozen=True):
@@ -122,15 +131,15 @@ class AccountArgs(Arguments, frozen=True):
     balancer has checked.
     """
 
-    user: SingleLine | None = None
-    by: SingleLine | None = None
+    user: Logged[SingleLine] | None = None
+    by: Trusted[SingleLine] | None = None
 
 
 class DeleteAccountArgs(AccountArgs, frozen=True):
     """Users must give their ``password`` to change or delete their own account."""
 
     password: Password | None = None
-    address: Host | None = None
+    address: ClientAddress | None = None
 
 
 class ChangeAccountArgs(DeleteAccountArgs, frozen=True, kw_only=True):
@@ -143,8 +152,8 @@ class ChangeAccountArgs(DeleteAccountArgs, frozen=True, kw_only=True):
 class RequestResetArgs(Arguments, frozen=True):
     """Only balancers may set ``address``, which is the client's address."""
 
-    username: Username
-    address: Host | None = None
+    username: Logged[Username]
+    address: ClientAddress | None = None
 
     def __post_init__(self) -> None:
         _canonicalise_username(self, self.username)
@@ -158,24 +167,25 @@ class ResetPasswordArgs(RequestResetArgs, frozen=True, kw_only=True):
 
 
 class CreateResetArgs(Arguments, frozen=True):
-    user: SingleLine
-    by: SingleLine | None = None
+    user: Logged[SingleLine]
+    by: Trusted[SingleLine] | None = None
 
 
-PutStaffArgs = arguments_for(PutStaff, rights=RightsOrEmpty)
+class PutStaffArgs(Arguments, frozen=True):
+    user: Logged[SingleLine]
+    rights: Logged[RightsOrEmpty]
+    created_at: Trusted[Timestamp] = 0
 
 
-CreateTokenArgs = arguments_for(
-    CreateToken,
-    defaults={"days": TOKEN_DAYS_DEFAULT, "token": None},
-    name=TokenName,
-    rights=Rights,
-    days=Days,
-    token=Hash,
-)
+class CreateTokenArgs(Arguments, frozen=True):
+    name: Logged[TokenName]
+    rights: Logged[Rights]
+    days: Days = TOKEN_DAYS_DEFAULT
+    token: Trusted[Hash] | None = None
 
 
-RemoveTokenArgs = arguments_for(RemoveToken, name=TokenName)
+class RemoveTokenArgs(Arguments, frozen=True):
+    name: Logged[TokenName]
 
 
 class LocateArgs(Arguments, frozen=True):
@@ -190,21 +200,11 @@ class LocateArgs(Arguments, frozen=True):
 class AssignArgs(LocateArgs, frozen=True):
     """Assigns ``username`` a shard unless it has one that is not lost."""
 
-    preferred_shard: GroupName | None = None
+    preferred_shard: Annotated[GroupName, Omittable(versions.V7)] | None = None
 
 
 class RevokeResetsArgs(Arguments, frozen=True):
     username: Username
-
-
-class RaiseEpochArgs(Arguments, frozen=True):
-    epoch: Index
-
-
-class ListNamesArgs(Arguments, frozen=True):
-    """Selects the page of usernames that follows the name in ``after``."""
-
-    after: str = ""
 
 
 class IdentityArgs(Arguments, frozen=True):
@@ -214,195 +214,283 @@ class IdentityArgs(Arguments, frozen=True):
     created_at: Timestamp
 
 
-CALLS: Final = by_name(
-    Call(
-        "create_account",
-        CreateAccountArgs,
-        "anyone",
-        "Create an account. With `keep_orders` and a guest's session, the guest's"
-        " orders move to it",
-        Account,
-        http="POST /accounts 201",
-        errors=("username_taken", "rate_limited", "conflict"),
-    ),
-    Call(
-        "create_guest",
-        NoArguments,
-        "anyone",
-        "Start a guest session, to shop without an account",
-        GuestSession,
-        http="POST /session/guest 201",
-        errors=("forbidden", "rate_limited"),
-    ),
-    Call(
-        "login",
-        LoginArgs,
-        "anyone",
-        "Log in. It returns the session token, which HTTP also sets as a cookie",
-        Session,
-        http="POST /session",
-        errors=("unauthenticated", "rate_limited"),
-    ),
-    Call("logout", NoArguments, "user", "Log out", http="DELETE /session"),
-    # Open to anyone, so that a browser can find out that it has no session.
-    Call(
-        "whoami",
-        NoArguments,
-        "anyone",
-        "Get the user of the current session",
-        Whoami,
-        http="GET /session",
-        via="session",
-        is_read=True,
-    ),
-    Call(
-        "get_rights",
-        NoArguments,
-        "user",
-        "Get the caller's staff rights",
-        MyRights,
-        http="GET /session/rights",
-    ),
-    Call(
-        "get_account",
-        AccountArgs,
-        "user",
-        "Get the caller's account or, for staff, that of `user`. `sessions` is the"
-        " number of open sessions",
-        OwnAccount,
-        http="GET /account",
-        errors=("not_found",),
-        via="account",
-        right="customers",
-    ),
-    Call(
-        "change_account",
-        ChangeAccountArgs,
-        "user",
-        "Set an account's email address. An empty string removes it",
-        OwnAccount,
-        http="PATCH /account",
-        errors=("not_found", "rate_limited", "unauthenticated"),
-        via="account",
-        right="customers",
-    ),
-    Call(
-        "change_password",
-        ChangePasswordArgs,
-        "user",
-        "Change the password. This ends the account's other sessions",
-        OwnAccount,
-        http="POST /account/password",
-        errors=("rate_limited", "conflict", "unauthenticated"),
-    ),
-    Call(
-        "end_sessions",
-        AccountArgs,
-        "user",
-        "End all sessions of an account",
-        http="POST /account/sessions/end",
-        errors=("not_found",),
-        via="account",
-        right="customers",
-    ),
-    Call(
-        "delete_account",
-        DeleteAccountArgs,
-        "user",
-        "Delete an account and anonymise its orders. It is a `conflict` while orders"
-        " are in progress",
-        http="DELETE /account",
-        errors=("not_found", "conflict", "rate_limited"),
-        via="account",
-        right="customers",
-    ),
-    Call(
-        "request_reset",
-        RequestResetArgs,
-        "anyone",
-        "Mail a password reset link. The response is the same if the account does not"
-        " exist. It is `forbidden` if the shop sends no mail",
-        http="POST /password-reset",
-        errors=("rate_limited", "forbidden"),
-    ),
-    Call(
-        "reset_password",
-        ResetPasswordArgs,
-        "anyone",
-        "Set a new password with a reset link. This ends all sessions. `reset_token`"
-        " is the secret at the end of the link",
-        http="PUT /password-reset",
-        errors=("not_found", "rate_limited"),
-    ),
-    Call(
-        "create_reset",
-        CreateResetArgs,
-        "staff",
-        "Create a password reset link for staff to pass on",
-        ResetLink,
-        http="POST /password-reset/link",
-        errors=("not_found",),
-        via="account",
-        right="customers",
-    ),
-    Call(
-        "create_token",
-        CreateTokenArgs,
-        "operator",
-        "Create an API token with the given rights, valid for `days` days",
-        NewToken,
-        http="POST /tokens 201",
-        errors=("conflict",),
-    ),
-    Call(
-        "list_tokens",
-        NoArguments,
-        "operator",
-        "List the API tokens",
-        Tokens,
-        http="GET /tokens",
-        via="session",
-    ),
-    Call(
-        "remove_token",
-        RemoveTokenArgs,
-        "operator",
-        "Revoke an API token",
-        Tokens,
-        http="DELETE /tokens/{name}",
-        errors=("not_found",),
-        via="session",
-    ),
-    Call(
-        "put_staff",
-        PutStaffArgs,
-        "operator",
-        "Set an account's staff rights. Empty `rights` remove it from the staff",
-        Staff,
-        http="PUT /staff/{user}",
-        errors=("not_found", "too_large"),
-    ),
-    Call(
-        "list_staff",
-        NoArguments,
-        "operator",
-        "List the accounts that have staff rights",
-        Staff,
-        http="GET /staff",
-        via="session",
-    ),
+CREATE_ACCOUNT: Final = Call(
+    "create_account",
+    CreateAccountArgs,
+    "anyone",
+    "Create an account. With `keep_orders` and a guest's session, the guest's"
+    " orders move to it",
+    Account,
+    http="POST /accounts 201",
+    errors=("username_taken", "rate_limited", "conflict"),
+    group="account",
+    audit="username",
 )
 
-INTERNAL_CALLS: Final = by_name(
-    Call("locate", LocateArgs, "replica", is_read=True),
-    Call("assign", AssignArgs, "replica"),
-    Call("find_staff", IdentityArgs, "replica", is_read=True),
-    Call("identify_staff", LocateArgs, "replica", is_read=True),
-    Call("remove_staff", IdentityArgs, "replica"),
-    Call("raise_epoch", RaiseEpochArgs, "replica"),
-    Call("list_accounts", ListNamesArgs, "replica", is_read=True),
-    Call("release_name", IdentityArgs, "replica"),
-    Call("list_released_names", ListNamesArgs, "replica", is_read=True),
-    Call("revoke_resets", RevokeResetsArgs, "replica"),
-    Call("reset_operator_password", NoArguments, "replica"),
+CREATE_GUEST: Final = Call(
+    "create_guest",
+    NoArguments,
+    "anyone",
+    "Start a guest session, to shop without an account",
+    GuestSession,
+    http="POST /session/guest 201",
+    errors=("forbidden", "rate_limited"),
+    group="shard",
+)
+
+LOGIN: Final = Call(
+    "login",
+    LoginArgs,
+    "anyone",
+    "Log in. It returns the session token, which HTTP also sets as a cookie",
+    Session,
+    http="POST /session",
+    errors=("unauthenticated", "rate_limited"),
+    group="account",
+    audit="username",
+)
+
+LOGOUT: Final = Call(
+    "logout",
+    NoArguments,
+    "user",
+    "Log out",
+    http="DELETE /session",
+    group="session",
+    direct=True,
+    audit="account",
+)
+
+# Open to anyone, so that a browser can find out that it has no session.
+WHOAMI: Final = Call(
+    "whoami",
+    NoArguments,
+    "anyone",
+    "Get the user of the current session",
+    Whoami,
+    http="GET /session",
+    is_read=True,
+    group="session",
+    direct=True,
+)
+
+GET_RIGHTS: Final = Call(
+    "get_rights",
+    NoArguments,
+    "user",
+    "Get the caller's staff rights",
+    MyRights,
+    http="GET /session/rights",
+    group="router",
+)
+
+GET_ACCOUNT: Final = Call(
+    "get_account",
+    AccountArgs,
+    "user",
+    "Get the caller's account or, for staff, that of `user`. `sessions` is the"
+    " number of open sessions",
+    OwnAccount,
+    http="GET /account",
+    errors=("not_found",),
+    right="customers",
+    group="account",
+    direct=True,
+)
+
+CHANGE_ACCOUNT: Final = Call(
+    "change_account",
+    ChangeAccountArgs,
+    "user",
+    "Set an account's email address. An empty string removes it",
+    OwnAccount,
+    http="PATCH /account",
+    errors=("not_found", "rate_limited", "unauthenticated"),
+    right="customers",
+    group="account",
+    audit="account",
+)
+
+CHANGE_PASSWORD: Final = Call(
+    "change_password",
+    ChangePasswordArgs,
+    "user",
+    "Change the password. This ends the account's other sessions",
+    OwnAccount,
+    http="POST /account/password",
+    errors=("rate_limited", "conflict", "unauthenticated"),
+    group="session",
+    audit="account",
+)
+
+END_SESSIONS: Final = Call(
+    "end_sessions",
+    AccountArgs,
+    "user",
+    "End all sessions of an account",
+    http="POST /account/sessions/end",
+    errors=("not_found",),
+    right="customers",
+    group="account",
+    direct=True,
+    audit="account",
+)
+
+DELETE_ACCOUNT: Final = Call(
+    "delete_account",
+    DeleteAccountArgs,
+    "user",
+    "Delete an account and anonymise its orders. It is a `conflict` while orders"
+    " are in progress",
+    http="DELETE /account",
+    errors=("not_found", "conflict", "rate_limited"),
+    right="customers",
+    group="account",
+    audit="account",
+)
+
+REQUEST_RESET: Final = Call(
+    "request_reset",
+    RequestResetArgs,
+    "anyone",
+    "Mail a password reset link. The response is the same if the account does not"
+    " exist. It is `forbidden` if the shop sends no mail",
+    http="POST /password-reset",
+    errors=("rate_limited", "forbidden"),
+    group="account",
+    audit="username",
+)
+
+RESET_PASSWORD: Final = Call(
+    "reset_password",
+    ResetPasswordArgs,
+    "anyone",
+    "Set a new password with a reset link. This ends all sessions. `reset_token`"
+    " is the secret at the end of the link",
+    http="PUT /password-reset",
+    errors=("not_found", "rate_limited"),
+    group="account",
+    audit="username",
+)
+
+CREATE_RESET: Final = Call(
+    "create_reset",
+    CreateResetArgs,
+    "staff",
+    "Create a password reset link for staff to pass on",
+    ResetLink,
+    http="POST /password-reset/link",
+    errors=("not_found",),
+    right="customers",
+    group="account",
+    audit="staff",
+)
+
+CREATE_TOKEN: Final = Call(
+    "create_token",
+    CreateTokenArgs,
+    "operator",
+    "Create an API token with the given rights, valid for `days` days",
+    NewToken,
+    http="POST /tokens 201",
+    errors=("conflict",),
+    group="session",
+    command=CreateToken,
+)
+
+LIST_TOKENS: Final = Call(
+    "list_tokens",
+    NoArguments,
+    "operator",
+    "List the API tokens",
+    Tokens,
+    http="GET /tokens",
+    group="session",
+)
+
+REMOVE_TOKEN: Final = Call(
+    "remove_token",
+    RemoveTokenArgs,
+    "operator",
+    "Revoke an API token",
+    Tokens,
+    http="DELETE /tokens/{name}",
+    errors=("not_found",),
+    group="session",
+    command=RemoveToken,
+)
+
+PUT_STAFF: Final = Call(
+    "put_staff",
+    PutStaffArgs,
+    "operator",
+    "Set an account's staff rights. Empty `rights` remove it from the staff",
+    Staff,
+    http="PUT /staff/{user}",
+    errors=("not_found", "too_large"),
+    group="session",
+    command=PutStaff,
+)
+
+LIST_STAFF: Final = Call(
+    "list_staff",
+    NoArguments,
+    "operator",
+    "List the accounts that have staff rights",
+    Staff,
+    http="GET /staff",
+    group="session",
+)
+
+
+LOCATE: Final = Call("locate", LocateArgs, "replica", is_read=True, group="directory")
+
+ASSIGN: Final = Call("assign", AssignArgs, "replica", group="directory")
+
+FIND_STAFF: Final = Call(
+    "find_staff", IdentityArgs, "replica", is_read=True, group="inventory"
+)
+
+IDENTIFY_STAFF: Final = Call(
+    "identify_staff", LocateArgs, "replica", is_read=True, group="inventory"
+)
+
+REMOVE_STAFF: Final = Call(
+    "remove_staff", IdentityArgs, "replica", group="inventory", command=RemoveStaff
+)
+
+
+REVOKE_RESETS: Final = Call("revoke_resets", RevokeResetsArgs, "replica", group="shard")
+
+RESET_OPERATOR_PASSWORD: Final = Call(
+    "reset_operator_password", NoArguments, "replica", group="inventory"
+)
+
+CALLS: Final = (
+    CREATE_ACCOUNT,
+    CREATE_GUEST,
+    LOGIN,
+    LOGOUT,
+    WHOAMI,
+    GET_RIGHTS,
+    GET_ACCOUNT,
+    CHANGE_ACCOUNT,
+    CHANGE_PASSWORD,
+    END_SESSIONS,
+    DELETE_ACCOUNT,
+    REQUEST_RESET,
+    RESET_PASSWORD,
+    CREATE_RESET,
+    CREATE_TOKEN,
+    LIST_TOKENS,
+    REMOVE_TOKEN,
+    PUT_STAFF,
+    LIST_STAFF,
+    LOCATE,
+    ASSIGN,
+    FIND_STAFF,
+    IDENTIFY_STAFF,
+    REMOVE_STAFF,
+    REVOKE_RESETS,
+    RESET_OPERATOR_PASSWORD,
 )

@@ -59,7 +59,7 @@ class CreateAccount(Command, frozen=True, tag="create_account"):
 class CreateGuest(Command, frozen=True, tag="open_guest"):
     """Create a guest account, which has no password, and open its only session."""
 
-    since = versions.V5_ITEM_DETAILS
+    since = versions.V5
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -76,7 +76,7 @@ class SetPassword(Command, frozen=True, tag="set_password"):
     :ivar session: A session to keep open.
     """
 
-    since = versions.V5_ITEM_DETAILS
+    since = versions.V5
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -89,7 +89,7 @@ class SetPassword(Command, frozen=True, tag="set_password"):
 class CreateResetToken(Command, frozen=True, tag="allow_reset"):
     """Store a password reset token for an account. ``token`` is its SHA-256."""
 
-    since = versions.V5_ITEM_DETAILS
+    since = versions.V5
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -108,7 +108,7 @@ class RevokeResets(Command, frozen=True, tag="revoke_resets"):
 class ChangeAccount(Command, frozen=True, tag="change_account"):
     """Set an account's email address, or remove it if ``email`` is null."""
 
-    since = versions.V5_ITEM_DETAILS
+    since = versions.V5
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -118,7 +118,7 @@ class ChangeAccount(Command, frozen=True, tag="change_account"):
 class EndSessions(Command, frozen=True, tag="end_sessions"):
     """End all sessions of an account."""
 
-    since = versions.V5_ITEM_DETAILS
+    since = versions.V5
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -127,7 +127,7 @@ class EndSessions(Command, frozen=True, tag="end_sessions"):
 class DeleteAccount(Command, frozen=True, tag="delete_account"):
     """Delete an account and anonymise its orders, one batch of orders per command."""
 
-    since = versions.V5_ITEM_DETAILS
+    since = versions.V5
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -176,7 +176,7 @@ class SetOperatorPassword(Command, frozen=True, tag="set_operator_password"):
 class CreateToken(KeyedCommand, frozen=True, tag="create_token"):
     """Create an API token. ``token`` is its SHA-256, in hex."""
 
-    since = versions.V4_FULFILMENT
+    since = versions.V4
     call = "create_token"
     locks = (Lock.OPERATOR_ACCOUNT,)
 
@@ -189,7 +189,7 @@ class CreateToken(KeyedCommand, frozen=True, tag="create_token"):
 class RemoveToken(KeyedCommand, frozen=True, tag="remove_token"):
     """Revoke an API token."""
 
-    since = versions.V4_FULFILMENT
+    since = versions.V4
     call = "remove_token"
     locks = (Lock.OPERATOR_ACCOUNT,)
 
@@ -203,7 +203,7 @@ class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
         same name from inheriting the rights.
     """
 
-    since = versions.V5_ITEM_DETAILS
+    since = versions.V5
     call = "put_staff"
     key_fields = ("user", "rights")
     locks = (Lock.OPERATOR_ACCOUNT,)

@@ -10,29 +10,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-import msgspec
-
-from cartnet.replication.objects import group
-from cartnet.replication.objects.commands import (
-    InitGroup,
-    RecordClockSkew,
-    TimestampedCommand,
-)
-from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.accounts.commands import AssignShard, ReassignShard
 from cartnet.shop.accounts.results import ShardAssigned
 from cartnet.shop.accounts.tables import ShardAssignmentRow
 from cartnet.shop.accounts.usernames import directory_key
-from cartnet.shop.assembly.registry import DirectoryCommand
-from cartnet.shop.assembly.tables import DIRECTORY_TABLES
-from cartnet.shop.machines.results import NoResult
 from cartnet.shop.shards import rules as shard_map
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor
     from cartnet.replication.objects.tables import Tables
-
-_DECODER = msgspec.json.Decoder(TimestampedCommand[DirectoryCommand])
 
 
 def locate(tables: Tables, username: str) -> str | None:
@@ -63,35 +48,8 @@ def shards_in_use(tables: Tables) -> list[str]:
     return sorted(assignment.shard for assignment in assignments)
 
 
-class Directory:
-    """The state machine of the balancers: the username directory and the shard map."""
-
-    kinds = DIRECTORY_TABLES
-
-    def plan_read_ahead(self, cursor: Cursor) -> None:
-        """Preload no rows: this state machine does not warm its cache at start-up."""
-
-    def apply(
-        self, tables: Tables, index: int, payload: msgspec.Raw | bytes
-    ) -> CommandResult:
-        """Apply one command, and return its result."""
-        stamped = _DECODER.decode(payload)
-        group.advance(tables, stamped.time)
-        command = stamped.command
-        match command:
-            case RecordClockSkew():
-                group.record_clock_skew(tables, command.by)
-                return NoResult()
-            case InitGroup():
-                group.initialise(tables, command.group_id)
-                return NoResult()
-            case AssignShard():
-                return _assign(tables, index, command)
-            case _:
-                return shard_map.apply(tables, command)
-
-
-def _assign(tables: Tables, index: int, command: AssignShard) -> ShardAssigned:
+def assign(tables: Tables, index: int, command: AssignShard) -> ShardAssigned:
+    """Assign a shard to a username that has none, or that is leaving a lost one."""
     shard = locate(tables, command.username)
     if (
         shard

@@ -9,8 +9,8 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOGIN_FAILURES_REMEMBERED_MAX
 from cartnet.replication.objects.group import time_at
+from cartnet.shop.accounts import calls, shard_rules
 from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.accounts import shard_rules
 from cartnet.shop.accounts.commands import (
     ChangeAccount,
     CreateAccount,
@@ -21,6 +21,7 @@ from cartnet.shop.accounts.commands import (
     RevokeResets,
     SetPassword,
 )
+from cartnet.shop.accounts.logins import Logins
 from cartnet.shop.accounts.results import AccountCreated, AccountDeleted, AccountExists
 from cartnet.shop.accounts.usernames import is_plain, skeleton
 from cartnet.shop.addresses.mail_addresses import is_address
@@ -33,7 +34,7 @@ if TYPE_CHECKING:
 
     from cartnet.config.shop import ShopConfig
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.accounts.logins import Logins
+    from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.accounts.results import AccountDetails
     from cartnet.shop.accounts.tables import AccountRow
     from cartnet.shop.api.dispatcher import Dispatcher
@@ -48,6 +49,8 @@ GUEST_LETTERS: Final = 16
 
 _A: Final = ord("a")
 
+_AboutAccount = calls.AccountArgs | calls.CreateResetArgs | calls.ChangePasswordArgs
+
 
 class MailLink(Protocol):
     """Mails a password reset link."""
@@ -61,30 +64,28 @@ class MailLink(Protocol):
 class CommonAccountHandlers:
     """The account calls that customers and the operator have in common."""
 
-    def __init__(self, dispatcher: Dispatcher, logins: Logins) -> None:
+    def __init__(self, dispatcher: Dispatcher, passwords: Passwords) -> None:
+        group = dispatcher.store.group
+        shard = group.name if group.kind == "shard" else None
         self._dispatcher = dispatcher
-        self._logins = logins
-        dispatcher.add_public(
-            {
-                "logout": logins.logout,
-                "whoami": logins.whoami,
-                "get_account": self._get,
-                "end_sessions": self._end_sessions,
-            }
-        )
-        dispatcher.add_internal(
-            {"login": logins.login, "change_password": self._change_password}
-        )
+        self._logins = logins = Logins(dispatcher, passwords, shard, dispatcher.logger)
+        dispatcher.serve(calls.LOGOUT, logins.logout)
+        dispatcher.serve(calls.WHOAMI, logins.whoami)
+        dispatcher.serve(calls.GET_ACCOUNT, self._get)
+        dispatcher.serve(calls.END_SESSIONS, self._end_sessions)
+        dispatcher.serve(calls.LOGIN, logins.login)
+        dispatcher.serve(calls.CHANGE_PASSWORD, self._change_password)
 
-    async def _find_account(self, context: RequestContext) -> AccountRow:
+    async def _find_account(self, context: RequestContext[_AboutAccount]) -> AccountRow:
         """Return the session's account or, for staff, the account of ``user``.
 
         :raises ApiError: ``unauthenticated`` or ``not_found``.
         """
-        if getattr(context.args, "by", None) is None:
+        args = context.args
+        if isinstance(args, calls.ChangePasswordArgs) or args.by is None:
             user = self._dispatcher.user_query(context)
         else:
-            username = context.args.user
+            username = args.user
 
             def user(_: Tables) -> str:
                 return str(username)
@@ -96,14 +97,16 @@ class CommonAccountHandlers:
             ),
         )
 
-    async def _get(self, context: RequestContext) -> AccountDetails:
+    async def _get(self, context: RequestContext[_AboutAccount]) -> AccountDetails:
         account, now = await self._find_account(context), self._dispatcher.store.now()
         return await self._dispatcher.read_linearizable(
             context,
             lambda tables: accounts.to_response(tables, account, time_at(tables, now)),
         )
 
-    async def _change_password(self, context: RequestContext) -> object:
+    async def _change_password(
+        self, context: RequestContext[calls.ChangePasswordArgs]
+    ) -> object:
         """Change the password. If the new one is already set, assume a retry."""
         account, args = await self._find_account(context), context.args
         if is_guest(account.username):
@@ -121,7 +124,7 @@ class CommonAccountHandlers:
         )
         return await self._dispatcher.propose(command, context.deadline)
 
-    async def _end_sessions(self, context: RequestContext) -> object:
+    async def _end_sessions(self, context: RequestContext[calls.AccountArgs]) -> object:
         account = await self._find_account(context)
         await self._dispatcher.propose(EndSessions(account.username), context.deadline)
         return {}
@@ -137,12 +140,12 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     def __init__(
         self,
         dispatcher: Dispatcher,
-        logins: Logins,
+        passwords: Passwords,
         shop: ShopConfig,
         mail_link: MailLink | None,
         has_bought: Callable[[Tables, str], bool],
     ) -> None:
-        super().__init__(dispatcher, logins)
+        super().__init__(dispatcher, passwords)
         environment = dispatcher.environment
         self._token_bytes = environment.token_bytes
         self._shop = shop
@@ -154,22 +157,18 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             seconds=3600,
             keys_max=LOGIN_FAILURES_REMEMBERED_MAX,
         )
-        dispatcher.add_internal(
-            {
-                "create_account": self._create,
-                "create_guest": self._create_guest,
-                "change_account": self._change,
-                "delete_account": self._delete,
-                "request_reset": self._request_reset,
-                "create_reset": self._create_reset,
-                "reset_password": self._reset_password,
-                "revoke_resets": self._revoke_resets,
-            }
-        )
+        dispatcher.serve(calls.CREATE_ACCOUNT, self._create)
+        dispatcher.serve(calls.CREATE_GUEST, self._create_guest)
+        dispatcher.serve(calls.CHANGE_ACCOUNT, self._change)
+        dispatcher.serve(calls.DELETE_ACCOUNT, self._delete)
+        dispatcher.serve(calls.REQUEST_RESET, self._request_reset)
+        dispatcher.serve(calls.CREATE_RESET, self._create_reset)
+        dispatcher.serve(calls.RESET_PASSWORD, self._reset_password)
+        dispatcher.serve(calls.REVOKE_RESETS, self._revoke_resets)
 
     # --- Creating accounts -----------------------------------------------------------
 
-    async def _create(self, context: RequestContext) -> object:
+    async def _create(self, context: RequestContext[calls.CreateAccountArgs]) -> object:
         username, key = context.args.username, context.request.key
         store, email = self._dispatcher.store, self._email(context)
         account = await self._dispatcher.read_linearizable(
@@ -192,7 +191,9 @@ class CustomerAccountHandlers(CommonAccountHandlers):
                 email=email,
                 skeleton=None if name_skeleton == username else name_skeleton,
                 guest_session=self._guest_session(context),
-                epoch=context.args.shard_epoch if store.version >= versions.V8 else 0,
+                epoch=context.args.shard_epoch
+                if versions.RELEASED_NAMES.is_available(store.version)
+                else 0,
             )
             result = await self._dispatcher.propose(command, context.deadline)
             if isinstance(result, AccountExists):
@@ -201,21 +202,25 @@ class CustomerAccountHandlers(CommonAccountHandlers):
                 assert isinstance(result, AccountCreated)
         return {"user": username, "shard": store.group.name}
 
-    def _guest_session(self, context: RequestContext) -> str | None:
+    def _guest_session(
+        self, context: RequestContext[calls.CreateAccountArgs]
+    ) -> str | None:
         """Return the session whose orders are to move to the new account, if any."""
         session = context.request.session
-        if not context.args.keep_orders or self._dispatcher.store.version < versions.V7:
+        if not context.args.keep_orders or not versions.GUEST_ORDERS_MOVE.is_available(
+            self._dispatcher.store.version
+        ):
             return None
         return None if session is None else hash_token(session)
 
-    def _email(self, context: RequestContext) -> str | None:
+    def _email(self, context: RequestContext[calls.CreateAccountArgs]) -> str | None:
         """Return the email address for a new account, or None if it has none.
 
         :raises ApiError: ``unavailable`` if the address or the username needs a newer
             format version.
         """
         username, email = context.args.username, context.args.email
-        if self._dispatcher.store.version >= versions.V5_ITEM_DETAILS:
+        if versions.ACCOUNT_DETAILS.is_available(self._dispatcher.store.version):
             return email or (username if is_address(username) else None)
         if email is None and is_plain(username):
             return None
@@ -226,7 +231,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         )
 
     async def _require_retry_by_creator(
-        self, context: RequestContext, exists: AccountExists
+        self, context: RequestContext[calls.CreateAccountArgs], exists: AccountExists
     ) -> None:
         """Reject a registration of a taken name, unless its creator is retrying."""
         if not exists.same_key:
@@ -256,19 +261,19 @@ class CustomerAccountHandlers(CommonAccountHandlers):
 
     # --- Changing and deleting accounts ----------------------------------------------
 
-    async def _change(self, context: RequestContext) -> object:
+    async def _change(self, context: RequestContext[calls.ChangeAccountArgs]) -> object:
         # The email address can reset the password, so changing it needs the password.
         account = await self._account_to_change(context)
         command = ChangeAccount(account.username, context.args.email)
         return await self._dispatcher.propose(command, context.deadline)
 
-    async def _delete(self, context: RequestContext) -> object:
+    async def _delete(self, context: RequestContext[calls.DeleteAccountArgs]) -> object:
         if context.args.by is None:
             username = (await self._account_to_change(context)).username
         else:
             # Do not look the account up. A guest may have only orders left, and a retry
             # finds the account already deleted.
-            username = context.args.user
+            username = context.args.user or ""
         while True:
             result = await self._dispatcher.propose(
                 DeleteAccount(username), context.deadline
@@ -277,7 +282,9 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             if result.done:
                 return {}
 
-    async def _account_to_change(self, context: RequestContext) -> AccountRow:
+    async def _account_to_change(
+        self, context: RequestContext[calls.DeleteAccountArgs]
+    ) -> AccountRow:
         """Return the account to change. Its owner must give the password; staff not."""
         account, args = await self._find_account(context), context.args
         if args.by is not None or is_guest(account.username):
@@ -292,7 +299,9 @@ class CustomerAccountHandlers(CommonAccountHandlers):
 
     # --- Password resets -------------------------------------------------------------
 
-    async def _request_reset(self, context: RequestContext) -> object:
+    async def _request_reset(
+        self, context: RequestContext[calls.RequestResetArgs]
+    ) -> object:
         """Mail a reset link if the account exists and has an email address.
 
         Neither the response nor its timing reveals whether the account exists.
@@ -322,7 +331,9 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             self._mail_link(account.email, username, link, has_bought=has_bought)
         return {}
 
-    async def _create_reset(self, context: RequestContext) -> object:
+    async def _create_reset(
+        self, context: RequestContext[calls.CreateResetArgs]
+    ) -> object:
         username = (await self._find_account(context)).username
         if is_guest(username):
             accounts.UNKNOWN_ACCOUNT.raise_()
@@ -336,8 +347,10 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         )
         return token
 
-    async def _revoke_resets(self, context: RequestContext) -> object:
-        if self._dispatcher.store.version >= versions.V7:
+    async def _revoke_resets(
+        self, context: RequestContext[calls.RevokeResetsArgs]
+    ) -> object:
+        if versions.REVOKED_RESETS.is_available(self._dispatcher.store.version):
             command = RevokeResets(context.args.username)
             await self._dispatcher.propose(command, context.deadline)
         return {}
@@ -347,7 +360,9 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             return None
         return f"{self._shop.url.rstrip('/')}/#/reset/{quote(username, '')}/{token}"
 
-    async def _reset_password(self, context: RequestContext) -> object:
+    async def _reset_password(
+        self, context: RequestContext[calls.ResetPasswordArgs]
+    ) -> object:
         args, now = context.args, self._dispatcher.store.now()
         reset = hash_token(args.reset_token)
         account, is_valid = await self._dispatcher.read_linearizable(

@@ -27,6 +27,13 @@ from cartnet.shop.sessions.tokens import (
 if TYPE_CHECKING:
     from twisted.logger import Logger
 
+    from cartnet.shop.accounts.calls import (
+        ChangePasswordArgs,
+        CredentialsArgs,
+        DeleteAccountArgs,
+        LoginArgs,
+        ResetPasswordArgs,
+    )
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.accounts.tables import AccountRow
     from cartnet.shop.api.dispatcher import Dispatcher
@@ -54,7 +61,7 @@ class Logins:
         self._logger = logger
         self._log_limit = LogRateLimit(logger, dispatcher.environment.clock)
 
-    async def login(self, context: RequestContext) -> object:
+    async def login(self, context: RequestContext[LoginArgs]) -> object:
         """Check a username and password, and open a session.
 
         An unknown username takes the same time and gets the same response as a wrong
@@ -79,9 +86,8 @@ class Logins:
             accounts.WRONG_CREDENTIALS.raise_()
         assert stored_hash is not None
         new_hash = None
-        if (
-            is_weak(stored_hash)
-            and self._dispatcher.store.version >= versions.V5_ITEM_DETAILS
+        if is_weak(stored_hash) and versions.ACCOUNT_DETAILS.is_available(
+            self._dispatcher.store.version
         ):
             # A login is the only time that the password is available to rehash.
             new_hash = await self.hash_password(context, password)
@@ -103,7 +109,10 @@ class Logins:
         return {"session": token, "user": username}
 
     async def verify_password(
-        self, context: RequestContext, password_hash: str | None, password: str
+        self,
+        context: RequestContext[CredentialsArgs | ResetPasswordArgs],
+        password_hash: str | None,
+        password: str,
     ) -> bool:
         """Return whether a password is correct, throttling repeated failures.
 
@@ -118,7 +127,10 @@ class Logins:
         )
 
     async def confirm_password(
-        self, context: RequestContext, account: AccountRow, *passwords: str
+        self,
+        context: RequestContext[ChangePasswordArgs | DeleteAccountArgs],
+        account: AccountRow,
+        *passwords: str,
     ) -> str:
         """Return the first of the given passwords that is correct for a logged-in user.
 
@@ -199,7 +211,10 @@ class Logins:
         return {**response, "stale": True} if context.request.stale else response
 
 
-def _login_attempt(context: RequestContext, password_hash: str | None) -> LoginAttempt:
+def _login_attempt(
+    context: RequestContext[CredentialsArgs | ResetPasswordArgs],
+    password_hash: str | None,
+) -> LoginAttempt:
     session, args = context.request.session or "", context.args
     is_known_device = (
         was_issued_for(session, password_hash or "") and password_hash is not None

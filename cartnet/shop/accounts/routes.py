@@ -9,6 +9,7 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import client_network, is_loopback
+from cartnet.shop.accounts import calls
 from cartnet.shop.accounts.rules import UNKNOWN_ACCOUNT
 from cartnet.shop.accounts.shard_locator import ShardLocator
 from cartnet.shop.accounts.usernames import canonical_username
@@ -16,15 +17,12 @@ from cartnet.shop.api.throttle import AddressLoginLimit, RateLimit
 from cartnet.shop.sessions.users import FORBIDDEN, OPERATOR, AccountIdentity, is_guest
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
-
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.accounts.shard_locator import LocalLookup
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.forwarder import Forwarder
-    from cartnet.shop.routing.rights import RightsChecker
+    from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
 
 RESET_REQUESTS_PER_MINUTE_MAX: Final = 10
@@ -50,24 +48,22 @@ _CUSTOMER: Final = msgspec.json.Decoder(AccountIdentity)
 class AccountRoutes:
     """Routes account calls to the username's shard, and checks staff rights.
 
-    :ivar handlers: The handlers, by call name.
     :param locate_locally: Looks a username up in this balancer's own copy of the
         username-to-shard directory.
     """
 
     def __init__(
         self,
-        forwarder: Forwarder,
-        rights: RightsChecker,
+        routes: Routes,
         settings: SettingsCache,
         clock: IReactorTime,
         locate_locally: LocalLookup | None,
     ) -> None:
-        self._forwarder = forwarder
-        self._rights = rights
+        self._forwarder = routes.forwarder
+        self._rights = routes.rights
         self._settings = settings
         self._locator = ShardLocator(
-            forwarder.balancers, forwarder.shards, locate_locally
+            routes.forwarder.balancers, routes.forwarder.shards, locate_locally
         )
         configured = dict(settings.config.address_limit)
         self._registration_limit, self._guest_limit = (
@@ -75,18 +71,19 @@ class AccountRoutes:
             for call in ("create_account", "create_guest")
         )
         self._reset_limit = _per_minute_limit(clock, RESET_REQUESTS_PER_MINUTE_MAX)
-        self.handlers: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
-            "create_account": self._create_account,
-            "create_guest": self._create_guest,
-            "login": AddressLoginLimit(self._login, clock),
-            "logout": self._logout,
-            "get_rights": self._get_rights,
-            "change_password": self._forward_to_issuer,
-            "request_reset": self._reset,
-            "reset_password": self._reset,
-        }
+        routes.add_default("account", self._forward)
+        routes.add(calls.CREATE_ACCOUNT, self._create_account)
+        routes.add(calls.CREATE_GUEST, self._create_guest)
+        routes.add(calls.LOGIN, AddressLoginLimit(self._login, clock))
+        routes.add(calls.LOGOUT, self._logout)
+        routes.add(calls.GET_RIGHTS, self._get_rights)
+        routes.add(calls.CHANGE_PASSWORD, self._forward_to_issuer)
+        routes.add(calls.REQUEST_RESET, self._reset)
+        routes.add(calls.RESET_PASSWORD, self._reset)
 
-    async def _create_account(self, context: RequestContext) -> object:
+    async def _create_account(
+        self, context: RequestContext[calls.CreateAccountArgs]
+    ) -> object:
         _admit(self._registration_limit, context)
         # Orders cannot move between shards, so the account goes where they are.
         session = context.request.session if context.args.keep_orders else None
@@ -134,7 +131,7 @@ class AccountRoutes:
         # Retrying is safe: an unused session is harmless.
         return await shard.call("create_guest", {}, resend=True, deadline=deadline)
 
-    async def _login(self, context: RequestContext) -> object:
+    async def _login(self, context: RequestContext[calls.LoginArgs]) -> object:
         username = context.args.username
         if username == OPERATOR:
             group = self._forwarder.inventory
@@ -176,7 +173,9 @@ class AccountRoutes:
         staff = await self._rights.find(context.request.session, context.deadline)
         return {"rights": staff.rights}
 
-    async def _reset(self, context: RequestContext) -> object:
+    async def _reset(
+        self, context: RequestContext[calls.RequestResetArgs | calls.ResetPasswordArgs]
+    ) -> object:
         """Forward a password reset call without revealing if the account exists."""
         _admit(self._reset_limit, context)
         shard = await self._shard_of(context.args.username, context.deadline)
@@ -196,7 +195,9 @@ class AccountRoutes:
             context, group, _args_with_address(context), write=True
         )
 
-    async def forward(self, context: RequestContext) -> object:
+    async def _forward(
+        self, context: RequestContext[calls.AccountArgs | calls.CreateResetArgs]
+    ) -> object:
         """Forward a call about the caller's own account or, for staff, any account."""
         user, call, session = (
             context.args.user,

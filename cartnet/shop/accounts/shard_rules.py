@@ -14,22 +14,15 @@ from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
     ChangeAccount,
     CloseSession,
-    CreateAccount,
     CreateGuest,
     CreateResetToken,
-    DeleteAccount,
     EndSessions,
     OpenSession,
     RevokeResets,
     SetPassword,
 )
-from cartnet.shop.accounts.results import AccountCreated, AccountDeleted
 from cartnet.shop.accounts.tables import ResetTokenRow
-from cartnet.shop.customers import deletion, guest_orders, released_names
-from cartnet.shop.customers.commands import RaiseEpoch, ReleaseName
 from cartnet.shop.machines.results import NoResult
-from cartnet.shop.sessions.commands import ExtendSession
-from cartnet.shop.sessions.rules import extend_session
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
@@ -44,19 +37,14 @@ RESETS_PER_USER_MAX: Final = 10
 
 
 AccountCommand = (
-    CreateAccount
-    | CreateGuest
+    CreateGuest
     | SetPassword
     | CreateResetToken
     | RevokeResets
     | ChangeAccount
     | EndSessions
-    | DeleteAccount
     | OpenSession
-    | ExtendSession
     | CloseSession
-    | RaiseEpoch
-    | ReleaseName
 )
 
 INVALID_RESET_LINK: Final = CommandRejected(
@@ -70,20 +58,10 @@ def apply_account_command(
 ) -> CommandResult:
     """Apply a command that concerns an account or its sessions."""
     match command:
-        case CreateAccount():
-            if command.epoch < released_names.epoch(tables):
-                return released_names.OUTDATED_ASSIGNMENT
-            created = accounts.create_account(tables, now, command)
-            if isinstance(created, AccountCreated) and command.guest_session:
-                guest_orders.adopt(tables, now, command.guest_session, command.username)
-            return created
         case CreateGuest():
             return accounts.open_guest(tables, index, now, command)
         case OpenSession():
             return accounts.open_session(tables, index, now, command)
-        case ExtendSession():
-            extend_session(tables, now, command.session, command.seconds)
-            return NoResult()
         case CloseSession():
             return accounts.close_session(tables, now, command.session)
         case SetPassword():
@@ -98,26 +76,18 @@ def apply_account_command(
             account = accounts.find(tables, command.username)
             if account is None:
                 return accounts.UNKNOWN_ACCOUNT
-            if command.email != account.email and group.version(tables) >= versions.V7:
+            if command.email != account.email and versions.REVOKED_RESETS.is_available(
+                group.version(tables)
+            ):
                 _revoke_resets(tables, command.username)
             account = replace(account, email=command.email)
             tables.put(account)
             return accounts.to_response(tables, account, now)
         case EndSessions():
             accounts.end_sessions(tables, command.username)
-            if group.version(tables) >= versions.V7:
+            if versions.REVOKED_RESETS.is_available(group.version(tables)):
                 _revoke_resets(tables, command.username)
             return NoResult()
-        case DeleteAccount():
-            deleted = deletion.delete(tables, now, command.username)
-            if deleted == AccountDeleted(done=True):
-                released_names.forget(tables, command.username)
-            return deleted
-        case RaiseEpoch():
-            released_names.raise_epoch(tables, command.epoch)
-            return NoResult()
-        case ReleaseName():
-            return released_names.release(tables, command)
         case _:
             assert_never(command)
 

@@ -7,8 +7,7 @@ from typing import TYPE_CHECKING
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
-from cartnet.shop.accounts import staff_rules
-from cartnet.shop.accounts.commands import RemoveStaff
+from cartnet.shop.accounts import calls, staff_rules
 from cartnet.shop.accounts.results import AccountList
 from cartnet.shop.accounts.tables import StaffMemberRow
 from cartnet.shop.accounts.usernames import directory_key
@@ -19,6 +18,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.accounts.operator import OperatorAccount
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
 
@@ -26,38 +26,40 @@ if TYPE_CHECKING:
 class StaffHandlers:
     """Handles the calls that manage and look up API tokens and staff rights."""
 
-    def __init__(self, dispatcher: Dispatcher) -> None:
+    def __init__(self, dispatcher: Dispatcher, operator: OperatorAccount) -> None:
+        self._operator = operator
         self._dispatcher = dispatcher
-        dispatcher.add_internal(
-            {
-                "create_token": self._manage,
-                "list_tokens": self._list_tokens,
-                "remove_token": self._manage,
-                "put_staff": self._manage,
-                "list_staff": self._list_staff,
-                "find_staff": self._find_staff,
-                "identify_staff": self._identify_staff,
-                "remove_staff": self._remove_staff,
-            }
-        )
+        dispatcher.serve(calls.CREATE_TOKEN, self._create_token)
+        dispatcher.serve(calls.LIST_TOKENS, self._list_tokens)
+        dispatcher.serve(calls.PUT_STAFF, self._grant)
+        dispatcher.serve(calls.LIST_STAFF, self._list_staff)
+        dispatcher.serve(calls.FIND_STAFF, self._find_staff)
+        dispatcher.serve(calls.IDENTIFY_STAFF, self._identify_staff)
+        dispatcher.serve(calls.RESET_OPERATOR_PASSWORD, self._reset_operator_password)
 
-    async def _manage(self, context: RequestContext) -> object:
-        if context.request.call == "create_token" and context.args.token is None:
+    async def _create_token(
+        self, context: RequestContext[calls.CreateTokenArgs]
+    ) -> object:
+        if context.args.token is None:
             raise ApiError(
                 "bad_request",
                 "send this call to a balancer, not to a shard: only balancers "
                 "generate API tokens",
             )
-        is_old = self._dispatcher.store.version < versions.V7
-        if is_old and "settings" in getattr(context.args, "rights", ()):
+        return await self._grant(context)
+
+    async def _grant(
+        self, context: RequestContext[calls.CreateTokenArgs | calls.PutStaffArgs]
+    ) -> object:
+        is_old = not versions.SAVED_SETTINGS.is_available(
+            self._dispatcher.store.version
+        )
+        if is_old and "settings" in context.args.rights:
             # Replicas on an older release do not know this right.
             raise still_upgrading(
                 "the inventory", "grant the right settings when that has finished"
             )
-        command = self._dispatcher.build_command(
-            context, self._dispatcher.session_hash(context)
-        )
-        return await self._dispatcher.propose(command, context.deadline)
+        return await self._dispatcher.propose_command(context)
 
     async def _list_tokens(self, context: RequestContext) -> object:
         return await self._read_as_operator(context, staff_rules.list_tokens)
@@ -81,14 +83,16 @@ class StaffHandlers:
 
         return await self._dispatcher.read_linearizable(context, checked)
 
-    async def _find_staff(self, context: RequestContext) -> object:
+    async def _find_staff(self, context: RequestContext[calls.IdentityArgs]) -> object:
         user, created_at = context.args.user, context.args.created_at
         rights = await self._dispatcher.read(
             context, lambda tables: staff_rules.rights_of(tables, user, created_at)
         )
         return {"user": user, "rights": rights}
 
-    async def _identify_staff(self, context: RequestContext) -> AccountList:
+    async def _identify_staff(
+        self, context: RequestContext[calls.LocateArgs]
+    ) -> AccountList:
         """List the staff accounts that have a username, or one that looks like it."""
         key = directory_key(context.args.username)
         rows = await self._dispatcher.read_linearizable(
@@ -103,6 +107,5 @@ class StaffHandlers:
             ]
         )
 
-    async def _remove_staff(self, context: RequestContext) -> object:
-        command = RemoveStaff(context.args.user, context.args.created_at)
-        return await self._dispatcher.propose(command, context.deadline)
+    async def _reset_operator_password(self, _: RequestContext) -> object:
+        return {"password": await self._operator.reset_password()}

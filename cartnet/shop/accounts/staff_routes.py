@@ -1,4 +1,4 @@
-"""A balancer's routes for staff rights, API tokens and order feed subscribers."""
+"""A balancer's routes for staff rights and API tokens."""
 
 from __future__ import annotations
 
@@ -10,51 +10,43 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.accounts import calls
 from cartnet.shop.accounts.usernames import canonical_username
-from cartnet.shop.assembly.definitions import CALLS
 from cartnet.shop.sessions.tokens import TOKEN_BYTES, hash_token
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
-
     from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.accounts.routes import AccountRoutes
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.forwarder import Forwarder
-    from cartnet.shop.routing.rights import RightsChecker
+    from cartnet.shop.routing.routes import Routes
 
 
 class StaffRoutes:
-    """Forwards calls about staff, API tokens and subscribers to the inventory group.
+    """Forwards calls about staff and API tokens to the inventory group.
 
-    :ivar handlers: The handlers, by call name.
     :param accounts: Looks up the accounts that are to get rights.
     """
 
     def __init__(
         self,
-        forwarder: Forwarder,
-        rights: RightsChecker,
+        routes: Routes,
         accounts: AccountRoutes,
         environment: Environment,
     ) -> None:
-        self._forwarder = forwarder
-        self._rights = rights
+        self._forwarder = routes.forwarder
         self._accounts = accounts
         self._token_bytes = environment.token_bytes
-        self.handlers: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
-            "create_token": self._create_token,
-            "put_staff": self._put_staff,
-        }
+        routes.add(calls.CREATE_TOKEN, self._create_token)
+        routes.add(calls.PUT_STAFF, self._put_staff)
 
-    async def _put_staff(self, context: RequestContext) -> object:
+    async def _put_staff(self, context: RequestContext[calls.PutStaffArgs]) -> object:
         """Set a user's rights. Granting rights needs an existing account."""
         group, args = (
             self._forwarder.require_inventory_session(context.request),
             context.args,
         )
-        staff_args = {"user": args.user, "rights": args.rights}
+        staff_args: dict[str, object] = {"user": args.user, "rights": args.rights}
         if not args.rights:
             with suppress(ValueError):
                 staff_args["user"] = canonical_username(args.user)
@@ -67,20 +59,9 @@ class StaffRoutes:
         await _revoke_resets(shard, found.user, context.deadline)
         return response
 
-    async def forward(self, context: RequestContext) -> object:
-        """Check the caller's right, then forward the call to the inventory group."""
-        request = context.request
-        right = CALLS[request.call].right
-        assert right is not None, "every call on this route requires a right"
-        user = await self._rights.confirm(request.session, right, context.deadline)
-        inventory = self._forwarder.inventory
-        if "by" in context.args.__struct_fields__:
-            return await self._forwarder.forward_as_staff(context, inventory, user)
-        return await inventory.call(
-            request.call, request.args, resend=True, deadline=context.deadline
-        )
-
-    async def _create_token(self, context: RequestContext) -> object:
+    async def _create_token(
+        self, context: RequestContext[calls.CreateTokenArgs]
+    ) -> object:
         """Create an API token, and send only its hash to the inventory group.
 
         With an idempotency key the token is derived from the request, so a retry

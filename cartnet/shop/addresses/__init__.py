@@ -5,5 +5,6 @@ Read in this order::
     model.py           an address, and the description of a country's address form
     calls.py           the API calls and their arguments
     countries.py       validates and formats addresses, using a library's data
+    routes.py          serves the calls at a balancer
     mail_addresses.py  encodes and checks e-mail addresses
 """

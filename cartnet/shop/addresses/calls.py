@@ -11,7 +11,7 @@ from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.mail_addresses import encode_address
 from cartnet.shop.addresses.model import AddressForm, Countries
 from cartnet.shop.api.arguments import NoArguments, describe_type
-from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
     Email,
 )
@@ -58,25 +58,28 @@ class GetAddressFormArgs(Arguments, frozen=True):
     country: Country
 
 
-CALLS: Final = by_name(
-    Call(
-        "list_countries",
-        NoArguments,
-        "anyone",
-        "List all countries",
-        Countries,
-        http="GET /countries",
-    ),
-    Call(
-        "get_address_form",
-        GetAddressFormArgs,
-        "anyone",
-        "Get the fields of an address in one country",
-        AddressForm,
-        http="GET /countries/{country}",
-        errors=("not_found",),
-    ),
+LIST_COUNTRIES: Final = Call(
+    "list_countries",
+    NoArguments,
+    "anyone",
+    "List all countries",
+    Countries,
+    http="GET /countries",
+    group="router",
 )
+
+GET_ADDRESS_FORM: Final = Call(
+    "get_address_form",
+    GetAddressFormArgs,
+    "anyone",
+    "Get the fields of an address in one country",
+    AddressForm,
+    http="GET /countries/{country}",
+    errors=("not_found",),
+    group="router",
+)
+
+CALLS: Final = (LIST_COUNTRIES, GET_ADDRESS_FORM)
 
 
 def check_email(name: str, address: str | None) -> None:

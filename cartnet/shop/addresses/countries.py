@@ -149,7 +149,7 @@ def format_address(address: PostalAddress, version: int = versions.NEWEST) -> st
     """
     country = _load(address.country)
     printed, separators = address, " ,-"
-    if version >= versions.V8:
+    if versions.REGION_LABELS.is_available(version):
         region = _printed_region(address)
         repeats_town = (region or "").casefold() == (address.city or "").casefold()
         if repeats_town and any(map(_TOWN_THEN_REGION.search, country.layout)):

@@ -2,13 +2,15 @@
 
 Read in this order::
 
-    call.py             the type of a definition, and argument validation
+    call.py             the definition of a call
     field_types.py      the types and limits of argument values
-    arguments.py        helpers for defining arguments
+    marks.py            marks on arguments, such as trusted or safe to log
+    arguments.py        helpers for defining and describing arguments
+    decoder.py          decodes and validates arguments
+    calls.py            the calls that belong to no feature
     responses.py        the responses that belong to no single feature
     errors.py           the errors that several features raise
     admin_commands.py   the commands of the admin line
-    capabilities.py     advertises new arguments during an upgrade
     request_context.py  a decoded request with its caller and deadline
     dispatcher.py       passes a request to its handler
     leader_tasks.py     background tasks of a group's leader

@@ -1,4 +1,4 @@
-"""Selects the calls that go into the audit log, and the details recorded for each."""
+"""Writes calls to the audit log, with the details that their definitions allow."""
 
 from __future__ import annotations
 
@@ -14,16 +14,15 @@ from cartnet.base.limits import SESSIONS_CACHED_MAX
 from cartnet.base.logs.audit import AuditRecord
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.shop.api.throttle import RateLimit
-from cartnet.shop.assembly.definitions import STAFF_WRITES
 from cartnet.shop.sessions.tokens import hash_token
 from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Mapping
-
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
+    from cartnet.replication.rpc.arguments import Arguments
+    from cartnet.shop.api.call import Call
     from cartnet.shop.api.request_context import Handler, RequestContext
     from cartnet.shop.api.session_cache import SessionUserCache
 
@@ -36,35 +35,6 @@ AUDIT_CANCELLATIONS_MAX: Final = 4_096
 """The number of cancelled orders that a listening port remembers, so that it does not
 audit a repeated cancellation as a staff action.
 """
-
-
-_CALLS_BY_USERNAME: Final = frozenset(
-    {"create_account", "login", "request_reset", "reset_password"}
-)
-_CUSTOMER_CALLS: Final = _CALLS_BY_USERNAME | {
-    "logout",
-    "change_account",
-    "change_password",
-    "end_sessions",
-    "delete_account",
-}
-"""The calls that customers may make on their own account.
-
-Staff make the same calls on another account by passing the argument ``user``.
-"""
-
-AUDITED: Final = (
-    STAFF_WRITES
-    | _CUSTOMER_CALLS
-    | {"cancel_order", "create_reset", "resume_receiver", "retry_mail"}
-)
-
-_LOGGED_ARGUMENTS: Final = frozenset(
-    {"item", "name", "batch", "order", "delivery", "user", "username", "rights"}
-    | {"replica", "command", "group", "to", "addresses", "slug"}
-    | {"percent", "tax"}  # Percentages are sent as strings.
-)
-"""The arguments that are safe to log, besides integers. Others could hold a secret."""
 
 NOT_SHOWN: Final = "(not shown)"
 _SESSION_DIGITS: Final = 8
@@ -89,19 +59,16 @@ class Audit:
         self._cancelled: OrderedDict[str, None] = OrderedDict()
         self._staff: OrderedDict[str, None] = OrderedDict()
 
-    def wrap(
-        self, handlers: Mapping[str, Handler], calls: Collection[str] = AUDITED
-    ) -> dict[str, Handler]:
-        """Return ``handlers``, with those named in ``calls`` wrapped for auditing."""
-        return {
-            name: partial(self.call_and_log, handler) if name in calls else handler
-            for name, handler in handlers.items()
-        }
+    def wrap(self, call: Call[Arguments], handler: Handler) -> Handler:
+        """Return a call's handler, wrapped if the call is audited."""
+        return handler if call.audit is None else partial(self.call_and_log, handler)
 
-    async def call_and_log(self, handler: Handler, context: RequestContext) -> object:
+    async def call_and_log(
+        self, handler: Handler, context: RequestContext[Any]
+    ) -> object:
         token = context.request.session
         user_lookup = None
-        if context.request.call in _CALLS_BY_USERNAME:
+        if context.call.audit == "username":
             token = None
         else:
             # Look the user up first, because the call may end the session.
@@ -126,7 +93,9 @@ class Audit:
             else:
                 user_lookup.addCallback(lambda _: self.log(context, token, outcome))
 
-    def log(self, context: RequestContext, token: str | None, outcome: str) -> None:
+    def log(
+        self, context: RequestContext[Any], token: str | None, outcome: str
+    ) -> None:
         """Log the outcome of a request that was made with the session ``token``."""
         call, user, args = (
             context.request.call,
@@ -135,7 +104,7 @@ class Audit:
         )
         is_done = outcome == "ok" or (outcome in OUTCOME_UNKNOWN and user is not None)
         is_staff_action = (
-            call not in _CUSTOMER_CALLS or "user" in args or user == OPERATOR
+            context.call.audit == "staff" or "user" in args or user == OPERATOR
         )
         if outcome != "ok":
             # The call may have failed before the caller's rights were checked.
@@ -180,11 +149,11 @@ def _remember(newest: OrderedDict[str, None], key: str, count_max: int) -> None:
         newest.popitem(last=False)
 
 
-def _masked_arguments(context: RequestContext) -> dict[str, Any]:
+def _masked_arguments(context: RequestContext[Any]) -> dict[str, Any]:
     """Return the given arguments with secrets masked. Validation bounds their size."""
     return {
         name: value
-        if name in _LOGGED_ARGUMENTS or isinstance(value, int)
+        if name in context.call.logged_fields or isinstance(value, int)
         else NOT_SHOWN
         for name, value in msgspec.structs.asdict(context.args).items()
         if value is not None and value is not msgspec.UNSET

@@ -6,6 +6,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import msgspec
+from msgspec.structs import replace
 from twisted.internet.defer import CancelledError, Deferred, fail
 from twisted.python.failure import Failure
 
@@ -14,19 +15,20 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import time_at
-from cartnet.shop.api.audit import AUDITED, Audit
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api import calls
+from cartnet.shop.api.audit import Audit
 from cartnet.shop.api.errors import read_timed_out, still_upgrading
 from cartnet.shop.api.idle_sessions import SessionKeepAlive
+from cartnet.shop.api.marks import Needs, marked_fields
 from cartnet.shop.api.request_context import Handler, RequestContext
 from cartnet.shop.api.session_cache import SessionUserCache
-from cartnet.shop.assembly.definitions import CALLS, decode_arguments
-from cartnet.shop.assembly.witnesses import KnownGroups, known_groups
 from cartnet.shop.machines.stored_rejections import reword
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 from cartnet.shop.sessions.tokens import hash_token
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
+    from collections.abc import Awaitable, Callable, Iterable, Mapping
 
     from twisted.logger import Logger
 
@@ -36,17 +38,34 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Caller
+    from cartnet.replication.rpc.arguments import RequireVersion
     from cartnet.replication.rpc.requests import Request
+    from cartnet.shop.api.call import Call
     from cartnet.shop.machines.commands import KeyedCommand
 
 T = TypeVar("T")
+A = TypeVar("A", bound=Arguments)
+
+
+class Listener:
+    """Base class of the handlers that have feeds or background work."""
+
+    def on_elected(self) -> None:
+        """React to this replica becoming the leader."""
+
+    def on_applied(self) -> None:
+        """React to newly applied log entries."""
+
+    def stop(self) -> None:
+        """End all subscriptions and background work."""
 
 
 class Dispatcher:
     """Decodes a request's arguments, sets its deadline and calls its handler.
 
-    Each feature has a class of handlers, which registers them here when it is created.
+    A feature's handlers register themselves here when they are created.
 
+    :ivar listeners: The handlers that are told about the replica's events, in order.
     :ivar guard: Sees each request before its handler. It returns None to admit the
         request at once, or an awaitable that delays the request or rejects it.
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
@@ -75,36 +94,39 @@ class Dispatcher:
             store, environment.clock, idle_minutes
         )
         self.guard: Callable[[RequestContext], Awaitable[None] | None] | None = None
-        self._handlers: dict[str, Handler] = {}
-        self._internal: set[str] = set()
+        self._served: dict[str, tuple[Call[Arguments], Handler]] = {}
+        self.listeners: list[Listener] = []
         # A dict serves as an ordered set, so that cancellation order is deterministic.
         self._in_flight: dict[Deferred[object], None] = {}
         self._stopped = False
-        # Every group serves the calls of the modules release_gate and witnesses.
-        self.add_internal(
-            {
-                "get_versions": self._get_versions,
-                "require_version": self._require_version,
-                "list_known_groups": self._list_known_groups,
-            }
-        )
+        # Every group serves the calls of the release gate.
+        self.serve(calls.GET_VERSIONS, self._get_versions)
+        self.serve(calls.REQUIRE_VERSION, self._require_version)
 
     def serves(self, call: str) -> bool:
         """Return whether a handler is registered for a call."""
-        return call in self._handlers
+        return call in self._served
 
-    def add_public(self, handlers: Mapping[str, Handler]) -> None:
-        """Register handlers, by call name, that any client may call."""
-        audited = {
-            name: partial(self._audited, handler) if name in AUDITED else handler
-            for name, handler in handlers.items()
-        }
-        self._handlers |= self.session_keep_alive.wrap(audited)
+    def serve(self, call: Call[A], handler: Handler[A]) -> None:
+        """Register the handler of a call."""
+        assert not self.serves(call.name), f"{call.name} has a handler already"
+        if needs := marked_fields(call.arguments, Needs):
+            handler = partial(self._check_arguments, needs, handler)
+        # The version of a command is checked when it is proposed.
+        if call.command is None and call.since > versions.FIRST:
+            handler = partial(self._check_version, handler)
+        if call.direct and call.audit is not None:
+            handler = partial(self._audited, handler)
+        self._served[call.name] = call, self.session_keep_alive.wrap(handler)
 
-    def add_internal(self, handlers: Mapping[str, Handler]) -> None:
-        """Register handlers, by call name, that only trusted processes may call."""
-        self._handlers |= self.session_keep_alive.wrap(handlers)
-        self._internal.update(handlers)
+    def serve_rest(self, definitions: Iterable[Call[Arguments]]) -> None:
+        """Serve this group's calls that have a command or query, but no handler."""
+        for call in definitions:
+            if self.store.group.kind in call.kinds and not self.serves(call.name):
+                if call.command is not None:
+                    self.serve(call, self.propose_command)
+                elif call.query is not None:
+                    self.serve(call, partial(self._run_query, call.query))
 
     def dispatch(self, request: Request, caller: Caller) -> Deferred[object]:
         """Handle one request. The Deferred fails with ``ApiError``."""
@@ -136,24 +158,47 @@ class Dispatcher:
         )
 
     def _call_handler(self, request: Request, caller: Caller) -> Any:
-        handler = self._handlers.get(request.call)
-        if handler is None:
+        served = self._served.get(request.call)
+        if served is None:
             raise ApiError(
                 "bad_request",
                 f"group {self.store.group.name} does not serve this call: send "
                 "it to a balancer",
             )
-        if request.call in self._internal and not caller.trusted:
+        call, handler = served
+        if not (call.direct or caller.trusted):
             raise ApiError(
                 "forbidden",
                 "this call is internal to the cluster: connect to a balancer instead",
             )
-        args = decode_arguments(request.call, request.args, trusted=caller.trusted)
+        args = call.decode(bytes(request.args), trusted=caller.trusted)
         deadline = self.environment.clock.seconds() + self.request_timeout
-        context = RequestContext(request, caller, args, deadline)
+        context = RequestContext(request, caller, call, args, deadline)
         if self.guard is not None and (admission := self.guard(context)) is not None:
             return _call_after(admission, handler, context)
         return handler(context)
+
+    async def _check_version(self, handler: Handler, context: RequestContext) -> object:
+        if self.store.version < context.call.since:
+            raise (context.call.too_early or self._still_upgrading)()
+        return await handler(context)
+
+    async def _check_arguments(
+        self, needs: Mapping[str, Needs], handler: Handler, context: RequestContext
+    ) -> object:
+        for name, mark in needs.items():
+            is_given = getattr(context.args, name) is not None
+            if is_given and self.store.version < mark.since:
+                is_shard = self.store.group.kind == "shard"
+                raise still_upgrading(
+                    "this shard" if is_shard else "the inventory",
+                    f"omit {mark.noun} until that has finished",
+                )
+        return await handler(context)
+
+    def _still_upgrading(self) -> ApiError:
+        name = self.store.group.name
+        return still_upgrading(name, "try again when that has finished")
 
     def _audited(self, handler: Handler, context: RequestContext) -> Awaitable[object]:
         """Write a call to the audit log, unless a forwarding balancer does that."""
@@ -164,7 +209,8 @@ class Dispatcher:
         )
 
     async def _session_user(self, context: RequestContext) -> str:
-        result: Any = await self._handlers["whoami"](context)
+        call, whoami = self._served["whoami"]
+        result: Any = await whoami(replace(context, call=call))
         return str(result["user"])
 
     def _handle_failure(self, failure: Failure, call: str) -> Failure:
@@ -184,19 +230,13 @@ class Dispatcher:
     async def _get_versions(self, _: RequestContext) -> object:
         return self.store.versions()
 
-    async def _require_version(self, context: RequestContext) -> object:
+    async def _require_version(self, context: RequestContext[RequireVersion]) -> object:
         store, version = self.store, context.args.version
-        if store.version < max(version, versions.V7):
-            raise still_upgrading(store.group.name, "try again when that has finished")
+        if store.version < max(version, versions.RELEASE_GATE.since):
+            raise self._still_upgrading()
         required = store.require_version(version)
         await self.wait_until(context.deadline, required, _outcome_unknown)
         return {}
-
-    async def _list_known_groups(self, context: RequestContext) -> object:
-        store = self.store
-        reading = store.read(partial(known_groups, store.group), stale=True)
-        groups = await self.wait_until(context.deadline, reading, read_timed_out)
-        return KnownGroups(store.name, groups)
 
     # --- Writes and reads ------------------------------------------------------------
 
@@ -204,8 +244,27 @@ class Dispatcher:
         self, context: RequestContext, session: str | None
     ) -> KeyedCommand:
         """Build the command that the call's definition specifies."""
-        request = context.request
-        return CALLS[request.call].build_command(session, request.key, context.args)
+        key = context.request.key
+        command: KeyedCommand = context.call.build_command(session, key, context.args)
+        return command
+
+    async def propose_command(self, context: RequestContext) -> CommandResult:
+        """Propose the call's command. This is the default handler of such a call.
+
+        If the call goes to the session's group, the command has the session, which its
+        rule must check. Otherwise, a balancer has checked the caller.
+        """
+        is_by_session = context.call.group == "session"
+        session = self.session_hash(context) if is_by_session else None
+        return await self.propose(
+            self.build_command(context, session), context.deadline
+        )
+
+    async def _run_query(
+        self, query: Callable[[Tables, Any], object], context: RequestContext
+    ) -> object:
+        read = self.read_response if context.call.is_read else self.read_linearizable
+        return await read(context, lambda tables: query(tables, context.args))
 
     async def propose(self, command: Command, deadline: float) -> CommandResult:
         """Propose a command and return its result.
@@ -215,9 +274,7 @@ class Dispatcher:
         """
         if command.since > self.store.version:
             # A follower of an older release could not apply it.
-            raise still_upgrading(
-                self.store.group.name, "try again when that has finished"
-            )
+            raise self._still_upgrading()
         result = await self.wait_until(
             deadline, self.store.propose(command), _outcome_unknown
         )

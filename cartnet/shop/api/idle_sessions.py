@@ -22,7 +22,7 @@ from cartnet.shop.sessions.rules import time_left
 from cartnet.shop.sessions.tokens import hash_token
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Mapping
+    from collections.abc import Awaitable
 
     from twisted.internet.interfaces import IReactorTime
 
@@ -53,15 +53,15 @@ class SessionKeepAlive:
     @property
     def lifetime_seconds(self) -> int | None:
         """The lifetime to give a session now, or None if there is no idle timeout."""
-        if not self._idle_seconds or self._store.version < versions.V6_IDLE_SESSIONS:
+        if not self._idle_seconds or not versions.IDLE_SESSIONS.is_available(
+            self._store.version
+        ):
             return None
         return self._idle_seconds + self._margin_seconds
 
-    def wrap(self, methods: Mapping[str, Handler]) -> Mapping[str, Handler]:
-        """Wrap call handlers so that each call counts as a use of its session."""
-        if not self._idle_seconds:
-            return methods
-        return {name: partial(self._call, method) for name, method in methods.items()}
+    def wrap(self, handler: Handler) -> Handler:
+        """Wrap a handler so that each call counts as a use of its session."""
+        return partial(self._call, handler) if self._idle_seconds else handler
 
     def _call(self, method: Handler, context: RequestContext) -> Awaitable[object]:
         token, seconds = context.request.session, self.lifetime_seconds

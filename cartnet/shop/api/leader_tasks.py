@@ -127,7 +127,7 @@ class LeaderTasks:
         waiting, next_check = list(self._after), 0.0
         clock = self._environment.clock
         while True:
-            if self._store.version >= versions.V7:
+            if versions.CURRENCIES.is_available(self._store.version):
                 waiting = [step for step in waiting if not await self._try_step(step)]
             if clock.seconds() >= next_check:
                 await self._try_step(self._record_clock_skew)

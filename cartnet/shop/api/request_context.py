@@ -2,26 +2,35 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, TypeAlias
+from collections.abc import Awaitable, Callable
+from typing import TYPE_CHECKING, Any, Generic, TypeAlias
 
 import msgspec
+from typing_extensions import TypeVar
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
+    from cartnet.shop.api.call import Call
 
-Handler: TypeAlias = "Callable[[RequestContext], Awaitable[object]]"
+A_co = TypeVar("A_co", covariant=True, default=object)
+A = TypeVar("A", default=Any)
 
 
-class RequestContext(msgspec.Struct):
+class RequestContext(msgspec.Struct, Generic[A_co]):
     """A request with its caller, its decoded arguments and its deadline.
+
+    The type parameter is the type of the arguments. Omit it if they are not used.
 
     :ivar deadline: The time by which to respond, on the injected clock.
     """
 
     request: Request
     caller: Caller
-    args: Any
+    call: Call[Any]
+    args: A_co
     deadline: float
+
+
+Handler: TypeAlias = Callable[[RequestContext[A]], Awaitable[object]]
+"""Handles a call in its group, or routes it at a balancer."""

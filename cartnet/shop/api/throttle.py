@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.replication.cluster.address import client_network
 
@@ -191,7 +191,7 @@ class AddressLoginLimit:
         self._login = login
         self._failures = _failure_limit(clock)
 
-    async def __call__(self, context: RequestContext) -> object:
+    async def __call__(self, context: RequestContext[Any]) -> object:
         address = client_network(context.caller.address)
         if not address:
             return await self._login(context)

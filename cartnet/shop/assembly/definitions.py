@@ -1,4 +1,4 @@
-"""The registry of all calls, assembled from each feature's ``calls.py``.
+"""The registry of all calls, collected from the features.
 
 The line protocol, HTTP, OpenAPI, WebSockets, the router and the tables in the
 documentation all use these definitions.
@@ -6,133 +6,60 @@ documentation all use these definitions.
 
 from __future__ import annotations
 
-from typing import Final
+from typing import TYPE_CHECKING, Any, Final, get_args
 
-import msgspec
-
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
-from cartnet.replication.rpc.arguments import (
-    AddReplica,
-    Arguments,
-    Cancel,
-    ReadCopy,
-    RemoveReplica,
-    RequireVersion,
-    Supervise,
-    TakeCopy,
-)
 from cartnet.replication.rpc.call_table import CallTable
-from cartnet.shop.accounts import calls as accounts
-from cartnet.shop.addresses import calls as addresses
-from cartnet.shop.api.arguments import NoArguments, downgrade_arguments
-from cartnet.shop.api.call import Call, Via, by_name
-from cartnet.shop.api.responses import OwnStatus
-from cartnet.shop.assembly.shop_info import ShopInfo
-from cartnet.shop.carts import calls as carts
-from cartnet.shop.catalogue import calls as catalogue
-from cartnet.shop.checkout import calls as checkout
-from cartnet.shop.discounts import calls as discounts
-from cartnet.shop.notifications import calls as notifications
-from cartnet.shop.orders import calls as orders
-from cartnet.shop.overview import calls as overview
-from cartnet.shop.pages import calls as pages
-from cartnet.shop.payments import calls as payments
-from cartnet.shop.pictures import calls as pictures
-from cartnet.shop.pricing import calls as pricing
-from cartnet.shop.refunds import calls as refunds
-from cartnet.shop.search import calls as search
-from cartnet.shop.settings import calls as settings
-from cartnet.shop.shards import calls as shards
+from cartnet.shop.api.marks import Omittable, marked_fields
+from cartnet.shop.assembly.feature import Topic
+from cartnet.shop.assembly.features import FEATURES
 
-_GENERAL: Final = by_name(
-    Call(
-        "get_shop",
-        NoArguments,
-        "anyone",
-        "Get the shop's name and public settings. `mail` is whether it mails password"
-        " reset links",
-        ShopInfo,
-        http="GET /shop",
-    ),
-    Call(
-        "cancel",
-        Cancel,
-        "anyone",
-        "End the subscription with this `id`. No further events are sent for it",
-        errors=("not_found",),
-    ),
-    Call("ping", NoArguments, "anyone", "Do nothing"),
-    Call(
-        "status",
-        NoArguments,
-        "anyone",
-        "Get the replica's status. Only replica ports serve it",
-        OwnStatus,
-    ),
-    Call(
-        "heartbeat",
-        NoArguments,
-        "anyone",
-        "Get the replica's name, term, role and leader. Only replica ports serve it",
-        OwnStatus,
-    ),
-)
+if TYPE_CHECKING:
+    import msgspec
 
-_CLUSTER: Final = by_name(
-    Call("get_origin", NoArguments, "replica", is_read=True),
-    Call("list_known_groups", NoArguments, "replica", is_read=True),
-    Call("get_versions", NoArguments, "replica", is_read=True),
-    Call("require_version", RequireVersion, "replica"),
-    Call("supervise", Supervise, "replica"),
-    Call("members", NoArguments, "replica", is_read=True),
-    Call("add_replica", AddReplica, "replica"),
-    Call("remove_replica", RemoveReplica, "replica"),
-    Call("take_copy", TakeCopy, "replica"),
-    Call("read_copy", ReadCopy, "replica"),
-)
+    from cartnet.replication.rpc.arguments import Arguments
+    from cartnet.shop.api.call import Call
 
-# The public calls, grouped like the tables in docs/protocol.md.
-SHOPPING: Final = (
-    carts.CALLS | pricing.CALLS | checkout.CALLS | addresses.CALLS | _GENERAL
-)
-ACCOUNTS: Final = accounts.CALLS
-CATALOGUE: Final = catalogue.CALLS | search.CALLS
-ORDERS: Final = (
-    orders.CALLS | payments.CALLS | refunds.CALLS | overview.CALLS | notifications.CALLS
-)
-SETTINGS: Final = settings.CALLS | discounts.CALLS | pages.CALLS
+PUBLIC_CALLS: Final = {
+    topic: {
+        call.name: call
+        for feature in FEATURES
+        for call in feature.calls
+        if feature.topic == topic and call.access != "replica"
+    }
+    for topic in get_args(Topic)
+}
+"""The calls that clients may make, by topic and name."""
 
-INTERNAL: Final = (
-    accounts.INTERNAL_CALLS
-    | catalogue.INTERNAL_CALLS
-    | carts.INTERNAL_CALLS
-    | checkout.INTERNAL_CALLS
-    | orders.INTERNAL_CALLS
-    | overview.INTERNAL_CALLS
-    | payments.INTERNAL_CALLS
-    | pictures.INTERNAL_CALLS
-    | pricing.INTERNAL_CALLS
-    | refunds.INTERNAL_CALLS
-    | settings.INTERNAL_CALLS
-    | shards.INTERNAL_CALLS
-    | _CLUSTER
-)
+INTERNAL: Final = {
+    call.name: call
+    for feature in FEATURES
+    for call in feature.calls
+    if call.access == "replica"
+}
 """The calls that only the cluster's own processes may make."""
 
-CALLS: Final = SHOPPING | ACCOUNTS | CATALOGUE | ORDERS | SETTINGS | INTERNAL
+CALLS: Final[dict[str, Call[Arguments]]] = {
+    name: call
+    for calls in (*PUBLIC_CALLS.values(), INTERNAL)
+    for name, call in calls.items()
+}
 """The calls of the line protocol (one JSON request per line, over TCP)."""
 
-STAFF_WRITES: Final = frozenset(
-    name
+assert len(CALLS) == sum(len(each.calls) for each in FEATURES), "a name is used twice"
+
+ROUTED: Final = {
+    name: call
     for name, call in CALLS.items()
-    if call.access in ("staff", "operator") and call.command is not None
-)
+    if call.access != "replica" and call.group != "any"
+}
+"""The calls that a balancer or web server routes."""
 
-
-def writes_via(via: Via) -> list[str]:
-    """Return the calls with the route ``via`` that map directly to a log command."""
-    return [name for name, call in CALLS.items() if call.via == via and call.command]
+_OMITTABLE: Final = {
+    name: marked_fields(call.arguments, Omittable) for name, call in CALLS.items()
+}
 
 
 def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments:
@@ -150,11 +77,18 @@ def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments
     return found.decode(bytes(raw), trusted=trusted)
 
 
+def downgrade_arguments(version: int, call: str, args: Any) -> Any:
+    """Drop a call's omittable arguments that are newer than format ``version``."""
+    if version >= versions.NEWEST or not isinstance(args, dict):
+        return args
+    marks = _OMITTABLE.get(call, {})
+    newer = [name for name, mark in marks.items() if mark.since > version]
+    return {name: value for name, value in args.items() if name not in newer}
+
+
 CALL_TABLE: Final = CallTable(
     reads=frozenset(name for name, call in CALLS.items() if call.is_read),
-    internal=frozenset(
-        name for name, call in CALLS.items() if call.access == "replica"
-    ),
+    internal=frozenset(INTERNAL),
     large=frozenset(name for name, call in CALLS.items() if call.is_large),
     decode_arguments=decode_arguments,
     downgrade_arguments=downgrade_arguments,

@@ -10,15 +10,16 @@ from twisted.internet.defer import Deferred
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.shop.accounts import directory
-from cartnet.shop.accounts.assigner import ShardAssigner
 from cartnet.shop.accounts.results import ShardAssigned
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.leader_tasks import LeaderTask, LeaderTasks, TaskGroup
 from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.assembly.definitions import CALLS
+from cartnet.shop.assembly.feature import InDirectory
+from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.customers.returns import release_taken_names
-from cartnet.shop.settings.file_registry import FileRegistry
-from cartnet.shop.shards.handlers import ShardMapHandlers
+from cartnet.shop.shards.calls import LIST_SHARDS
 from cartnet.shop.shards.keeper import MapKeeper
 
 if TYPE_CHECKING:
@@ -91,10 +92,10 @@ class DirectoryHandlers:
     ) -> None:
         assert shards
         self._router = router
-        self._dispatcher = Dispatcher(
+        self._dispatcher = dispatcher = Dispatcher(
             store, environment, request_timeout, logger, on_fatal_error
         )
-        self._dispatcher.add_internal({"list_shards": self._list_shards})
+        dispatcher.serve(LIST_SHARDS, self._list_shards)
         tasks: list[LeaderTask] = [
             LeaderTasks(store, environment, request_timeout, logger, on_fatal_error)
         ]
@@ -104,9 +105,11 @@ class DirectoryHandlers:
             keeper = MapKeeper(self._dispatcher, shard_map, clients, release_names)
             tasks.append(keeper)
         self._leader_tasks = TaskGroup(*tasks)
-        FileRegistry(self._dispatcher)
-        ShardAssigner(self._dispatcher, shards, keeper)
-        ShardMapHandlers(self._dispatcher, keeper)
+        shared = InDirectory(dispatcher, shards, keeper)
+        for feature in FEATURES:
+            if feature.in_directory is not None:
+                feature.in_directory(shared)
+        dispatcher.serve_rest(CALLS.values())
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         """Handle one request. The Deferred fails with ``ApiError``."""
@@ -117,18 +120,24 @@ class DirectoryHandlers:
     def on_elected(self) -> None:
         """Start the leader's tasks."""
         self._leader_tasks.on_elected()
+        for listener in self._dispatcher.listeners:
+            listener.on_elected()
 
     def on_step_down(self) -> None:
         """Stop the leader's tasks."""
         self._leader_tasks.on_step_down()
 
     def on_applied(self, index: int) -> None:
-        """Do nothing, because nobody subscribes to changes of shard assignments."""
+        """Tell the handlers that entries were applied."""
+        for listener in self._dispatcher.listeners:
+            listener.on_applied()
 
     def stop(self) -> None:
         """Cancel all requests, subscriptions and tasks."""
         self.on_step_down()
         self._dispatcher.stop()
+        for listener in self._dispatcher.listeners:
+            listener.stop()
         self._router.stop()
 
     async def _list_shards(self, context: RequestContext) -> object:

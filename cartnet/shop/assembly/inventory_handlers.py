@@ -8,25 +8,16 @@ from cartnet.base import versions
 from cartnet.base.timeouts import pause
 from cartnet.config.shop import ShopConfig
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, first_version, group_id
-from cartnet.shop.accounts.handlers import CommonAccountHandlers
-from cartnet.shop.accounts.logins import Logins
 from cartnet.shop.accounts.operator import OperatorAccount
-from cartnet.shop.accounts.staff_handlers import StaffHandlers
+from cartnet.shop.api.calls import GET_ORIGIN
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.leader_tasks import LeaderTasks
 from cartnet.shop.api.request_context import RequestContext
-from cartnet.shop.catalogue.handlers import CatalogueHandlers
-from cartnet.shop.checkout.handlers import AllocationHandlers
-from cartnet.shop.discounts.handlers import DiscountHandlers
-from cartnet.shop.notifications.handlers import SubscriberHandlers
-from cartnet.shop.orders.feed_handlers import OffsetHandlers
-from cartnet.shop.pages.handlers import PageHandlers
-from cartnet.shop.payments.handlers import UnmatchedPaymentHandlers
+from cartnet.shop.assembly.definitions import CALLS
+from cartnet.shop.assembly.feature import InInventory
+from cartnet.shop.assembly.features import FEATURES
+from cartnet.shop.notifications.subscriber_list import SubscriberList
 from cartnet.shop.pricing.currency_recorder import CurrencyRecorder
-from cartnet.shop.pricing.handlers import PricingHandlers
-from cartnet.shop.search.handlers import SearchHandlers
-from cartnet.shop.settings.handlers import SettingsHandlers
-from cartnet.shop.settings.model import settings_from_file
 from cartnet.shop.settings.shop_currency import ShopCurrency
 
 if TYPE_CHECKING:
@@ -108,34 +99,24 @@ class InventoryHandlers:
             password=operator_password,
             password_store=first_password,
         )
-        # Each of these registers its calls with the dispatcher.
-        CommonAccountHandlers(dispatcher, Logins(dispatcher, passwords, None, logger))
-        StaffHandlers(dispatcher)
-        AllocationHandlers(dispatcher)
-        DiscountHandlers(dispatcher)
-        PageHandlers(dispatcher)
-        UnmatchedPaymentHandlers(dispatcher)
-        from_file = settings_from_file(shop)
         currency = ShopCurrency(shop, self._first_version)
-        PricingHandlers(dispatcher)
-        self._settings = SettingsHandlers(
-            dispatcher, from_file, currency, has_stripe=has_stripe
+        self._subscribers = SubscriberList(dispatcher, receivers)
+        shared = InInventory(
+            dispatcher=dispatcher,
+            shop=shop,
+            currency=currency,
+            passwords=passwords,
+            operator=self._operator,
+            subscribers=self._subscribers,
+            has_stripe=has_stripe,
+            search_index=search_index,
+            pictures=pictures,
         )
-        self._catalogue = CatalogueHandlers(dispatcher)
-        self._search = (
-            None if search_index is None else SearchHandlers(dispatcher, search_index)
-        )
-        self._subscribers = SubscriberHandlers(dispatcher, receivers)
-        self._offsets = OffsetHandlers(dispatcher, self._subscribers.register_new)
-        dispatcher.add_internal(
-            {
-                "get_origin": self._get_first_version,
-                "reset_operator_password": self._reset_operator_password,
-            }
-        )
-        self._pictures = pictures
-        if pictures is not None:
-            dispatcher.add_internal(pictures.handlers)
+        dispatcher.serve(GET_ORIGIN, self._get_first_version)
+        for feature in FEATURES:
+            if feature.in_inventory is not None:
+                feature.in_inventory(shared)
+        dispatcher.serve_rest(CALLS.values())
         recorder = CurrencyRecorder(
             currency, store, self._clock, request_timeout, logger
         )
@@ -165,7 +146,8 @@ class InventoryHandlers:
         self._leader_tasks.on_elected()
         if self._leader_task is not None:
             self._leader_task.on_elected()
-        self._catalogue.on_elected()
+        for listener in self._dispatcher.listeners:
+            listener.on_elected()
 
     def on_step_down(self) -> None:
         """Stop the leader's tasks."""
@@ -175,11 +157,8 @@ class InventoryHandlers:
 
     def on_applied(self, index: int) -> None:
         """After entries are applied, wake the feeds and the operator account set-up."""
-        self._catalogue.on_applied()
-        if self._search is not None:
-            self._search.indexer.on_applied()
-        self._settings.on_applied()
-        self._offsets.on_applied()
+        for listener in self._dispatcher.listeners:
+            listener.on_applied()
         self._operator.on_applied()
 
     def stop(self) -> None:
@@ -187,16 +166,8 @@ class InventoryHandlers:
         self.on_step_down()
         self._dispatcher.stop()
         self._operator.stop()
-        self._catalogue.stop()
-        if self._search is not None:
-            self._search.indexer.stop()
-        self._settings.stop()
-        self._offsets.stop()
-        if self._pictures is not None:
-            self._pictures.stop()
-
-    async def _reset_operator_password(self, _: RequestContext) -> object:
-        return {"password": await self._operator.reset_password()}
+        for listener in self._dispatcher.listeners:
+            listener.stop()
 
     # --- The version that created the shop -------------------------------------------
 

@@ -10,10 +10,10 @@ from twisted.internet.defer import Deferred
 from cartnet.config.shop import ALL_CALLS
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.api.throttle import CALLERS_COUNTED_MAX, RateLimit
-from cartnet.shop.assembly.definitions import CALLS, INTERNAL
+from cartnet.shop.assembly.definitions import ROUTED
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Mapping
+    from collections.abc import Awaitable
 
     from twisted.internet.interfaces import IReactorTime
 
@@ -26,9 +26,8 @@ if TYPE_CHECKING:
 
 def unknown_calls(shop: ShopConfig) -> list[str]:
     """Return the calls that have a configured rate limit but are not routed."""
-    known = CALLS.keys() - {*INTERNAL, "ping", "cancel", "status", "heartbeat"}
     limited = dict(shop.address_limit + shop.account_limit)
-    return sorted(limited.keys() - known - {ALL_CALLS})
+    return sorted(limited.keys() - ROUTED.keys() - {ALL_CALLS})
 
 
 class FollowUpCaller:
@@ -58,15 +57,12 @@ class CallRateLimits:
         self._address_limits = _limits(shop.address_limit, clock)
         self._account_limits = _limits(shop.account_limit, clock)
 
-    def wrap(self, handlers: Mapping[str, Handler]) -> dict[str, Handler]:
-        """Return ``handlers``, with a check added to those that have a limit."""
+    def wrap(self, call: str, handler: Handler) -> Handler:
+        """Return a call's handler, with a check added if the call has a limit."""
         limited = self._address_limits.keys() | self._account_limits.keys()
-        return {
-            name: partial(self._admit_and_call, handler)
-            if limited & {name, ALL_CALLS}
-            else handler
-            for name, handler in handlers.items()
-        }
+        if not limited & {call, ALL_CALLS}:
+            return handler
+        return partial(self._admit_and_call, handler)
 
     def _admit_and_call(
         self, handler: Handler, context: RequestContext

@@ -8,27 +8,21 @@ from typing import TYPE_CHECKING, Any
 from twisted.internet.defer import Deferred
 
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id
-from cartnet.shop.accounts.handlers import CustomerAccountHandlers, MailLink
-from cartnet.shop.accounts.logins import Logins
+from cartnet.shop.accounts.handlers import MailLink
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.leader_tasks import LeaderTasks
 from cartnet.shop.assembly.definitions import CALLS
+from cartnet.shop.assembly.feature import InShard
+from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.assembly.witnesses import shard_has_data
-from cartnet.shop.carts.handlers import CartHandlers
+from cartnet.shop.carts.proposer import CartProposer
 from cartnet.shop.checkout.coordinator import Coordinator
-from cartnet.shop.checkout.handlers import CheckoutHandlers
 from cartnet.shop.customers import released_names
-from cartnet.shop.customers.handlers import ReleaseHandlers
 from cartnet.shop.discounts.guess_limit import GuessLimit
 from cartnet.shop.orders.event_reports import EventReporter
-from cartnet.shop.orders.handlers import OrderHandlers
-from cartnet.shop.orders.rules import has_bought
-from cartnet.shop.overview.handlers import OverviewHandlers
-from cartnet.shop.payments.handlers import PaymentSessionHandlers
 from cartnet.shop.pricing.currency_recorder import CurrencyRecorder
-from cartnet.shop.pricing.handlers import QuoteHandlers
 from cartnet.shop.settings.shop_currency import ShopCurrency, first_version_from
-from cartnet.shop.shards.calls import ShardIdentity
+from cartnet.shop.shards.calls import GET_GROUP_ID, ShardIdentity
 from cartnet.shop.shards.clients import suspended_shard
 
 if TYPE_CHECKING:
@@ -109,30 +103,26 @@ class ShardHandlers:
             after=(recorder.record,),
         )
         settings.listen(self._leader_tasks.restart)
-        # Each of these registers its calls with the dispatcher.
-        logins = Logins(dispatcher, passwords, store.group.name, logger)
-        CustomerAccountHandlers(dispatcher, logins, shop, mail_link, has_bought)
-        self._carts = CartHandlers(
-            dispatcher, self._coordinator.wait_for_checkout, inventory
+        shared = InShard(
+            dispatcher=dispatcher,
+            inventory=inventory,
+            settings=settings,
+            currency=currency,
+            passwords=passwords,
+            mail_link=mail_link,
+            coordinator=self._coordinator,
+            carts=CartProposer(
+                dispatcher, self._coordinator.wait_for_checkout, inventory
+            ),
+            guesses=GuessLimit(clock),
         )
-        guesses = GuessLimit(clock)
-        CheckoutHandlers(
-            dispatcher,
-            self._carts,
-            self._coordinator,
-            inventory,
-            settings,
-            currency,
-            guesses,
-        )
-        QuoteHandlers(dispatcher, inventory, shop.terms, guesses)
-        OrderHandlers(dispatcher, self._coordinator)
-        PaymentSessionHandlers(dispatcher, self._coordinator)
-        OverviewHandlers(dispatcher)
-        ReleaseHandlers(dispatcher)
+        dispatcher.serve(GET_GROUP_ID, self._get_group_id)
+        for feature in FEATURES:
+            if feature.in_shard is not None:
+                feature.in_shard(shared)
+        dispatcher.serve_rest(CALLS.values())
         if shard_map is not None:
             dispatcher.guard = partial(self._hold_customers, shard_map)
-        dispatcher.add_internal({"get_group_id": self._get_group_id})
 
     async def _get_group_id(self, context: RequestContext) -> object:
         # Each new guest and account waits for this call, so it makes only one read.
@@ -149,7 +139,7 @@ class ShardHandlers:
         name, request = self._store.group.name, context.request
         if not (shard_map.is_loading or shard_map.is_suspended(name)):
             return None
-        if request.session is None and CALLS[request.call].access != "anyone":
+        if request.session is None and context.call.access != "anyone":
             return None
         return _require_in_service(shard_map, name, context.deadline)
 
@@ -165,6 +155,8 @@ class ShardHandlers:
         if not self._store.atomic_checkout:
             self._coordinator.on_elected()
             self._event_reporter.on_elected()
+        for listener in self._dispatcher.listeners:
+            listener.on_elected()
 
     def on_step_down(self) -> None:
         """Stop the leader's tasks. The next leader resumes the pending orders."""
@@ -172,10 +164,9 @@ class ShardHandlers:
         self._coordinator.on_step_down()
 
     def on_applied(self, index: int) -> None:
-        """After entries are applied, wake the cart feed and the reporter of order
-        events.
-        """
-        self._carts.on_applied()
+        """After entries are applied, wake the feeds and the reporter of events."""
+        for listener in self._dispatcher.listeners:
+            listener.on_applied()
         if not self._store.atomic_checkout:
             self._event_reporter.on_applied()
 
@@ -183,7 +174,8 @@ class ShardHandlers:
         """Cancel all requests, subscriptions and tasks."""
         self.on_step_down()
         self._dispatcher.stop()
-        self._carts.stop()
+        for listener in self._dispatcher.listeners:
+            listener.stop()
         self._event_reporter.stop()
 
 

@@ -1,17 +1,24 @@
-"""The response to ``get_shop``."""
+"""The call ``get_shop``, which returns the public settings."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from functools import partial
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.call import Call
 from cartnet.shop.pricing.sale import payment_seconds
 from cartnet.shop.pricing.tax import home_of
 from cartnet.shop.settings.model import PaymentMethod, ShippingMethod, ShopPage, TaxRate
 
 if TYPE_CHECKING:
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.routing.routes import Routes
+    from cartnet.shop.settings.cache import SettingsCache
     from cartnet.shop.settings.model import Settings
+    from cartnet.shop.settings.shop_currency import ShopCurrency
 
 
 def shop_info(settings: Settings, *, mail: bool, stripe: bool) -> ShopInfo:
@@ -134,3 +141,41 @@ class ShopInfo(msgspec.Struct, frozen=True):
     home_picture: str | None
     footer: str | None
     stripe: bool = False
+
+
+GET_SHOP: Final = Call(
+    "get_shop",
+    NoArguments,
+    "anyone",
+    "Get the shop's name and public settings. `mail` is whether it mails password"
+    " reset links",
+    ShopInfo,
+    http="GET /shop",
+    group="router",
+)
+
+
+class ShopInfoRoutes:
+    """Serves ``get_shop`` from this process's copy of the settings."""
+
+    def __init__(
+        self,
+        routes: Routes,
+        cache: SettingsCache,
+        currency: ShopCurrency,
+        *,
+        mail: bool,
+        stripe: bool,
+    ) -> None:
+        self._cache = cache
+        self._currency = currency
+        self._describe = partial(shop_info, mail=mail, stripe=stripe)
+        routes.add(GET_SHOP, self._get)
+
+    async def _get(self, context: RequestContext) -> ShopInfo:
+        settings = await self._cache.get()
+        if not settings.version:
+            settings = await self._currency.add_decimals(
+                self._cache.from_file, context.deadline
+            )
+        return self._describe(settings)

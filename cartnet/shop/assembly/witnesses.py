@@ -7,6 +7,7 @@ inventory.
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -16,6 +17,8 @@ from cartnet.base.timeouts import gather, pause
 from cartnet.replication.cluster.topology import BALANCERS, INVENTORY
 from cartnet.replication.raft.quorum import majority
 from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.api.calls import LIST_KNOWN_GROUPS
+from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.orders import events
 from cartnet.shop.orders.feed_offsets import shards_with_orders
 from cartnet.shop.sessions.users import GUEST_PREFIX
@@ -29,6 +32,8 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.cluster.topology import Group, Topology
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
 
 WITNESS_WAIT_SECONDS: Final = 2.0
 """The longest that a new group waits for another group's replicas to start."""
@@ -45,6 +50,20 @@ class KnownGroups(msgspec.Struct, frozen=True):
 
     replica: str
     groups: list[str]
+
+
+class WitnessHandlers:
+    """Tells another group's replicas which groups this replica knows."""
+
+    def __init__(self, dispatcher: Dispatcher) -> None:
+        self._dispatcher = dispatcher
+        dispatcher.serve(LIST_KNOWN_GROUPS, self._list)
+
+    async def _list(self, context: RequestContext) -> KnownGroups:
+        dispatcher, store = self._dispatcher, self._dispatcher.store
+        reading = store.read(partial(known_groups, store.group), stale=True)
+        groups = await dispatcher.wait_until(context.deadline, reading, read_timed_out)
+        return KnownGroups(store.name, groups)
 
 
 def known_groups(group: Group, tables: Tables) -> list[str]:

@@ -64,7 +64,7 @@ class MergeCart(KeyedCommand, frozen=True, tag="merge_cart"):
     :ivar unknown_items: The ids in ``items`` that the inventory group does not know.
     """
 
-    since = versions.V5_ITEM_DETAILS
+    since = versions.V5
     call = "merge_cart"
     key_fields = ("items",)
     locks = (Lock.SESSION_ACCOUNT,)

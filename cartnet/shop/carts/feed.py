@@ -11,14 +11,19 @@ from typing_extensions import override
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN
 from cartnet.replication.objects.group import time_at
-from cartnet.shop.api.capabilities import checkout_arguments
 from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
 
 if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
+    from collections.abc import Callable
 
+    from twisted.internet.defer import Deferred
+    from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
+    from twisted.python.failure import Failure
+
+    from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.shop.carts.results import Cart
@@ -53,7 +58,18 @@ class CartFeed(StoreFeed[_CartSubscription]):
     changed. The pause after a poll grows with the poll's duration.
     """
 
-    _checkout_arguments: tuple[str, ...] = ()
+    def __init__(
+        self,
+        store: Store,
+        clock: IReactorTime,
+        request_timeout: float,
+        logger: Logger,
+        on_fatal_error: Callable[[Failure], None],
+        checkout_arguments: Callable[[int], tuple[str, ...]],
+    ) -> None:
+        super().__init__(store, clock, request_timeout, logger, on_fatal_error)
+        self._arguments_at = checkout_arguments
+        self._checkout_arguments: tuple[str, ...] = ()
 
     def subscribe(self, session: str, sink: Sink) -> FeedSubscription:
         """Start sending a session's cart to ``sink``.
@@ -65,7 +81,7 @@ class CartFeed(StoreFeed[_CartSubscription]):
     @override
     async def _poll(self) -> float:
         """Send the changed carts, and end the subscriptions whose session has ended."""
-        accepted = checkout_arguments(self._store.version)
+        accepted = self._arguments_at(self._store.version)
         if accepted != self._checkout_arguments:
             # An upgrade has changed `checkout_takes`, so send every cart again.
             self._checkout_arguments = accepted

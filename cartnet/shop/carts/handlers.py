@@ -2,22 +2,22 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred
+from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, time_at
 from cartnet.replication.replica.interfaces import WatchResult
-from cartnet.shop.api.capabilities import checkout_arguments
-from cartnet.shop.api.errors import LeadershipLostError
-from cartnet.shop.assembly import shard_machine as shard
+from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.carts import calls
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart, MergeCart, SetQuantity
 from cartnet.shop.carts.feed import CartFeed
+from cartnet.shop.carts.machine import known_result
 from cartnet.shop.carts.results import Cart, CartFrozen
 from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.machines.commands import KeyedCommand
@@ -25,57 +25,52 @@ from cartnet.shop.machines.commands import KeyedCommand
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.carts.proposer import CartProposer
 
 
-class CartHandlers:
+class CartHandlers(Listener):
     """Handles the calls that read, watch and change a cart.
 
-    The checkout handler also uses :meth:`propose`, :meth:`known_result` and
-    :meth:`find_item`, because a checkout begins as a command on the cart.
-
-    :param wait_for_checkout: Waits until the order with the given id is no longer
-        pending, or fails with ``LeadershipLostError``.
-    :param inventory: The inventory group's client, for looking up items that the
-        balancer did not find in its catalogue cache.
+    :param checkout_arguments: Returns the advertised arguments of ``checkout`` at a
+        format version.
     """
 
     def __init__(
         self,
         dispatcher: Dispatcher,
-        wait_for_checkout: Callable[[str], Deferred[Any]],
-        inventory: Client,
+        proposer: CartProposer,
+        checkout_arguments: Callable[[int], tuple[str, ...]],
     ) -> None:
         self._dispatcher = dispatcher
         self._store = dispatcher.store
-        self._wait_for_checkout = wait_for_checkout
-        self._inventory = inventory
+        self._proposer = proposer
+        self._checkout_arguments = checkout_arguments
         self._feed = CartFeed(
             dispatcher.store,
             dispatcher.environment.clock,
             dispatcher.request_timeout,
             dispatcher.logger,
             dispatcher.on_fatal_error,
+            checkout_arguments,
         )
-        dispatcher.add_public(
-            {
-                "get_cart": self._get_cart,
-                "add_to_cart": self._change_cart,
-                "set_quantity": self._change_cart,
-                "remove_from_cart": self._change_cart,
-                "merge_cart": self._merge,
-            }
-        )
-        dispatcher.add_internal({"watch_cart": self._watch_cart})
+        dispatcher.listeners.append(self)
+        dispatcher.serve(calls.GET_CART, self._get_cart)
+        dispatcher.serve(calls.ADD_TO_CART, self._change_cart)
+        dispatcher.serve(calls.SET_QUANTITY, self._change_cart)
+        dispatcher.serve(calls.REMOVE_FROM_CART, self._change_cart)
+        dispatcher.serve(calls.MERGE_CART, self._merge)
+        dispatcher.serve(calls.WATCH_CART, self._watch_cart)
 
+    @override
     def on_applied(self) -> None:
         """Notify the cart feed that entries were applied."""
         self._feed.on_applied()
 
+    @override
     def stop(self) -> None:
         """End all subscriptions."""
         self._feed.stop()
@@ -91,7 +86,7 @@ class CartHandlers:
         return self._store.read(query)
 
     def _to_response(self, cart: CartRow) -> Cart:
-        return carts.to_response(cart, checkout_arguments(self._store.version))
+        return carts.to_response(cart, self._checkout_arguments(self._store.version))
 
     async def _watch_cart(self, context: RequestContext) -> object:
         session = self._dispatcher.session_hash(context)
@@ -110,7 +105,12 @@ class CartHandlers:
             await self._dispatcher.read_linearizable(context, user)
         return WatchResult(lambda sink: self._feed.subscribe(session, sink))
 
-    def _change_cart(self, context: RequestContext) -> Awaitable[Cart]:
+    def _change_cart(
+        self,
+        context: RequestContext[
+            calls.AddToCartArgs | calls.SetQuantityArgs | calls.RemoveFromCartArgs
+        ],
+    ) -> Awaitable[Cart]:
         if getattr(context.args, "unchecked", False):
             return self._change_unchecked(context)
         command = self._build_command(context)
@@ -132,7 +132,7 @@ class CartHandlers:
     async def _retry_when_unfrozen(
         self, context: RequestContext, command: KeyedCommand, frozen: CartFrozen
     ) -> Cart:
-        await self._wait_until_unfrozen(context, frozen)
+        await self._proposer.wait_until_unfrozen(context, frozen)
         return await self._propose_change(context, command)
 
     async def _change_unchecked(self, context: RequestContext) -> Cart:
@@ -145,7 +145,7 @@ class CartHandlers:
         result = (
             None
             if self._store.atomic_checkout
-            else await self.known_result(context, command)
+            else await self._proposer.known_result(context, command, known_result)
         )
         if isinstance(result, CommandRejected):
             result.raise_()
@@ -157,7 +157,7 @@ class CartHandlers:
             context, replace(command, unknown_item=unknown)
         )
 
-    async def _merge(self, context: RequestContext) -> Cart:
+    async def _merge(self, context: RequestContext[calls.MergeCartArgs]) -> Cart:
         """Add several items atomically, first checking any that the balancer lacks."""
         command = self._build_command(context)
         assert isinstance(command, MergeCart)
@@ -165,7 +165,7 @@ class CartHandlers:
             result = (
                 None
                 if self._store.atomic_checkout
-                else await self.known_result(context, command)
+                else await self._proposer.known_result(context, command, known_result)
             )
             if isinstance(result, CommandRejected):
                 result.raise_()
@@ -178,7 +178,9 @@ class CartHandlers:
         return await self._propose_change(context, command)
 
     async def _is_for_sale(self, context: RequestContext, item: str) -> bool:
-        result = await self.find_item(context, item, lambda: _cannot_check_item(item))
+        result = await self._proposer.find_item(
+            context, item, lambda: _cannot_check_item(item)
+        )
         return msgspec.json.decode(result)["item"] is not None
 
     def _build_command(self, context: RequestContext) -> KeyedCommand:
@@ -189,87 +191,14 @@ class CartHandlers:
     async def _propose_change(
         self, context: RequestContext, command: KeyedCommand
     ) -> Cart:
-        result = await self.propose(context, command)
+        result = await self._proposer.propose(context, command)
         assert isinstance(result, CartRow)
         return self._to_response(result)
-
-    async def propose(
-        self, context: RequestContext, command: KeyedCommand
-    ) -> CommandResult:
-        """Propose a cart command. While a checkout has frozen the cart, wait and retry.
-
-        A command that finds the cart frozen has no effect. If the wait times out, the
-        error is therefore ``unavailable``, which means that nothing was done.
-        """
-        while True:
-            result = await self._dispatcher.propose(command, context.deadline)
-            if not isinstance(result, CartFrozen):
-                return result
-            await self._wait_until_unfrozen(context, result)
-
-    async def _wait_until_unfrozen(
-        self, context: RequestContext, frozen: CartFrozen
-    ) -> None:
-        """Wait until the checkout that has frozen the cart is finished."""
-        try:
-            ended = self._wait_for_checkout(frozen.order)
-            await self._dispatcher.wait_until(context.deadline, ended, _still_frozen)
-        except LeadershipLostError:
-            raise self._not_leader() from None
-        if self._dispatcher.environment.clock.seconds() >= context.deadline:
-            raise _still_frozen()
-
-    def _not_leader(self) -> ApiError:
-        leader = self._store.leader
-        address = None
-        # The configuration need not list a member that was added later.
-        if leader in self._store.group.names and leader != self._store.name:
-            address = self._store.group.member(leader).address
-        return ApiError(
-            "not_leader", "this replica is no longer the leader", {"leader": address}
-        )
-
-    async def known_result(
-        self, context: RequestContext, command: KeyedCommand
-    ) -> CommandResult | None:
-        """Return a command's result if it is known in advance, as it is for a retry."""
-        now = self._store.now()
-
-        def query(tables: Tables) -> CommandResult | None:
-            result = shard.known_result(tables, command, time_at(tables, now))
-            if result is None and group_id(tables) is None:
-                return NOT_BOOTSTRAPPED
-            return result
-
-        return await self._dispatcher.read_linearizable(context, query)
-
-    async def find_item(
-        self, context: RequestContext, item: str, make_error: Callable[[], ApiError]
-    ) -> msgspec.Raw:
-        """Look an item up at the inventory group, or raise ``make_error()``."""
-        response = self._inventory.call(
-            "find_item", {"item": item}, resend=True, deadline=context.deadline
-        )
-        try:
-            return await self._dispatcher.wait_until(
-                context.deadline, response, make_error
-            )
-        except ApiError:
-            # Nothing has been written yet, so every failure is reported the same way.
-            raise make_error() from None
 
 
 def _session_not_replicated() -> ApiError:
     return ApiError(
         "unavailable", "this replica does not know the session yet: try another replica"
-    )
-
-
-def _still_frozen() -> ApiError:
-    return ApiError(
-        "unavailable",
-        "the cart is locked by a checkout that is still pending: nothing was "
-        "changed, try again",
     )
 
 

@@ -17,7 +17,7 @@ class Cart(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar items: The lines, in the order in which they were added.
     :ivar pending: The id of the pending order that has frozen the cart, or null.
     :ivar checkout_takes: The newer arguments of ``checkout`` that are accepted now; see
-        :mod:`cartnet.shop.api.capabilities`.
+        :class:`cartnet.shop.api.marks.Advertised`.
     """
 
     version: int

@@ -12,6 +12,7 @@ Read in this order::
     rules.py            changes items and stock in the state machine
     imports.py          stages a small import, and applies it in one log entry
     import_jobs.py      stages, commits and merges an import of any size
+    machine.py          lists the tables, and passes each command to its rule
     merger.py           proposes the background steps of import jobs
     stock_ledger.py     checks that stock is conserved
     handlers.py         handles catalogue calls in the inventory

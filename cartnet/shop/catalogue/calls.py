@@ -2,22 +2,39 @@
 
 from __future__ import annotations
 
-from typing import Any, Final
+from typing import Annotated, Final, Protocol
 
+from cartnet.base import versions
 from cartnet.base.limits import IMPORT_JOB_PART_ITEMS_MAX, STAGED_ITEMS_MAX
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.arguments import NoArguments, arguments_for, list_of
-from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.arguments import NoArguments, list_of
+from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
     Batch,
+    Category,
+    Description,
     Flag,
     ItemId,
     ItemIds,
+    ItemName,
     JobPartNumber,
+    Label,
+    Options,
+    PartCount,
+    PartNumber,
+    Picture,
+    Pictures,
+    Price,
+    QuantityChange,
     Revision,
     SingleLine,
+    Stock,
+    Tax,
+    TaxClassOrEmpty,
     Total,
+    Weight,
 )
+from cartnet.shop.api.marks import Logged, Omittable, Trusted
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
     BeginImport,
@@ -29,9 +46,8 @@ from cartnet.shop.catalogue.commands import (
     PutItem,
     RemoveItem,
     ResetInventory,
-    SetStock,
-    StagedItem,
     StageItems,
+    needs_version_7,
 )
 from cartnet.shop.catalogue.results import (
     DescribedItems,
@@ -44,274 +60,465 @@ from cartnet.shop.catalogue.results import (
 )
 
 
+class MayIncludeHidden(Protocol):
+    """The arguments of a call that can ask for hidden items."""
+
+    @property
+    def all(self) -> bool: ...
+
+
 class GetInventoryArgs(Arguments, frozen=True):
     """Setting ``all`` includes hidden items; it needs the ``catalogue`` staff right."""
 
-    all: Flag = False
+    all: Annotated[Flag, Omittable(versions.V5)] = False
 
 
 class GetItemArgs(Arguments, frozen=True):
     item: ItemId
-    all: Flag = False
+    all: Annotated[Flag, Omittable(versions.V5)] = False
 
 
 class ItemIdsArgs(Arguments, frozen=True):
     ids: ItemIds
-    all: Flag = False
+    all: Annotated[Flag, Omittable(versions.V5)] = False
 
 
 class WatchInventoryArgs(Arguments, frozen=True):
     """Balancers set ``reloads``, to follow a large catalogue too."""
 
     from_revision: Revision | None = None
-    all: Flag = False
-    reloads: Flag = False
+    all: Annotated[Flag, Omittable(versions.V5)] = False
+    reloads: Annotated[Trusted[Flag], Omittable(versions.V7)] = False
 
 
 class GetImportArgs(Arguments, frozen=True):
     batch: Batch | None = None
-    by: SingleLine | None = None
+    by: Trusted[SingleLine] | None = None
 
 
 class ListItemsArgs(Arguments, frozen=True):
     """Selects a page of items: those whose ids sort above the id in ``after``."""
 
     after: ItemId | None = None
-    by: SingleLine | None = None
+    by: Trusted[SingleLine] | None = None
 
 
 class FindItemArgs(Arguments, frozen=True):
     item: ItemId
 
 
-def _check_change(change: Any) -> None:
-    names = (name for name in change.__struct_fields__ if name not in ("item", "by"))
-    if all(getattr(change, name) is None for name in names):
-        raise ValueError("at least one field to change must be given")
+class ChangeItemArgs(Arguments, frozen=True):
+    item: Logged[ItemId]
+    name: Logged[ItemName] | None = None
+    price: Price | None = None
+    stock: Stock | None = None
+    description: Description | None = None
+    category: Category | None = None
+    picture: Picture | None = None
+    hidden: Flag | None = None
+    tax: Logged[Tax] | None = None
+    group: Logged[Label] | None = None
+    option: Label | None = None
+    tax_class: TaxClassOrEmpty | None = None
+    weight_grams: Weight | None = None
+    requires_shipping: Flag | None = None
+    compare_at_price: Price | None = None
+    track_stock: Flag | None = None
+    options: Options | None = None
+    pictures: Pictures | None = None
+    by: Trusted[SingleLine] | None = None
+
+    def __post_init__(self) -> None:
+        names = (name for name in self.__struct_fields__ if name not in ("item", "by"))
+        if all(getattr(self, name) is None for name in names):
+            raise ValueError("at least one field to change must be given")
 
 
-ChangeItemArgs = arguments_for(ChangeItem, _check_change)
+class StagedItemArgs(Arguments, frozen=True):
+    item: ItemId
+    name: ItemName | None = None
+    price: Price | None = None
+    stock: Stock | None = None
+    description: Description | None = None
+    category: Category | None = None
+    picture: Picture | None = None
+    hidden: Flag | None = None
+    tax: Tax | None = None
+    group: Label | None = None
+    option: Label | None = None
+    tax_class: TaxClassOrEmpty | None = None
+    weight_grams: Weight | None = None
+    requires_shipping: Flag | None = None
+    compare_at_price: Price | None = None
+    track_stock: Flag | None = None
+    options: Options | None = None
+    pictures: Pictures | None = None
 
 
-StageItemsArgs = arguments_for(
-    StageItems,
-    items=list_of(StagedItem, STAGED_ITEMS_MAX, "items"),
+class StageItemsArgs(Arguments, frozen=True):
+    batch: Logged[Batch]
+    part: PartNumber
+    items: Annotated[tuple[StagedItemArgs, ...], list_of(STAGED_ITEMS_MAX, "items")]
+    by: Trusted[SingleLine] | None = None
+
+
+class AddImportItemsArgs(Arguments, frozen=True):
+    batch: Logged[Batch]
+    part: JobPartNumber
+    items: Annotated[
+        tuple[StagedItemArgs, ...], list_of(IMPORT_JOB_PART_ITEMS_MAX, "items")
+    ]
+    by: Trusted[SingleLine] | None = None
+
+
+class PutItemArgs(Arguments, frozen=True):
+    item: Logged[ItemId]
+    name: Logged[ItemName]
+    price: Price
+    stock: Stock
+    description: Description | None = None
+    category: Category | None = None
+    picture: Picture | None = None
+    hidden: Flag | None = None
+    tax: Logged[Tax] | None = None
+    group: Logged[Label] | None = None
+    option: Label | None = None
+    tax_class: TaxClassOrEmpty | None = None
+    weight_grams: Weight | None = None
+    requires_shipping: Flag | None = None
+    compare_at_price: Price | None = None
+    track_stock: Flag | None = None
+    options: Options | None = None
+    pictures: Pictures | None = None
+    by: Trusted[SingleLine] | None = None
+
+
+class RemoveItemArgs(Arguments, frozen=True):
+    item: Logged[ItemId]
+    by: Trusted[SingleLine] | None = None
+
+
+class ChangeStockArgs(Arguments, frozen=True):
+    item: Logged[ItemId]
+    quantity_change: QuantityChange
+    by: Trusted[SingleLine] | None = None
+
+
+class ResetInventoryArgs(Arguments, frozen=True):
+    by: Trusted[SingleLine] | None = None
+
+
+class ImportItemsArgs(Arguments, frozen=True):
+    batch: Logged[Batch]
+    parts: PartCount
+    replace: Flag = False
+    check: Flag = False
+    by: Trusted[SingleLine] | None = None
+
+
+class BeginImportArgs(Arguments, frozen=True):
+    batch: Logged[Batch]
+    replace: Flag = False
+    total: Total | None = None
+    by: Trusted[SingleLine] | None = None
+
+
+class CommitImportArgs(Arguments, frozen=True):
+    batch: Logged[Batch]
+    count: Total
+    by: Trusted[SingleLine] | None = None
+
+
+class CancelImportArgs(Arguments, frozen=True):
+    batch: Logged[Batch]
+    by: Trusted[SingleLine] | None = None
+
+
+def _version_for(*changes: PutItemArgs | ChangeItemArgs | StagedItemArgs) -> int:
+    """Return the format version that every process needs for these changes, or 0."""
+    return versions.SALES_FIELDS.since if any(map(needs_version_7, changes)) else 0
+
+
+GET_INVENTORY: Final = Call(
+    "get_inventory",
+    GetInventoryArgs,
+    "anyone",
+    "List all items with their prices and stock, sorted by id. A large catalogue is"
+    " `too_large`",
+    Items,
+    http="GET /inventory",
+    errors=("too_large",),
+    is_read=True,
+    is_large=True,
+    group="inventory",
+    direct=True,
+)
+
+GET_ITEM: Final = Call(
+    "get_item",
+    GetItemArgs,
+    "anyone",
+    "Get an item with its description",
+    ShownItem,
+    http="GET /items/{item}",
+    errors=("not_found",),
+    is_read=True,
+    group="inventory",
+    direct=True,
+)
+
+GET_ITEMS: Final = Call(
+    "get_items",
+    ItemIdsArgs,
+    "anyone",
+    "Get several items by id, without their descriptions. Unknown ids are left out",
+    SelectedItems,
+    http="GET /lookup",
+    errors=("too_large",),
+    is_read=True,
+    is_large=True,
+    group="inventory",
+    direct=True,
+)
+
+WATCH_ITEMS: Final = Call(
+    "watch_items",
+    ItemIdsArgs,
+    "anyone",
+    "Subscribe to the current values of some items, and to their changes",
+    errors=("overloaded", "too_large"),
+    group="router",
+)
+
+WATCH_INVENTORY: Final = Call(
+    "watch_inventory",
+    WatchInventoryArgs,
+    "anyone",
+    "Subscribe to all changes of a small catalogue. More than 32 subscriptions "
+    "fail with `overloaded`",
+    errors=("overloaded", "too_large"),
+    group="inventory",
+    direct=True,
+)
+
+PUT_ITEM: Final = Call(
+    "put_item",
+    PutItemArgs,
+    "staff",
+    "Create an item, or update its name, price, stock and any other given fields",
+    Items,
+    http="PUT /inventory/{item}",
+    errors=("conflict", "too_large"),
+    right="catalogue",
+    is_large=True,
+    group="inventory",
+    command=PutItem,
+    shuts_out_older=_version_for,
+)
+
+CHANGE_ITEM: Final = Call(
+    "change_item",
+    ChangeItemArgs,
+    "staff",
+    "Change only the given fields of an item. Omit `stock` to avoid overwriting"
+    " concurrent sales. An empty value or 0 clears an optional field",
+    Items,
+    http="PATCH /inventory/{item}",
+    errors=("not_found", "conflict", "too_large"),
+    right="catalogue",
+    is_large=True,
+    group="inventory",
+    command=ChangeItem,
+    shuts_out_older=_version_for,
+)
+
+REMOVE_ITEM: Final = Call(
+    "remove_item",
+    RemoveItemArgs,
+    "staff",
+    "Remove an item",
+    Items,
+    http="DELETE /inventory/{item}",
+    errors=("not_found", "conflict"),
+    right="catalogue",
+    is_large=True,
+    group="inventory",
+    command=RemoveItem,
+)
+
+UPDATE_INVENTORY: Final = Call(
+    "update_inventory",
+    ChangeStockArgs,
+    "staff",
+    "Add to or subtract from an item's stock. A negative result is a `conflict`",
+    Items,
+    errors=("not_found", "conflict", "too_large"),
+    right="catalogue",
+    is_large=True,
+    group="inventory",
+    command=ChangeStock,
+)
+
+RESET_INVENTORY: Final = Call(
+    "reset_inventory",
+    ResetInventoryArgs,
+    "staff",
+    "Restore the demo items A, B and C with 100 units each, and remove all others",
+    Items,
+    http="POST /inventory/reset",
+    errors=("conflict",),
+    right="catalogue",
+    is_large=True,
+    group="inventory",
+    command=ResetInventory,
+)
+
+LIST_ITEMS: Final = Call(
+    "list_items",
+    ListItemsArgs,
+    "staff",
+    "List all items with their descriptions, one page at a time. It includes"
+    " hidden items. `after` is an item id",
+    DescribedItems,
+    http="GET /items",
+    right="catalogue",
+    is_large=True,
+    group="inventory",
+)
+
+STAGE_ITEMS: Final = Call(
+    "stage_items",
+    StageItemsArgs,
+    "staff",
+    "Upload one part of a small import without applying it. Each of `items`"
+    " has the arguments of `change_item`",
+    Staged,
+    http="POST /imports/{batch}/parts",
+    right="catalogue",
+    group="inventory",
+    command=StageItems,
+    shuts_out_older=lambda args: _version_for(*args.items),
+)
+
+IMPORT_ITEMS: Final = Call(
+    "import_items",
+    ImportItemsArgs,
+    "staff",
+    "Apply all uploaded parts of a small import atomically. `replace` removes the"
+    " items that are not in the import, and `check` is a dry run",
+    Imported,
+    http="POST /imports/{batch}",
+    errors=("not_found", "conflict", "too_large"),
+    right="catalogue",
+    group="inventory",
+    command=ImportItems,
+    shuts_out_older=lambda _: 0,
+)
+
+BEGIN_IMPORT: Final = Call(
+    "begin_import",
+    BeginImportArgs,
+    "staff",
+    "Start an import job of any size. `replace` removes the items that are not in"
+    " the import, and `total` announces its number of items. While another job"
+    " runs, this is a `conflict`",
+    ImportStatus,
+    http="PUT /imports/{batch}",
+    errors=("conflict", "too_large"),
+    right="catalogue",
+    group="inventory",
+    command=BeginImport,
+    shuts_out_older=True,
+)
+
+ADD_IMPORT_ITEMS: Final = Call(
+    "add_import_items",
+    AddImportItemsArgs,
+    "staff",
+    "Upload one part of an import job. Each of `items` has the arguments of"
+    " `change_item`. Parts may arrive in any order, and more than once",
+    ImportStatus,
+    http="POST /imports/{batch}/items",
+    errors=("not_found", "conflict", "too_large"),
+    right="catalogue",
+    group="inventory",
+    command=AddImportItems,
+)
+
+COMMIT_IMPORT: Final = Call(
+    "commit_import",
+    CommitImportArgs,
+    "staff",
+    "Apply an import job atomically, provided that it has `count` items",
+    ImportStatus,
+    http="POST /imports/{batch}/commit",
+    errors=("not_found", "conflict", "too_large"),
+    right="catalogue",
+    group="inventory",
+    command=CommitImport,
+)
+
+CANCEL_IMPORT: Final = Call(
+    "cancel_import",
+    CancelImportArgs,
+    "staff",
+    "Discard an import job that has not been committed",
+    ImportStatus,
+    http="DELETE /imports/{batch}",
+    errors=("not_found", "conflict"),
+    right="catalogue",
+    group="inventory",
+    command=CancelImport,
+)
+
+GET_IMPORT: Final = Call(
+    "get_import",
+    GetImportArgs,
+    "staff",
+    "Get the progress of an import job. Without `batch`, get that of the latest",
+    ImportStatus,
+    http="GET /imports",
+    errors=("not_found",),
+    right="catalogue",
+    group="inventory",
 )
 
 
-AddImportItemsArgs = arguments_for(
-    AddImportItems,
-    part=JobPartNumber,
-    items=list_of(StagedItem, IMPORT_JOB_PART_ITEMS_MAX, "items"),
+class SetStockArgs(Arguments, frozen=True):
+    item: ItemId
+    stock: Stock
+
+
+FIND_ITEM: Final = Call(
+    "find_item", FindItemArgs, "replica", is_read=True, group="inventory"
 )
 
+SET_STOCK: Final = Call("set_stock", SetStockArgs, "replica", group="inventory")
 
-CALLS: Final = by_name(
-    Call(
-        "get_inventory",
-        GetInventoryArgs,
-        "anyone",
-        "List all items with their prices and stock, sorted by id. A large catalogue is"
-        " `too_large`",
-        Items,
-        http="GET /inventory",
-        errors=("too_large",),
-        is_read=True,
-        is_large=True,
-    ),
-    Call(
-        "get_item",
-        GetItemArgs,
-        "anyone",
-        "Get an item with its description",
-        ShownItem,
-        http="GET /items/{item}",
-        errors=("not_found",),
-        is_read=True,
-    ),
-    Call(
-        "get_items",
-        ItemIdsArgs,
-        "anyone",
-        "Get several items by id, without their descriptions. Unknown ids are left out",
-        SelectedItems,
-        http="GET /lookup",
-        errors=("too_large",),
-        is_read=True,
-        is_large=True,
-    ),
-    Call(
-        "watch_items",
-        ItemIdsArgs,
-        "anyone",
-        "Subscribe to the current values of some items, and to their changes",
-        errors=("overloaded", "too_large"),
-    ),
-    Call(
-        "watch_inventory",
-        WatchInventoryArgs,
-        "anyone",
-        "Subscribe to all changes of a small catalogue. More than 32 subscriptions "
-        "fail with `overloaded`",
-        errors=("overloaded", "too_large"),
-    ),
-    Call(
-        "put_item",
-        arguments_for(PutItem),
-        "staff",
-        "Create an item, or update its name, price, stock and any other given fields",
-        Items,
-        http="PUT /inventory/{item}",
-        errors=("conflict", "too_large"),
-        via="catalogue",
-        right="catalogue",
-        is_large=True,
-    ),
-    Call(
-        "change_item",
-        ChangeItemArgs,
-        "staff",
-        "Change only the given fields of an item. Omit `stock` to avoid overwriting"
-        " concurrent sales. An empty value or 0 clears an optional field",
-        Items,
-        http="PATCH /inventory/{item}",
-        errors=("not_found", "conflict", "too_large"),
-        via="catalogue",
-        right="catalogue",
-        is_large=True,
-    ),
-    Call(
-        "remove_item",
-        arguments_for(RemoveItem),
-        "staff",
-        "Remove an item",
-        Items,
-        http="DELETE /inventory/{item}",
-        errors=("not_found", "conflict"),
-        via="catalogue",
-        right="catalogue",
-        is_large=True,
-    ),
-    Call(
-        "update_inventory",
-        arguments_for(ChangeStock),
-        "staff",
-        "Add to or subtract from an item's stock. A negative result is a `conflict`",
-        Items,
-        errors=("not_found", "conflict", "too_large"),
-        via="catalogue",
-        right="catalogue",
-        is_large=True,
-    ),
-    Call(
-        "reset_inventory",
-        arguments_for(ResetInventory),
-        "staff",
-        "Restore the demo items A, B and C with 100 units each, and remove all others",
-        Items,
-        http="POST /inventory/reset",
-        errors=("conflict",),
-        via="catalogue",
-        right="catalogue",
-        is_large=True,
-    ),
-    Call(
-        "list_items",
-        ListItemsArgs,
-        "staff",
-        "List all items with their descriptions, one page at a time. It includes"
-        " hidden items. `after` is an item id",
-        DescribedItems,
-        http="GET /items",
-        via="catalogue",
-        right="catalogue",
-        is_large=True,
-    ),
-    Call(
-        "stage_items",
-        StageItemsArgs,
-        "staff",
-        "Upload one part of a small import without applying it. Each of `items`"
-        " has the arguments of `change_item`",
-        Staged,
-        http="POST /imports/{batch}/parts",
-        via="catalogue",
-        right="catalogue",
-    ),
-    Call(
-        "import_items",
-        arguments_for(ImportItems),
-        "staff",
-        "Apply all uploaded parts of a small import atomically. `replace` removes the"
-        " items that are not in the import, and `check` is a dry run",
-        Imported,
-        http="POST /imports/{batch}",
-        errors=("not_found", "conflict", "too_large"),
-        via="catalogue",
-        right="catalogue",
-    ),
-    Call(
-        "begin_import",
-        arguments_for(BeginImport, total=Total),
-        "staff",
-        "Start an import job of any size. `replace` removes the items that are not in"
-        " the import, and `total` announces its number of items. While another job"
-        " runs, this is a `conflict`",
-        ImportStatus,
-        http="PUT /imports/{batch}",
-        errors=("conflict", "too_large"),
-        via="catalogue",
-        right="catalogue",
-    ),
-    Call(
-        "add_import_items",
-        AddImportItemsArgs,
-        "staff",
-        "Upload one part of an import job. Each of `items` has the arguments of"
-        " `change_item`. Parts may arrive in any order, and more than once",
-        ImportStatus,
-        http="POST /imports/{batch}/items",
-        errors=("not_found", "conflict", "too_large"),
-        via="catalogue",
-        right="catalogue",
-    ),
-    Call(
-        "commit_import",
-        arguments_for(CommitImport, count=Total),
-        "staff",
-        "Apply an import job atomically, provided that it has `count` items",
-        ImportStatus,
-        http="POST /imports/{batch}/commit",
-        errors=("not_found", "conflict", "too_large"),
-        via="catalogue",
-        right="catalogue",
-    ),
-    Call(
-        "cancel_import",
-        arguments_for(CancelImport),
-        "staff",
-        "Discard an import job that has not been committed",
-        ImportStatus,
-        http="DELETE /imports/{batch}",
-        errors=("not_found", "conflict"),
-        via="catalogue",
-        right="catalogue",
-    ),
-    Call(
-        "get_import",
-        GetImportArgs,
-        "staff",
-        "Get the progress of an import job. Without `batch`, get that of the latest",
-        ImportStatus,
-        http="GET /imports",
-        errors=("not_found",),
-        via="catalogue",
-        right="catalogue",
-    ),
+CONSERVATION: Final = Call(
+    "conservation", NoArguments, "replica", is_read=True, group="inventory"
 )
 
-INTERNAL_CALLS: Final = by_name(
-    Call("find_item", FindItemArgs, "replica", is_read=True),
-    Call("set_stock", arguments_for(SetStock), "replica"),
-    Call("conservation", NoArguments, "replica", is_read=True),
+CALLS: Final = (
+    GET_INVENTORY,
+    GET_ITEM,
+    GET_ITEMS,
+    WATCH_ITEMS,
+    WATCH_INVENTORY,
+    PUT_ITEM,
+    CHANGE_ITEM,
+    REMOVE_ITEM,
+    UPDATE_INVENTORY,
+    RESET_INVENTORY,
+    LIST_ITEMS,
+    STAGE_ITEMS,
+    IMPORT_ITEMS,
+    BEGIN_IMPORT,
+    ADD_IMPORT_ITEMS,
+    COMMIT_IMPORT,
+    CANCEL_IMPORT,
+    GET_IMPORT,
+    FIND_ITEM,
+    SET_STOCK,
+    CONSERVATION,
 )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Any, Final
 
 import msgspec
 
@@ -142,7 +142,7 @@ class StagedItem(
 ItemChange = PutItem | ChangeItem | StagedItem
 
 
-def needs_version_7(change: ItemChange) -> bool:
+def needs_version_7(change: Any) -> bool:
     """Return whether a change has a field or a value that older releases reject."""
     return (
         any(getattr(change, name) is not None for name in ITEM_V7_FIELDS)
@@ -155,7 +155,7 @@ def needs_version_7(change: ItemChange) -> bool:
 class StageItems(StaffCommand, frozen=True, tag="stage_items"):
     """Store one part of a catalogue import, replacing an earlier copy of it."""
 
-    since = versions.V5_ITEM_DETAILS
+    since = versions.V5
     call = "stage_items"
     locks = ()  # Each part is a single row, which no other command writes.
 
@@ -173,7 +173,7 @@ class ImportItems(StaffCommand, frozen=True, tag="import_items"):
     :ivar check: Whether this is a dry run, which only reports the result.
     """
 
-    since = versions.V5_ITEM_DETAILS
+    since = versions.V5
     call = "import_items"
     key_fields = ("batch", "parts", "replace", "check")
     locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *_CHANGES_ANY_ITEM, Lock.ALL_ITEMS)

@@ -11,9 +11,9 @@ from typing_extensions import override
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN
 from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
-from cartnet.shop.assembly.inventory_machine import changes
 from cartnet.shop.catalogue import size
 from cartnet.shop.catalogue.results import CatalogueChanges
+from cartnet.shop.catalogue.rules import changes
 
 if TYPE_CHECKING:
     from collections.abc import Callable

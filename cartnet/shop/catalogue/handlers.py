@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
@@ -11,11 +13,10 @@ from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, time_at
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts import staff_rules
+from cartnet.shop.api.dispatcher import Listener
 from cartnet.shop.api.errors import read_timed_out, still_upgrading
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
-from cartnet.shop.assembly import inventory_machine as inventory
-from cartnet.shop.assembly.definitions import writes_via
-from cartnet.shop.catalogue import import_jobs, size, stock_ledger
+from cartnet.shop.catalogue import calls, import_jobs, size, stock_ledger
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import (
     ITEM_DETAIL_FIELDS,
@@ -26,6 +27,7 @@ from cartnet.shop.catalogue.commands import (
     needs_version_7,
 )
 from cartnet.shop.catalogue.feed import CatalogueFeed, too_large_to_watch
+from cartnet.shop.catalogue.machine import ITEM_UNKNOWN
 from cartnet.shop.catalogue.merger import ImportMerger
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from cartnet.shop.sessions.users import FORBIDDEN
@@ -42,7 +44,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-class CatalogueHandlers:
+class CatalogueHandlers(Listener):
     """Handles catalogue calls. Any replica can serve ``watch_inventory``."""
 
     def __init__(self, dispatcher: Dispatcher) -> None:
@@ -62,25 +64,21 @@ class CatalogueHandlers:
             )
             for hidden in (False, True)
         }
-        dispatcher.add_public(
-            {
-                "get_inventory": self._get_inventory,
-                "get_item": self._get_item,
-                "get_items": self._get_items,
-                "watch_inventory": self._watch_inventory,
-            }
-        )
-        dispatcher.add_internal(
-            {
-                "find_item": self._find_item,
-                "list_items": self._list_items,
-                "get_import": self._get_import,
-                **dict.fromkeys(writes_via("catalogue"), self._change_catalogue),
-                "set_stock": self._set_stock,
-                "conservation": self._check_conservation,
-            }
-        )
+        dispatcher.listeners.append(self)
+        dispatcher.serve(calls.GET_INVENTORY, self._get_inventory)
+        dispatcher.serve(calls.GET_ITEM, self._get_item)
+        dispatcher.serve(calls.GET_ITEMS, self._get_items)
+        dispatcher.serve(calls.WATCH_INVENTORY, self._watch_inventory)
+        dispatcher.serve(calls.FIND_ITEM, self._find_item)
+        dispatcher.serve(calls.LIST_ITEMS, self._list_items)
+        dispatcher.serve(calls.GET_IMPORT, self._get_import)
+        for call in calls.CALLS:
+            if call.access == "staff" and call.command is not None:
+                dispatcher.serve(call, self._change_catalogue)
+        dispatcher.serve(calls.SET_STOCK, self._set_stock)
+        dispatcher.serve(calls.CONSERVATION, self._check_conservation)
 
+    @override
     def on_elected(self) -> None:
         """Discard the cached stock ledger, which a snapshot may have invalidated.
 
@@ -89,24 +87,30 @@ class CatalogueHandlers:
         self._auditor = stock_ledger.StockAuditor()
         self._merger.wake()
 
+    @override
     def on_applied(self) -> None:
         """Notify the feeds and the merger that entries were applied."""
         self._merger.wake()
         for feed in self._feeds.values():
             feed.on_applied()
 
+    @override
     def stop(self) -> None:
         """End all subscriptions and background work."""
         self._merger.stop()
         for feed in self._feeds.values():
             feed.stop()
 
-    async def _get_inventory(self, context: RequestContext) -> object:
+    async def _get_inventory(
+        self, context: RequestContext[calls.GetInventoryArgs]
+    ) -> object:
         hidden = await self._include_hidden(context)
-        query = partial(inventory.items, hidden=hidden)
+        query = partial(catalogue.items, hidden=hidden)
         return await self._dispatcher.read_response(context, require_initialised(query))
 
-    async def _watch_inventory(self, context: RequestContext) -> object:
+    async def _watch_inventory(
+        self, context: RequestContext[calls.WatchInventoryArgs]
+    ) -> object:
         from_revision, reloads = context.args.from_revision, context.args.reloads
         feed = self._feeds[await self._include_hidden(context)]
         subscribe = partial(feed.subscribe, from_revision, reloads=reloads)
@@ -131,13 +135,15 @@ class CatalogueHandlers:
             )
         )
 
-    async def _include_hidden(self, context: RequestContext) -> bool:
+    async def _include_hidden(
+        self, context: RequestContext[calls.MayIncludeHidden]
+    ) -> bool:
         """Return whether hidden items were requested; raise if the caller may not see
         them.
         """
         if context.args.all and not context.caller.trusted:
             await self._require_right(context)
-        return bool(context.args.all)
+        return context.args.all
 
     async def _require_right(self, context: RequestContext) -> None:
         """Raise unless the caller has the right ``catalogue``."""
@@ -157,36 +163,36 @@ class CatalogueHandlers:
 
         return query
 
-    async def _find_item(self, context: RequestContext) -> object:
+    async def _find_item(self, context: RequestContext[calls.FindItemArgs]) -> object:
         item = context.args.item
         found = await self._dispatcher.read(
-            context, require_initialised(lambda tables: inventory.find(tables, item))
+            context, require_initialised(lambda tables: catalogue.find(tables, item))
         )
         return {"item": None if found is None or found.hidden else found}
 
-    async def _get_item(self, context: RequestContext) -> object:
+    async def _get_item(self, context: RequestContext[calls.GetItemArgs]) -> object:
         item, hidden = context.args.item, await self._include_hidden(context)
 
         def query(tables: Tables) -> DescribedItem:
-            found = inventory.find(tables, item)
+            found = catalogue.find(tables, item)
             if found is None or (found.hidden and not hidden):
-                inventory.ITEM_UNKNOWN.raise_()
+                ITEM_UNKNOWN.raise_()
             return catalogue.with_description(tables, found)
 
         return await self._dispatcher.read_response(context, require_initialised(query))
 
-    async def _get_items(self, context: RequestContext) -> object:
+    async def _get_items(self, context: RequestContext[calls.ItemIdsArgs]) -> object:
         hidden = await self._include_hidden(context)
         query = partial(catalogue.some_items, ids=context.args.ids, hidden=hidden)
         return await self._dispatcher.read_response(context, require_initialised(query))
 
-    async def _get_import(self, context: RequestContext) -> object:
+    async def _get_import(self, context: RequestContext[calls.GetImportArgs]) -> object:
         if context.args.by is None:
             await self._require_right(context)
         query = partial(import_jobs.status, batch=context.args.batch)
         return await self._dispatcher.read_linearizable(context, query)
 
-    async def _list_items(self, context: RequestContext) -> object:
+    async def _list_items(self, context: RequestContext[calls.ListItemsArgs]) -> object:
         if context.args.by is None:
             await self._require_right(context)
         after = context.args.after
@@ -197,20 +203,20 @@ class CatalogueHandlers:
             ),
         )
 
-    async def _change_catalogue(self, context: RequestContext) -> object:
+    async def _change_catalogue(self, context: RequestContext[Any]) -> object:
         """Propose the catalogue command that the call's definition specifies."""
         session = None
         # Only the cluster's processes can make these calls. A call without a session is
         # either a reset from the admin line, or comes from a balancer that has checked
         # the rights of `by`.
-        is_reset = context.request.call == "reset_inventory"
-        if context.request.session is not None or not (is_reset or context.args.by):
+        is_checked = context.call is calls.RESET_INVENTORY or context.args.by
+        if context.request.session is not None or not is_checked:
             session = self._dispatcher.session_hash(context)
         command = self._dispatcher.build_command(context, session)
         _reject_newer_fields(command, self._dispatcher.store.version)
         return await self._dispatcher.propose(command, context.deadline)
 
-    async def _set_stock(self, context: RequestContext) -> object:
+    async def _set_stock(self, context: RequestContext[calls.SetStockArgs]) -> object:
         if context.request.session is not None:
             raise ApiError("forbidden", "set_stock is only available on the admin port")
         return await self._dispatcher.propose(
@@ -242,14 +248,14 @@ def require_initialised(query: Callable[[Tables], T]) -> Callable[[Tables], T]:
 def _reject_newer_fields(command: Command, version: int) -> None:
     """Reject item fields that a follower on an older release could not apply."""
     if (
-        version < versions.V5_ITEM_DETAILS
+        not versions.ITEM_DETAILS.is_available(version)
         and isinstance(command, PutItem | ChangeItem)
         and _sets_any(command, (*ITEM_DETAIL_FIELDS, "by"))
     ):
         raise still_upgrading(
             "the inventory", "items can only have a name, price and stock until then"
         )
-    if version >= versions.V7 or not isinstance(
+    if versions.SALES_FIELDS.is_available(version) or not isinstance(
         command, PutItem | ChangeItem | StageItems
     ):
         return

@@ -72,7 +72,7 @@ _STILL_STAGING: Final = CommandRejected(
 _OLDER_RELEASES: Final = CommandRejected(
     "unavailable",
     "Import jobs need this release of cartnet on every host.",
-    {NEEDS_VERSION: versions.V7},
+    {NEEDS_VERSION: versions.LARGE_CATALOGUES.since},
 )
 
 _encode = msgspec.json.Encoder().encode

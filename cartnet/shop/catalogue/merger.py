@@ -39,7 +39,7 @@ class ImportMerger:
     def wake(self) -> None:
         """Look for work soon, if this replica leads."""
         store = self._dispatcher.store
-        if store.is_leader and store.version >= versions.V7:
+        if store.is_leader and versions.LARGE_CATALOGUES.is_available(store.version):
             self._poller.wake()
 
     def stop(self) -> None:

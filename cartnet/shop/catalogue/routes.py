@@ -11,7 +11,7 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.api.shared_read import SharedRead
-from cartnet.shop.assembly.definitions import CALLS
+from cartnet.shop.catalogue import calls
 from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
 from cartnet.shop.catalogue.cache_item_feed import ItemFeed
 from cartnet.shop.catalogue.feed import too_large_to_watch
@@ -23,7 +23,7 @@ from cartnet.shop.catalogue.results import (
 )
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Iterable, Mapping
+    from collections.abc import Callable, Iterable, Mapping
 
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
@@ -32,28 +32,25 @@ if TYPE_CHECKING:
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.catalogue.cache_tracker import ItemTracker
     from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.routing.forwarder import Forwarder
-    from cartnet.shop.routing.rights import RightsChecker
+    from cartnet.shop.routing.routes import Routes
 
 
 class CatalogueRoutes:
     """Serves reads of the catalogue, and forwards changes to the inventory group.
 
-    :ivar handlers: The handlers, by call name.
     :param tracker: Gives access to this balancer's cache of the catalogue.
     """
 
     def __init__(
         self,
-        forwarder: Forwarder,
-        rights: RightsChecker,
+        routes: Routes,
         tracker: ItemTracker,
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
         self._logger = logger
-        self._forwarder = forwarder
-        self._rights = rights
+        self._forwarder = routes.forwarder
+        self._rights = routes.rights
         self._tracker = tracker
         self._catalogue = catalogue = tracker.cache
         self._clock = clock
@@ -67,30 +64,36 @@ class CatalogueRoutes:
             each: SharedRead(clock, partial(self._read_items, each))
             for each in (False, True)
         }
-        self.handlers: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
-            "get_inventory": self._get_inventory,
-            "watch_inventory": self._watch_inventory,
-            "get_item": self._get_item,
-            "get_items": self._get_items,
-            "watch_items": self._watch_items,
-        }
+        routes.on_stop.append(self._stop)
+        for call in calls.CALLS:
+            if call.access == "staff":
+                routes.add(call, self.forward)
+        routes.add(calls.GET_INVENTORY, self._get_inventory)
+        routes.add(calls.WATCH_INVENTORY, self._watch_inventory)
+        routes.add(calls.GET_ITEM, self._get_item)
+        routes.add(calls.GET_ITEMS, self._get_items)
+        routes.add(calls.WATCH_ITEMS, self._watch_items)
 
-    def stop(self) -> None:
+    def _stop(self) -> None:
         """End all subscriptions. This does not stop the catalogue cache."""
         for feed in self._feeds.values():
             feed.stop()
         self._item_feed.stop()
 
-    async def _include_hidden(self, context: RequestContext) -> bool:
+    async def _include_hidden(
+        self, context: RequestContext[calls.MayIncludeHidden]
+    ) -> bool:
         """Return whether hidden items were requested; raise if the caller may not see
         them.
         """
         if context.args.all:
             session = context.request.session
             await self._rights.confirm(session, "catalogue", context.deadline)
-        return bool(context.args.all)
+        return context.args.all
 
-    async def _get_inventory(self, context: RequestContext) -> object:
+    async def _get_inventory(
+        self, context: RequestContext[calls.GetInventoryArgs]
+    ) -> object:
         hidden = await self._include_hidden(context)
         if context.request.stale and self._catalogue.complete:
             copy = self._catalogue.inventory(hidden=hidden)
@@ -109,11 +112,11 @@ class CatalogueRoutes:
             deadline=deadline,
         )
 
-    async def _get_item(self, context: RequestContext) -> object:
+    async def _get_item(self, context: RequestContext[calls.GetItemArgs]) -> object:
         await self._include_hidden(context)
         return await self._forwarder.forward(context, self._forwarder.inventory)
 
-    async def _get_items(self, context: RequestContext) -> object:
+    async def _get_items(self, context: RequestContext[calls.ItemIdsArgs]) -> object:
         hidden = await self._include_hidden(context)
         if context.request.stale:
             revision = self._catalogue.revision
@@ -131,7 +134,9 @@ class CatalogueRoutes:
         items = [item for item in inventory.items if item.id in ids]
         return SelectedItems(inventory.revision, tuple(items))
 
-    async def _load(self, context: RequestContext) -> Mapping[str, Item | None]:
+    async def _load(
+        self, context: RequestContext[calls.ItemIdsArgs]
+    ) -> Mapping[str, Item | None]:
         """Return the values of the request's ``ids``, or raise ``unavailable``."""
         await self._require_ready(context)
         found = await self._tracker.load(context.args.ids, context.deadline)
@@ -149,7 +154,9 @@ class CatalogueRoutes:
                 "again later",
             )
 
-    async def _watch_items(self, context: RequestContext) -> WatchResult:
+    async def _watch_items(
+        self, context: RequestContext[calls.ItemIdsArgs]
+    ) -> WatchResult:
         timeout_seconds = context.deadline - self._clock.seconds()
         hidden = await self._include_hidden(context)
         ids = context.args.ids
@@ -158,7 +165,9 @@ class CatalogueRoutes:
         subscribe = partial(self._item_feed.subscribe, ids, hidden=hidden)
         return self._watch(context, subscribe, timeout_seconds)
 
-    async def _watch_inventory(self, context: RequestContext) -> WatchResult:
+    async def _watch_inventory(
+        self, context: RequestContext[calls.WatchInventoryArgs]
+    ) -> WatchResult:
         from_revision = context.args.from_revision
         timeout_seconds = context.deadline - self._clock.seconds()
         catalogue = self._catalogue
@@ -173,7 +182,7 @@ class CatalogueRoutes:
 
     def _watch(
         self,
-        context: RequestContext,
+        context: RequestContext[calls.MayIncludeHidden],
         subscribe: Callable[[Sink], Subscription],
         timeout_seconds: float,
     ) -> WatchResult:
@@ -226,7 +235,7 @@ class CatalogueRoutes:
     async def forward(self, context: RequestContext) -> object:
         """Forward a staff call, then read the catalogue if the response needs it."""
         response = await self._forward_staff_call(context)
-        if CALLS[context.request.call].response is not Items:
+        if context.call.response is not Items:
             return response
         try:
             return await self._read_back(context, response)

@@ -125,7 +125,7 @@ def is_small(tables: Tables) -> bool:
 
 def may_be_large(tables: Tables) -> bool:
     """Return whether the shop has shut out the releases that need a small catalogue."""
-    return minimum_version(tables) >= versions.V7
+    return versions.LARGE_CATALOGUES.is_available(minimum_version(tables))
 
 
 def check(
@@ -139,9 +139,13 @@ def check(
     if may_be_large(tables):
         return None
     has_too_many = size.items > SMALL_CATALOGUE_ITEMS_MAX
-    if version(tables) < versions.V5_ITEM_DETAILS:
+    if not versions.ITEM_DETAILS.is_available(version(tables)):
         return _FULL_BEFORE_V5 if adds_item and has_too_many else None
-    details = {NEEDS_VERSION: versions.V7} if version(tables) >= versions.V7 else None
+    details = (
+        {NEEDS_VERSION: versions.LARGE_CATALOGUES.since}
+        if versions.LARGE_CATALOGUES.is_available(version(tables))
+        else None
+    )
     if has_too_many:
         return stored_rejection(
             "too_large",

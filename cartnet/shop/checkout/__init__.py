@@ -8,6 +8,7 @@ Read in this order::
     results.py       the results that start a saga, and those of a batch
     allocation.py    allocates stock in the inventory's state machine
     restocks.py      puts allocated units back into stock
+    machine.py       lists the tables, and passes each command to its rule
     unpaid_limit.py  limits the units that a customer may order without paying
     rejections.py    the errors of a failed checkout
     messages.py      builds the commands that pass between the two groups
@@ -15,4 +16,5 @@ Read in this order::
     coordinator.py   runs those steps on a shard's leader
     batches.py       sends the allocations of several checkouts as one request
     handlers.py      handles the calls in a shard and in the inventory
+    routes.py        forwards a checkout from a balancer
 """

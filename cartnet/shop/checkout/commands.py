@@ -151,7 +151,7 @@ class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
 class FinishRestock(Command, frozen=True, tag="finish_return"):
     """Record that the inventory group has restocked a cancelled order or a refund."""
 
-    since = versions.V4_FULFILMENT
+    since = versions.V4
     locks = None  # On PostgreSQL, this is a step within another command.
 
     order: str
@@ -213,7 +213,7 @@ class Restock(Command, frozen=True, tag="take_back"):
         version 7.
     """
 
-    since = versions.V4_FULFILMENT
+    since = versions.V4
     locks = None  # On PostgreSQL, this is a step within another command.
 
     group_id: str

@@ -210,7 +210,7 @@ class Coordinator:
     ) -> CheckoutSaga | RestockSaga:
         if isinstance(begun, RestockBegun):
             return RestockSaga(begun)
-        supports_terms = self._store.version >= versions.V4_FULFILMENT
+        supports_terms = versions.FULFILMENT.is_available(self._store.version)
         return CheckoutSaga(begun, self._terms if supports_terms else None)
 
     def rescan(self) -> None:

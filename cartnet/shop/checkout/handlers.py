@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from base64 import urlsafe_b64encode
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 from msgspec.structs import astuple, replace
@@ -12,17 +12,18 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.addresses.countries import format_address, normalise_address
-from cartnet.shop.api.capabilities import CHECKOUT_ARGUMENTS_SINCE, checkout_arguments
 from cartnet.shop.api.errors import LeadershipLostError, still_upgrading
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.results import Cart
-from cartnet.shop.checkout import unpaid_limit
+from cartnet.shop.checkout import calls, unpaid_limit
+from cartnet.shop.checkout.calls import checkout_arguments
 from cartnet.shop.checkout.commands import (
     AllocateBatch,
     AllocateStock,
     BeginCheckout,
     Restock,
 )
+from cartnet.shop.checkout.machine import known_result
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.checkout.saga import Superseded
 from cartnet.shop.machines.idempotency import CONFLICT
@@ -40,7 +41,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.carts.handlers import CartHandlers
+    from cartnet.shop.carts.proposer import CartProposer
     from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.checkout.saga import SagaOutcome
     from cartnet.shop.discounts.guess_limit import GuessLimit
@@ -64,7 +65,7 @@ class CheckoutHandlers:
     def __init__(
         self,
         dispatcher: Dispatcher,
-        cart_handlers: CartHandlers,
+        proposer: CartProposer,
         coordinator: Coordinator,
         inventory: Client,
         settings: SettingsCache,
@@ -73,15 +74,15 @@ class CheckoutHandlers:
     ) -> None:
         self._dispatcher = dispatcher
         self._store = dispatcher.store
-        self._carts = cart_handlers
+        self._carts = proposer
         self._coordinator = coordinator
         self._inventory = inventory
         self._inventory_version = 0
         self._settings = settings
         self._currency = currency
-        dispatcher.add_public({"checkout": guesses.wrap(self._checkout)})
+        dispatcher.serve(calls.CHECKOUT, guesses.wrap(self._checkout))
 
-    async def _checkout(self, context: RequestContext) -> object:
+    async def _checkout(self, context: RequestContext[calls.CheckoutArgs]) -> object:
         try:
             return await self._place_or_repeat(context)
         except ApiError as error:
@@ -92,7 +93,9 @@ class CheckoutHandlers:
                 error.details["cart"] = msgspec.to_builtins(current)
             raise
 
-    async def _place_or_repeat(self, context: RequestContext) -> Order:
+    async def _place_or_repeat(
+        self, context: RequestContext[calls.CheckoutArgs]
+    ) -> Order:
         try:
             return await self._place_order(context, self._store.version)
         except ApiError as error:
@@ -102,7 +105,7 @@ class CheckoutHandlers:
         return await self._place_order(context, versions.V7)
 
     async def _build_command(
-        self, context: RequestContext, label_version: int
+        self, context: RequestContext[calls.CheckoutArgs], label_version: int
     ) -> BeginCheckout:
         """Build the command, with a normalised address and choices."""
         session, args = self._dispatcher.session_hash(context), context.args
@@ -124,7 +127,7 @@ class CheckoutHandlers:
             found_by=None if recipient is None else contacts.search_text(recipient),
             choice=None if choice == NO_CHOICE else choice,
         )
-        if self._store.version >= versions.V7:
+        if versions.PRIVATE_LINKS.is_available(self._store.version):
             currency = await self._currency.get(context.deadline)
             settings = await self._settings.get()
             secret = self._dispatcher.environment.token_bytes(ACCESS_KEY_BYTES)
@@ -135,7 +138,7 @@ class CheckoutHandlers:
                 decimals=currency.decimals,
                 seller=None if settings.address is None else settings.seller,
             )
-        if self._store.version >= versions.V8:
+        if versions.UNPAID_LIMIT.is_available(self._store.version):
             command = replace(command, unpaid_max=self._unpaid_max())
         return command
 
@@ -143,7 +146,9 @@ class CheckoutHandlers:
         settings = self._settings.current
         return settings.unpaid_pieces if settings.has_unpaid_orders else None
 
-    async def _place_order(self, context: RequestContext, label_version: int) -> Order:
+    async def _place_order(
+        self, context: RequestContext[calls.CheckoutArgs], label_version: int
+    ) -> Order:
         command = await self._build_command(context, label_version)
         result: CommandResult | SagaOutcome | None = None
         inventory_is_up = (
@@ -157,7 +162,7 @@ class CheckoutHandlers:
         if not inventory_is_up or error is not None:
             # A retry gets its stored outcome, even if a new checkout would be rejected
             # now.
-            result = await self._carts.known_result(context, command)
+            result = await self._carts.known_result(context, command, known_result)
             if result is None:
                 if error is not None:
                     raise error
@@ -176,7 +181,7 @@ class CheckoutHandlers:
         return for_customer(result)
 
     def _validate(
-        self, context: RequestContext, command: BeginCheckout
+        self, context: RequestContext[calls.CheckoutArgs], command: BeginCheckout
     ) -> ApiError | None:
         """Check the arguments against the format version and the shop's settings."""
         args, version, settings = (
@@ -185,7 +190,7 @@ class CheckoutHandlers:
             self._settings.current,
         )
         accepted = checkout_arguments(version)
-        for name in CHECKOUT_ARGUMENTS_SINCE:
+        for name in calls.ADVERTISED:
             if getattr(args, name) is not None and name not in accepted:
                 # A follower of an older release could not apply it.
                 return ApiError(
@@ -193,9 +198,11 @@ class CheckoutHandlers:
                     f"checkout does not accept {name} until this shard's "
                     "upgrade has finished: omit it for now",
                 )
-        if command.choice is not None and version < versions.V7:
+        if command.choice is not None and not versions.CHECKOUT_CHOICES.is_available(
+            version
+        ):
             return still_upgrading("this shard", _OMIT_CHOICES)
-        if version < versions.V4_FULFILMENT:
+        if not versions.FULFILMENT.is_available(version):
             flat_terms = settings.shipping, settings.shipping_free_from, settings.tax
             if settings.has_unpaid_orders or flat_terms != (None, None, None):
                 return still_upgrading(
@@ -213,10 +220,10 @@ class CheckoutHandlers:
         self, context: RequestContext
     ) -> ApiError | None:
         """Return an error if the inventory is too old to price any choices."""
-        if self._inventory_version < versions.V7:
+        if not versions.CHECKOUT_CHOICES.is_available(self._inventory_version):
             found = await fetch_versions(self._inventory, context.deadline)
             self._inventory_version = found.current
-        if self._inventory_version < versions.V7:
+        if not versions.CHECKOUT_CHOICES.is_available(self._inventory_version):
             return still_upgrading("the inventory", _OMIT_CHOICES)
         return None
 
@@ -244,7 +251,7 @@ class CheckoutHandlers:
         The checkout has begun, so a failed lookup is reported as an unknown outcome.
         """
         try:
-            result = await self._carts.known_result(context, command)
+            result = await self._carts.known_result(context, command, known_result)
         except ApiError:
             raise _undecided() from None
         return None if result == UNAUTHENTICATED else result
@@ -265,19 +272,19 @@ class AllocationHandlers:
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
-        dispatcher.add_internal(
-            {
-                "take": self._allocate,
-                "take_batch": self._allocate_batch,
-                "take_back": self._restock,
-            }
-        )
+        dispatcher.serve(calls.TAKE, self._allocate)
+        dispatcher.serve(calls.TAKE_BATCH, self._allocate_batch)
+        dispatcher.serve(calls.TAKE_BACK, self._restock)
 
-    async def _allocate(self, context: RequestContext) -> object:
+    async def _allocate(
+        self, context: RequestContext[calls.AllocateStockArgs]
+    ) -> object:
         command = self._build_command(context.args)
         return await self._dispatcher.propose(command, context.deadline)
 
-    async def _allocate_batch(self, context: RequestContext) -> object:
+    async def _allocate_batch(
+        self, context: RequestContext[calls.AllocateBatchArgs]
+    ) -> object:
         if self._dispatcher.store.version < AllocateBatch.since:
             # Answer as an older release does. The shard would retry `unavailable`.
             raise ApiError(
@@ -287,17 +294,17 @@ class AllocationHandlers:
         command = AllocateBatch(tuple(map(self._build_command, context.args.takes)))
         return await self._dispatcher.propose(command, context.deadline)
 
-    def _build_command(self, args: Any) -> AllocateStock:
+    def _build_command(self, args: calls.AllocateStockArgs) -> AllocateStock:
         """Build an allocation from the arguments that the format version supports."""
         terms = {}
-        if self._dispatcher.store.version >= versions.V4_FULFILMENT:
+        if versions.FULFILMENT.is_available(self._dispatcher.store.version):
             names = ("numbered", "shipping", "shipping_free_from", "tax")
             terms = {name: getattr(args, name) for name in names}
         elif args.shipping:
             raise still_upgrading(
                 "the inventory", "it cannot charge shipping until then"
             )
-        if self._dispatcher.store.version >= versions.V7:
+        if versions.CHECKOUT_CHOICES.is_available(self._dispatcher.store.version):
             terms |= {"itemised": args.itemised, "choice": args.choice}
         elif args.choice is not None:
             raise still_upgrading("the inventory", _OMIT_CHOICES)
@@ -310,9 +317,11 @@ class AllocationHandlers:
             **terms,
         )
 
-    async def _restock(self, context: RequestContext) -> object:
+    async def _restock(self, context: RequestContext[calls.RestockArgs]) -> object:
         args = context.args
-        if args.refund is not None and self._dispatcher.store.version < versions.V7:
+        if args.refund is not None and not versions.PARTIAL_REFUNDS.is_available(
+            self._dispatcher.store.version
+        ):
             raise still_upgrading("the inventory", "it cannot restock a refund yet")
         command = Restock(args.group_id, args.index, args.refund, args.lines)
         return await self._dispatcher.propose(command, context.deadline)

@@ -73,7 +73,7 @@ def delete(tables: Tables, now: int, username: str) -> AccountDeleted | CommandR
     for event in tables.select(OrderEventRow, own_events, *batch, username):
         tables.put(replace(event, by=GUEST_PREFIX, note=None))
     orders = tables.select(OrderRow, _OLDEST, *batch)
-    keeps_place = group.version(tables) >= versions.V8
+    keeps_place = versions.ANONYMISED_COUNTRY.is_available(group.version(tables))
     for order in orders:
         country, region = contacts.decode_place(order.contact if keeps_place else None)
         anonymised = replace(

@@ -6,13 +6,14 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.shop.accounts.results import AccountDeleted, AccountList, UsernameList
 from cartnet.shop.accounts.tables import AccountRow
-from cartnet.shop.customers import released_names
-from cartnet.shop.customers.commands import RaiseEpoch, ReleaseName
+from cartnet.shop.customers import calls, released_names
+from cartnet.shop.customers.commands import ReleaseName
 from cartnet.shop.customers.tables import ReleasedNameRow
 from cartnet.shop.sessions.users import AccountIdentity
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.accounts.calls import IdentityArgs
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
 
@@ -25,20 +26,13 @@ class ReleaseHandlers:
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
-        dispatcher.add_internal(
-            {
-                "raise_epoch": self._raise_epoch,
-                "list_accounts": self._list_accounts,
-                "release_name": self._release,
-                "list_released_names": self._list_released,
-            }
-        )
+        dispatcher.serve(calls.LIST_ACCOUNTS, self._list_accounts)
+        dispatcher.serve(calls.RELEASE_NAME, self._release)
+        dispatcher.serve(calls.LIST_RELEASED_NAMES, self._list_released)
 
-    async def _raise_epoch(self, context: RequestContext) -> object:
-        await self._dispatcher.propose(RaiseEpoch(context.args.epoch), context.deadline)
-        return {}
-
-    async def _list_accounts(self, context: RequestContext) -> AccountList:
+    async def _list_accounts(
+        self, context: RequestContext[calls.ListNamesArgs]
+    ) -> AccountList:
         page = "username > ? ORDER BY username LIMIT ?"
         rows = await self._dispatcher.read_linearizable(
             context,
@@ -48,7 +42,7 @@ class ReleaseHandlers:
         )
         return AccountList([AccountIdentity(r.username, r.created_at) for r in rows])
 
-    async def _release(self, context: RequestContext) -> object:
+    async def _release(self, context: RequestContext[IdentityArgs]) -> object:
         command = ReleaseName(context.args.user, context.args.created_at)
         while True:
             result = await self._dispatcher.propose(command, context.deadline)
@@ -56,7 +50,9 @@ class ReleaseHandlers:
             if result.done:
                 return {}
 
-    async def _list_released(self, context: RequestContext) -> UsernameList:
+    async def _list_released(
+        self, context: RequestContext[calls.ListNamesArgs]
+    ) -> UsernameList:
         """List the names that the shard gave up when it last returned."""
 
         def query(tables: Tables) -> list[ReleasedNameRow]:

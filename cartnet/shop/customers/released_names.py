@@ -34,7 +34,11 @@ OUTDATED_ASSIGNMENT: Final = CommandRejected(
 
 def epoch(tables: Tables) -> int:
     """Return the epoch in which this shard last returned, or 0."""
-    row = tables.get(EpochRow, 1) if group.version(tables) >= versions.V8 else None
+    row = (
+        tables.get(EpochRow, 1)
+        if versions.RELEASED_NAMES.is_available(group.version(tables))
+        else None
+    )
     return 0 if row is None else row.epoch
 
 

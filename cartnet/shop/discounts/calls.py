@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from typing import Annotated, Any, Final
+from typing import Annotated, Final
 
 from msgspec import Meta
 
 from cartnet.base.arithmetic import parse_percent
 from cartnet.base.escapes import quote_value
-from cartnet.shop.api.arguments import NoArguments, arguments_for
-from cartnet.shop.api.call import Call, by_name
-from cartnet.shop.api.field_types import Flag, Positive, Timestamp, Total
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.call import Call
+from cartnet.shop.api.field_types import Flag, Positive, SingleLine, Timestamp, Total
+from cartnet.shop.api.marks import Logged, Trusted
+from cartnet.shop.discounts import rules
 from cartnet.shop.discounts.commands import PutDiscount, RemoveDiscount
 from cartnet.shop.discounts.results import Discount, Discounts
 
@@ -69,59 +72,70 @@ def _check_stored_form(code: str) -> None:
         )
 
 
-def _check_terms(args: Any) -> None:
-    _check_stored_form(args.code)
-    if [bool(args.percent), bool(args.amount), args.free_shipping].count(True) != 1:
-        raise ValueError("give exactly one of percent, amount and free_shipping")
-    if args.percent is not None and parse_percent(args.percent) == 0:
-        raise ValueError("percent must be more than 0")
-    if args.ends_at is not None and args.ends_at <= (args.starts_at or 0):
-        raise ValueError("ends_at must be later than starts_at")
+class PutDiscountArgs(Arguments, frozen=True):
+    code: DiscountCode
+    percent: Logged[Percent] | None = None
+    amount: Positive | None = None
+    free_shipping: Flag = False
+    minimum: Total | None = None
+    starts_at: Timestamp | None = None
+    ends_at: Timestamp | None = None
+    uses: Positive | None = None
+    by: Trusted[SingleLine] | None = None
+
+    def __post_init__(self) -> None:
+        _check_stored_form(self.code)
+        if [bool(self.percent), bool(self.amount), self.free_shipping].count(True) != 1:
+            raise ValueError("give exactly one of percent, amount and free_shipping")
+        if self.percent is not None and parse_percent(self.percent) == 0:
+            raise ValueError("percent must be more than 0")
+        if self.ends_at is not None and self.ends_at <= (self.starts_at or 0):
+            raise ValueError("ends_at must be later than starts_at")
 
 
-CALLS: Final = by_name(
-    Call(
-        "put_discount",
-        arguments_for(
-            PutDiscount,
-            _check_terms,
-            code=DiscountCode,
-            percent=Percent,
-            amount=Positive,
-            free_shipping=Flag,
-            minimum=Total,
-            starts_at=Timestamp,
-            ends_at=Timestamp,
-            uses=Positive,
-        ),
-        "staff",
-        "Create a discount code, or replace its terms. Give one of `percent`, `amount`"
-        " and `free_shipping`",
-        Discount,
-        http="PUT /discounts/{code}",
-        errors=("not_found", "conflict", "too_large"),
-        via="inventory",
-        right="settings",
-    ),
-    Call(
-        "list_discounts",
-        NoArguments,
-        "staff",
-        "List the discount codes, and how often each has been used",
-        Discounts,
-        http="GET /discounts",
-        via="inventory",
-        right="settings",
-        is_large=True,
-    ),
-    Call(
-        "remove_discount",
-        arguments_for(RemoveDiscount, code=StoredCode),
-        "staff",
-        "Remove a discount code",
-        http="DELETE /discounts/{code}",
-        errors=("not_found", "conflict"),
-        via="inventory",
-        right="settings",
-    ),
+class RemoveDiscountArgs(Arguments, frozen=True):
+    code: StoredCode
+    by: Trusted[SingleLine] | None = None
+
+
+PUT_DISCOUNT: Final = Call(
+    "put_discount",
+    PutDiscountArgs,
+    "staff",
+    "Create a discount code, or replace its terms. Give one of `percent`, `amount`"
+    " and `free_shipping`",
+    Discount,
+    http="PUT /discounts/{code}",
+    errors=("not_found", "conflict", "too_large"),
+    right="settings",
+    group="inventory",
+    command=PutDiscount,
+    shuts_out_older=True,
 )
+
+LIST_DISCOUNTS: Final = Call(
+    "list_discounts",
+    NoArguments,
+    "staff",
+    "List the discount codes, and how often each has been used",
+    Discounts,
+    http="GET /discounts",
+    right="settings",
+    is_large=True,
+    group="inventory",
+    query=lambda tables, _: rules.list_all(tables),
+)
+
+REMOVE_DISCOUNT: Final = Call(
+    "remove_discount",
+    RemoveDiscountArgs,
+    "staff",
+    "Remove a discount code",
+    http="DELETE /discounts/{code}",
+    errors=("not_found", "conflict"),
+    right="settings",
+    group="inventory",
+    command=RemoveDiscount,
+)
+
+CALLS: Final = (PUT_DISCOUNT, LIST_DISCOUNTS, REMOVE_DISCOUNT)

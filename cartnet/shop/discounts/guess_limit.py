@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter, OrderedDict
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import client_network, is_loopback
@@ -51,13 +51,15 @@ class GuessLimit:
         """Add the limit to a handler whose call has the argument ``discount_code``."""
         return partial(self._call, handler)
 
-    def _call(self, handler: Handler, context: RequestContext) -> Awaitable[object]:
+    def _call(
+        self, handler: Handler, context: RequestContext[Any]
+    ) -> Awaitable[object]:
         # A balancer that forwards a request has applied the limit already.
         if context.args.discount_code is None or context.caller.trusted:
             return handler(context)
         return self._try_code(handler, context)
 
-    async def _try_code(self, handler: Handler, context: RequestContext) -> object:
+    async def _try_code(self, handler: Handler, context: RequestContext[Any]) -> object:
         code, callers = context.args.discount_code, _callers(context)
         use = context.request.session, normalise_code(code)
         if use not in self._accepted:

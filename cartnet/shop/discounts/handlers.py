@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from cartnet.base.arithmetic import normalise_percent
+from cartnet.shop.discounts import calls
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.calls import normalise_code
 
@@ -20,15 +21,10 @@ class DiscountHandlers:
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
-        dispatcher.add_internal(
-            {
-                "put_discount": self._put,
-                "remove_discount": self._remove,
-                "list_discounts": self._list,
-            }
-        )
+        dispatcher.serve(calls.PUT_DISCOUNT, self._put)
+        dispatcher.serve(calls.REMOVE_DISCOUNT, self._remove)
 
-    async def _put(self, context: RequestContext) -> object:
+    async def _put(self, context: RequestContext[calls.PutDiscountArgs]) -> object:
         args = context.args
         command = replace(
             self._dispatcher.build_command(context, None),
@@ -37,7 +33,9 @@ class DiscountHandlers:
         )
         return await self._dispatcher.propose(command, context.deadline)
 
-    async def _remove(self, context: RequestContext) -> object:
+    async def _remove(
+        self, context: RequestContext[calls.RemoveDiscountArgs]
+    ) -> object:
         # Release 0.6.0 stored some codes that change if they are normalised again.
         code = context.args.code
         exact = await self._dispatcher.read_linearizable(
@@ -47,6 +45,3 @@ class DiscountHandlers:
         if exact is None:
             command = replace(command, code=normalise_code(code))
         return await self._dispatcher.propose(command, context.deadline)
-
-    async def _list(self, context: RequestContext) -> object:
-        return await self._dispatcher.read_linearizable(context, discounts.list_all)

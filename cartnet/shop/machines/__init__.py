@@ -6,10 +6,12 @@ write, and return rejections instead of raising them.
 
 Read in this order::
 
+    machine.py            a feature's part of a state machine, and the dispatch
     commands.py           the base classes of the features' commands
     locks.py              the locks that commands declare for PostgreSQL
     results.py            the result of a command that returns nothing
     tables.py             the table of idempotency keys
     idempotency.py        stores outcomes by idempotency key
     stored_rejections.py  the rejection messages that must never change
+    common.py             the part that every kind of group has
 """

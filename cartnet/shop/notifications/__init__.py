@@ -12,7 +12,9 @@ Read in this order::
     rules.py             undelivered mails in the state machine
     subscriber_rules.py  the subscribers' progress in the state machine
     mail_limit.py        the hourly limit on mails about unpaid orders
+    machine.py           lists the tables, and passes each command to its rule
     handlers.py          handles subscriber and mail calls in the inventory
+    subscriber_list.py   registers the configured subscribers in the log
     errors.py            the ways in which a delivery can fail
     subscribers.py       creates the configured subscribers
     delivery.py          sends the order feed to one subscriber

@@ -13,7 +13,7 @@ class UpdateSubscriber(Command, frozen=True, tag="note_receiver"):
     The fields are those of :class:`SubscriberRow`.
     """
 
-    since = versions.V4_FULFILMENT
+    since = versions.V4
     locks = (Lock.SUBSCRIBER,)
 
     name: str
@@ -26,7 +26,7 @@ class UpdateSubscriber(Command, frozen=True, tag="note_receiver"):
 class PruneSubscribers(Command, frozen=True, tag="keep_receivers"):
     """Delete every order feed subscriber that is not in ``names``, and its progress."""
 
-    since = versions.V4_FULFILMENT
+    since = versions.V4
     locks = (Lock.ALL_SUBSCRIBERS,)
 
     names: tuple[str, ...]

@@ -160,7 +160,7 @@ class SubscriberDelivery:
 
     async def _deliver(self) -> None:
         """Deliver events one at a time, until the subscriber is suspended."""
-        if self._store.version < versions.V4_FULFILMENT:
+        if not versions.FULFILMENT.is_available(self._store.version):
             return
         progress, feed_id = await self._read_progress()
         if progress is None:
@@ -177,7 +177,11 @@ class SubscriberDelivery:
         self, events: deque[FeedEvent], progress: SubscriberRow
     ) -> SubscriberRow:
         """Remove and deliver the first few events, then record the progress once."""
-        size = self._batch_events_max if self._store.version >= versions.V7 else 1
+        size = (
+            self._batch_events_max
+            if versions.TRACKED_DELIVERIES.is_available(self._store.version)
+            else 1
+        )
         ends_at = self._clock.seconds() + DELIVERY_BATCH_SECONDS
         for _ in range(min(size, len(events))):
             event = events.popleft()

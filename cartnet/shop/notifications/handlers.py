@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import ENTRIES_LOST_MAX
-from cartnet.replication.objects.group import NOT_BOOTSTRAPPED
+from cartnet.shop.notifications import calls
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.notifications.commands import (
-    PruneSubscribers,
     RetryMail,
     UpdateSubscriber,
 )
@@ -33,60 +31,14 @@ MAILS_LISTED_MAX: Final = 100
 
 
 class SubscriberHandlers:
-    """Lets staff inspect and resume deliveries, and keeps the subscriber list current.
+    """Lets staff inspect and resume deliveries."""
 
-    :param configured: The names of the subscribers in the configuration.
-    """
-
-    def __init__(self, dispatcher: Dispatcher, configured: tuple[str, ...]) -> None:
+    def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
-        self._configured = configured
-        self._are_registered = False
-        dispatcher.add_internal(
-            {
-                "list_receivers": self._list_subscribers,
-                "resume_receiver": self._resume_subscriber,
-                "list_undelivered_mail": self._list_undelivered_mail,
-                "retry_mail": self._retry_mail,
-            }
-        )
-
-    def on_elected(self) -> None:
-        """Register the configured subscribers again, in case another leader deleted
-        them.
-        """
-        self._are_registered = False
-
-    async def sync_with_configuration(self) -> None:
-        """Delete subscribers that are no longer configured, and register new ones."""
-        store, clock = self._dispatcher.store, self._dispatcher.environment.clock
-        deadline = clock.seconds() + self._dispatcher.request_timeout
-        reading = store.read(all_subscribers)
-        subscribers = await self._dispatcher.wait_until(
-            deadline, reading, NOT_BOOTSTRAPPED.to_error
-        )
-        if any(each.name not in self._configured for each in subscribers):
-            await self._dispatcher.propose(PruneSubscribers(self._configured), deadline)
-        if store.version >= versions.V7:
-            await self.register_new(deadline)
-
-    async def register_new(self, deadline: float) -> None:
-        """Record each new subscriber's starting offset in the order feed.
-
-        This must happen before further events get offsets, or the subscriber would miss
-        them. On Raft replicas, the handler that assigns offsets therefore calls this
-        first. PostgreSQL assigns an event's offset when it stores the order, so there a
-        new shop registers its subscribers before it opens.
-        """
-        if self._are_registered or not self._configured:
-            return
-        reading = self._dispatcher.store.read(all_subscribers)
-        subscribers = await self._dispatcher.wait_until(
-            deadline, reading, NOT_BOOTSTRAPPED.to_error
-        )
-        for name in sorted(set(self._configured) - {each.name for each in subscribers}):
-            await self._dispatcher.propose(UpdateSubscriber(name), deadline)
-        self._are_registered = True
+        dispatcher.serve(calls.LIST_RECEIVERS, self._list_subscribers)
+        dispatcher.serve(calls.RESUME_RECEIVER, self._resume_subscriber)
+        dispatcher.serve(calls.LIST_UNDELIVERED_MAIL, self._list_undelivered_mail)
+        dispatcher.serve(calls.RETRY_MAIL, self._retry_mail)
 
     async def _list_subscribers(self, context: RequestContext) -> object:
         def query(tables: Tables) -> Receivers:
@@ -95,7 +47,9 @@ class SubscriberHandlers:
 
         return await self._dispatcher.read_linearizable(context, query)
 
-    async def _resume_subscriber(self, context: RequestContext) -> object:
+    async def _resume_subscriber(
+        self, context: RequestContext[calls.ResumeSubscriberArgs]
+    ) -> object:
         name = context.args.name
         subscribers = await self._dispatcher.read_linearizable(context, all_subscribers)
         for each in subscribers:
@@ -109,7 +63,9 @@ class SubscriberHandlers:
             "not_found", "There is no webhook or mail subscriber with this name."
         )
 
-    async def _list_undelivered_mail(self, context: RequestContext) -> object:
+    async def _list_undelivered_mail(
+        self, context: RequestContext[calls.OrderMailArgs]
+    ) -> object:
         order, now = context.args.order, self._dispatcher.store.now()
         mails = await self._dispatcher.read_linearizable(
             context, lambda tables: undelivered.newest(tables, order, MAILS_LISTED_MAX)
@@ -129,7 +85,7 @@ class SubscriberHandlers:
             )
         )
 
-    async def _retry_mail(self, context: RequestContext) -> object:
+    async def _retry_mail(self, context: RequestContext[calls.OrderMailArgs]) -> object:
         await self._dispatcher.propose(RetryMail(context.args.order), context.deadline)
         return await self._list_undelivered_mail(context)
 

@@ -140,7 +140,7 @@ class MailQueue:
         offset = _offset(event.cursor)
         if order is None or not self._has_mail(order):
             return
-        if self._store.version < versions.V7:
+        if not versions.TRACKED_DELIVERIES.is_available(self._store.version):
             await self._send_unrecorded(event.cursor, order)
             return
         now = self._store.now()

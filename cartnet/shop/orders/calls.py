@@ -2,27 +2,34 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Annotated, Final
 
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
-from cartnet.shop.api.arguments import NoArguments, arguments_for
-from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.call import Call
+from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.field_types import (
     Delivery,
     FeedCursor,
     Flag,
     GroupId,
+    GroupName,
     LinkSecret,
+    Note,
     OrderId,
     OrdersLimit,
     OrderStatus,
     PageCursor,
     SingleLine,
     Timestamp,
+    Total,
+    Tracking,
 )
+from cartnet.shop.api.marks import Logged, Needs, Omittable, Trusted
 from cartnet.shop.orders.commands import (
-    AssignOffsets,
     CancelOrder,
     ConfirmPayment,
     ConfirmRefund,
@@ -33,6 +40,8 @@ from cartnet.shop.orders.results import OrderEvents, OrdersPage, PlacedOrder
 
 ORDERS_PER_PAGE_DEFAULT: Final = 100
 """The default number of orders in one page of results."""
+
+InternalNote = Annotated[Note, Needs(versions.V7, "the internal note")]
 
 
 class ListOrdersArgs(Arguments, frozen=True):
@@ -103,142 +112,247 @@ class ListEventsArgs(Arguments, frozen=True):
     group_id: GroupId
     after: Index
     through: Index
-    with_access_keys: Flag = False
-    numbers: tuple[Index, ...] | None = None
+    with_access_keys: Annotated[Flag, Omittable(versions.V7)] = False
+    numbers: Annotated[tuple[Index, ...], Omittable(versions.V7)] | None = None
 
 
-CALLS: Final = by_name(
-    Call(
-        "list_orders",
-        ListOrdersArgs,
-        "shopper",
-        "List the caller's orders, newest first. Pass `next` as `before` to get the"
-        " next page",
-        OrdersPage,
-        http="GET /orders",
-        errors=("not_found",),
-        via="session",
-        is_read=True,
-        is_large=True,
-    ),
-    Call(
-        "get_order",
-        GetOrderArgs,
-        "user",
-        "Get an order",
-        PlacedOrder,
-        http="GET /orders/{id=order}",
-        errors=("not_found",),
-        right="orders",
-        is_read=True,
-    ),
-    Call(
-        "view_order",
-        ViewOrderArgs,
-        "anyone",
-        "Get an order with the secret of its private link",
-        PlacedOrder,
-        http="POST /orders/{id=order}/view",
-        errors=("not_found",),
-    ),
-    Call(
-        "cancel_order",
-        arguments_for(CancelOrder),
-        "user",
-        "Cancel an order and restock its items. A shipped order is marked as"
-        " returned. Customers can only cancel unpaid orders",
-        PlacedOrder,
-        http="POST /orders/{id=order}/cancel",
-        errors=("not_found", "conflict"),
-        right="orders",
-    ),
-    Call(
-        "find_orders",
-        FindOrders,
-        "staff",
-        "Search all customers' orders, newest first. `text` is an order number, order"
-        " id, tracking number or payment reference, or part of a name or address."
-        " `any_refund` selects the orders for which a refund is due, and `refund` those"
-        " whose whole payment is due to be refunded. With `partial`, shards that do not"
-        " respond are left out, and named in `missing_shards`",
-        FoundOrders,
-        http="GET /orders/search",
-        errors=("not_found",),
-        right="orders",
-        is_large=True,
-    ),
-    Call(
-        "mark_order",
-        arguments_for(MarkOrder),
-        "staff",
-        "Set an order's delivery status. The customer sees `note`, but not"
-        " `internal_note`",
-        PlacedOrder,
-        http="POST /orders/{id=order}/mark",
-        errors=("not_found", "conflict"),
-        via="order",
-        right="orders",
-    ),
-    Call(
-        "confirm_payment",
-        arguments_for(ConfirmPayment),
-        "staff",
-        "Record a payment. It places an unpaid order; for a cancelled order, a refund"
-        " becomes due. The response is the order as it was just after the payment",
-        PlacedOrder,
-        http="POST /orders/{id=order}/payment",
-        errors=("not_found", "conflict"),
-        via="order",
-        right="payments",
-    ),
-    Call(
-        "extend_payment",
-        arguments_for(ExtendPayment),
-        "staff",
-        "Give the customer until `pay_by` to pay an unpaid order",
-        PlacedOrder,
-        http="POST /orders/{id=order}/extend",
-        errors=("not_found", "conflict", "too_large"),
-        via="order",
-        right="payments",
-    ),
-    Call(
-        "confirm_refund",
-        arguments_for(ConfirmRefund),
-        "staff",
-        "Record that staff have paid the refund with the id in `refund`, or else a"
-        " cancelled order's whole payment",
-        PlacedOrder,
-        http="POST /orders/{id=order}/refund",
-        errors=("not_found", "conflict"),
-        via="order",
-        right="payments",
-    ),
-    Call(
-        "watch_orders",
-        WatchOrdersArgs,
-        "staff",
-        "Subscribe to the order feed. Each event has `cursor` and `order`",
-        errors=("not_found",),
-        right="orders",
-    ),
-    Call(
-        "list_order_events",
-        ListOrderEventsArgs,
-        "staff",
-        "Read a page of the order feed. It lists every change to any order exactly"
-        " once, in a fixed order",
-        OrderEvents,
-        http="GET /orders/events",
-        errors=("not_found",),
-        right="orders",
-        is_large=True,
+class CancelOrderArgs(Arguments, frozen=True):
+    order: Logged[OrderId]
+    restock: Flag = True
+    reason: Note | None = None
+    by: Trusted[SingleLine] | None = None
+
+
+class MarkOrderArgs(Arguments, frozen=True):
+    order: Logged[OrderId]
+    delivery: Logged[Delivery]
+    tracking: Tracking | None = None
+    note: Note | None = None
+    by: Trusted[SingleLine] | None = None
+    internal_note: InternalNote | None = None
+
+
+class ConfirmPaymentArgs(Arguments, frozen=True):
+    order: Logged[OrderId]
+    amount: Total
+    reference: SingleLine
+    by: Trusted[SingleLine] | None = None
+    provider: (
+        Annotated[Trusted[SingleLine], Needs(versions.V7, "the provider")] | None
+    ) = None
+    livemode: Annotated[Trusted[Flag], Omittable(versions.V8)] | None = None
+
+
+class ExtendPaymentArgs(Arguments, frozen=True):
+    order: Logged[OrderId]
+    pay_by: Timestamp
+    by: Trusted[SingleLine] | None = None
+
+
+class ConfirmRefundArgs(Arguments, frozen=True):
+    order: Logged[OrderId]
+    note: Note | None = None
+    by: Trusted[SingleLine] | None = None
+    internal_note: InternalNote | None = None
+    refund: Annotated[SingleLine, Needs(versions.V7, "the refund's id")] | None = None
+
+
+def _no_search_yet() -> ApiError:
+    return still_upgrading(
+        "this shard", "orders can be searched when that has finished"
+    )
+
+
+LIST_ORDERS: Final = Call(
+    "list_orders",
+    ListOrdersArgs,
+    "shopper",
+    "List the caller's orders, newest first. Pass `next` as `before` to get the"
+    " next page",
+    OrdersPage,
+    http="GET /orders",
+    errors=("not_found",),
+    is_read=True,
+    is_large=True,
+    group="session",
+    direct=True,
+)
+
+GET_ORDER: Final = Call(
+    "get_order",
+    GetOrderArgs,
+    "user",
+    "Get an order",
+    PlacedOrder,
+    http="GET /orders/{id=order}",
+    errors=("not_found",),
+    right="orders",
+    is_read=True,
+    group="order",
+    direct=True,
+)
+
+VIEW_ORDER: Final = Call(
+    "view_order",
+    ViewOrderArgs,
+    "anyone",
+    "Get an order with the secret of its private link",
+    PlacedOrder,
+    http="POST /orders/{id=order}/view",
+    errors=("not_found",),
+    group="order",
+)
+
+CANCEL_ORDER: Final = Call(
+    "cancel_order",
+    CancelOrderArgs,
+    "user",
+    "Cancel an order and restock its items. A shipped order is marked as"
+    " returned. Customers can only cancel unpaid orders",
+    PlacedOrder,
+    http="POST /orders/{id=order}/cancel",
+    errors=("not_found", "conflict"),
+    right="orders",
+    group="order",
+    direct=True,
+    command=CancelOrder,
+    audit="staff",
+)
+
+FIND_ORDERS: Final = Call(
+    "find_orders",
+    FindOrders,
+    "staff",
+    "Search all customers' orders, newest first. `text` is an order number, order"
+    " id, tracking number or payment reference, or part of a name or address."
+    " `any_refund` selects the orders for which a refund is due, and `refund` those"
+    " whose whole payment is due to be refunded. With `partial`, shards that do not"
+    " respond are left out, and named in `missing_shards`",
+    FoundOrders,
+    http="GET /orders/search",
+    errors=("not_found",),
+    right="orders",
+    is_large=True,
+    group="shard",
+    since=versions.V4,
+    too_early=_no_search_yet,
+)
+
+MARK_ORDER: Final = Call(
+    "mark_order",
+    MarkOrderArgs,
+    "staff",
+    "Set an order's delivery status. The customer sees `note`, but not `internal_note`",
+    PlacedOrder,
+    http="POST /orders/{id=order}/mark",
+    errors=("not_found", "conflict"),
+    right="orders",
+    group="order",
+    command=MarkOrder,
+)
+
+CONFIRM_PAYMENT: Final = Call(
+    "confirm_payment",
+    ConfirmPaymentArgs,
+    "staff",
+    "Record a payment. It places an unpaid order; for a cancelled order, a refund"
+    " becomes due. The response is the order as it was just after the payment",
+    PlacedOrder,
+    http="POST /orders/{id=order}/payment",
+    errors=("not_found", "conflict"),
+    right="payments",
+    group="order",
+    command=ConfirmPayment,
+)
+
+EXTEND_PAYMENT: Final = Call(
+    "extend_payment",
+    ExtendPaymentArgs,
+    "staff",
+    "Give the customer until `pay_by` to pay an unpaid order",
+    PlacedOrder,
+    http="POST /orders/{id=order}/extend",
+    errors=("not_found", "conflict", "too_large"),
+    right="payments",
+    group="order",
+    command=ExtendPayment,
+    shuts_out_older=True,
+)
+
+CONFIRM_REFUND: Final = Call(
+    "confirm_refund",
+    ConfirmRefundArgs,
+    "staff",
+    "Record that staff have paid the refund with the id in `refund`, or else a"
+    " cancelled order's whole payment",
+    PlacedOrder,
+    http="POST /orders/{id=order}/refund",
+    errors=("not_found", "conflict"),
+    right="payments",
+    group="order",
+    command=ConfirmRefund,
+    shuts_out_older=lambda args: (
+        0 if args.refund is None else versions.PARTIAL_REFUNDS.since
     ),
 )
 
-INTERNAL_CALLS: Final = by_name(
-    Call("place_events", arguments_for(AssignOffsets), "replica"),
-    Call("list_places", ListOffsetsArgs, "replica"),
-    Call("watch_places", NoArguments, "replica"),
-    Call("list_events", ListEventsArgs, "replica", is_read=True, is_large=True),
+WATCH_ORDERS: Final = Call(
+    "watch_orders",
+    WatchOrdersArgs,
+    "staff",
+    "Subscribe to the order feed. Each event has `cursor` and `order`",
+    errors=("not_found",),
+    right="orders",
+    group="router",
+)
+
+LIST_ORDER_EVENTS: Final = Call(
+    "list_order_events",
+    ListOrderEventsArgs,
+    "staff",
+    "Read a page of the order feed. It lists every change to any order exactly"
+    " once, in a fixed order",
+    OrderEvents,
+    http="GET /orders/events",
+    errors=("not_found",),
+    right="orders",
+    is_large=True,
+    group="router",
+)
+
+
+class AssignOffsetsArgs(Arguments, frozen=True):
+    group_id: GroupId
+    events: Index
+    shard: Annotated[GroupName, Omittable(versions.V7)] | None = None
+
+
+PLACE_EVENTS: Final = Call(
+    "place_events", AssignOffsetsArgs, "replica", group="inventory"
+)
+
+LIST_PLACES: Final = Call("list_places", ListOffsetsArgs, "replica", group="inventory")
+
+WATCH_PLACES: Final = Call("watch_places", NoArguments, "replica", group="inventory")
+
+LIST_EVENTS: Final = Call(
+    "list_events", ListEventsArgs, "replica", is_read=True, is_large=True, group="shard"
+)
+
+CALLS: Final = (
+    LIST_ORDERS,
+    GET_ORDER,
+    VIEW_ORDER,
+    CANCEL_ORDER,
+    FIND_ORDERS,
+    MARK_ORDER,
+    CONFIRM_PAYMENT,
+    EXTEND_PAYMENT,
+    CONFIRM_REFUND,
+    WATCH_ORDERS,
+    LIST_ORDER_EVENTS,
+    PLACE_EVENTS,
+    LIST_PLACES,
+    WATCH_PLACES,
+    LIST_EVENTS,
 )

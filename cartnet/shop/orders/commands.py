@@ -29,7 +29,7 @@ class CommandWithNotes(KeyedCommand, frozen=True):
 class MarkOrder(CommandWithNotes, frozen=True, tag="mark_order"):
     """Set an order's delivery status. A null ``tracking`` keeps the current number."""
 
-    since = versions.V4_FULFILMENT
+    since = versions.V4
     call = "mark_order"
     key_fields = ("order", "delivery", "tracking", "note")
     locks = (Lock.ORDER,)
@@ -48,7 +48,7 @@ class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
     :ivar restock: Whether its lines go back into stock.
     """
 
-    since = versions.V4_FULFILMENT
+    since = versions.V4
     call = "cancel_order"
     locks = (Lock.ORDER,)
 
@@ -65,7 +65,7 @@ class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
     :ivar livemode: False if Stripe took it in test mode; since format version 8.
     """
 
-    since = versions.V4_FULFILMENT
+    since = versions.V4
     call = "confirm_payment"
     locks = (Lock.ORDER,)
 
@@ -97,7 +97,7 @@ class ConfirmRefund(CommandWithNotes, frozen=True, tag="confirm_refund"):
         of a cancelled order.
     """
 
-    since = versions.V4_FULFILMENT
+    since = versions.V4
     call = "confirm_refund"
     key_fields = ("order", "note")
     locks = (Lock.ORDER,)
@@ -117,7 +117,7 @@ class ConfirmRefund(CommandWithNotes, frozen=True, tag="confirm_refund"):
 class ExpireOrder(Command, frozen=True, tag="expire_order"):
     """Cancel an unpaid order if its payment deadline has passed."""
 
-    since = versions.V4_FULFILMENT
+    since = versions.V4
     locks = (Lock.ORDER,)
 
     order: str
@@ -130,7 +130,7 @@ class AssignOffsets(Command, frozen=True, tag="place_events"):
     :ivar shard: The shard's name; since format version 7.
     """
 
-    since = versions.V4_FULFILMENT
+    since = versions.V4
     locks = None  # On PostgreSQL, the command that records an event does this.
 
     group_id: str

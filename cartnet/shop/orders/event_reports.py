@@ -67,7 +67,9 @@ class EventReporter:
         if self._version != self._store.version:
             # An inventory that has just been upgraded does not know this shard's name.
             self._version, self._reported = self._store.version, 0
-        if self._store.is_leader and self._store.version >= versions.V4_FULFILMENT:
+        if self._store.is_leader and versions.FULFILMENT.is_available(
+            self._store.version
+        ):
             self._poller.wake()
 
     def stop(self) -> None:

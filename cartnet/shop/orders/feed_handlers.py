@@ -4,14 +4,18 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from typing_extensions import override
+
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id
 from cartnet.replication.replica.interfaces import WatchResult
-from cartnet.shop.orders import feed_offsets
+from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.orders import calls, feed_offsets
 from cartnet.shop.orders.commands import AssignOffsets
 from cartnet.shop.orders.new_event_watch import OffsetFeed
 from cartnet.shop.orders.results import OffsetRanges
+from cartnet.shop.shards import calls as shard_calls
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -21,7 +25,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.request_context import RequestContext
 
 
-class OffsetHandlers:
+class OffsetHandlers(Listener):
     """Gives the events that shards report their order feed offsets, and lists those.
 
     :param register_subscribers: Takes a deadline, and records where new subscribers
@@ -42,31 +46,34 @@ class OffsetHandlers:
             dispatcher.logger,
             dispatcher.on_fatal_error,
         )
-        dispatcher.add_internal(
-            {
-                "place_events": self._assign_offsets,
-                "list_places": self._list_offsets,
-                "watch_places": self._watch_offsets,
-                "list_shards": self._list_shards,
-            }
-        )
+        dispatcher.listeners.append(self)
+        dispatcher.serve(calls.PLACE_EVENTS, self._assign_offsets)
+        dispatcher.serve(calls.LIST_PLACES, self._list_offsets)
+        dispatcher.serve(calls.WATCH_PLACES, self._watch_offsets)
+        dispatcher.serve(shard_calls.LIST_SHARDS, self._list_shards)
 
+    @override
     def on_applied(self) -> None:
         """After entries are applied, tell subscribers if the order feed has grown."""
         self._feed.on_applied()
 
+    @override
     def stop(self) -> None:
         """End all subscriptions."""
         self._feed.stop()
 
-    async def _assign_offsets(self, context: RequestContext) -> object:
+    async def _assign_offsets(
+        self, context: RequestContext[calls.AssignOffsetsArgs]
+    ) -> object:
         await self._register_subscribers(context.deadline)
         args, version = context.args, self._dispatcher.store.version
-        shard = args.shard if version >= versions.V7 else None
+        shard = args.shard if versions.SHARD_MAP.is_available(version) else None
         command = AssignOffsets(args.group_id, args.events, shard)
         return await self._dispatcher.propose(command, context.deadline)
 
-    async def _list_offsets(self, context: RequestContext) -> object:
+    async def _list_offsets(
+        self, context: RequestContext[calls.ListOffsetsArgs]
+    ) -> object:
         after, limit = context.args.after, context.args.limit
 
         def query(tables: Tables) -> OffsetRanges:

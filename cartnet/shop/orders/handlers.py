@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import hmac
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Protocol
 
 import msgspec
 from msgspec.structs import replace
@@ -11,15 +11,15 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import group_id
-from cartnet.shop.api.errors import LeadershipLostError, still_upgrading
-from cartnet.shop.assembly.definitions import writes_via
+from cartnet.shop.api.errors import LeadershipLostError
 from cartnet.shop.checkout.results import RestockBegun
+from cartnet.shop.orders import calls, search
 from cartnet.shop.orders import rules as orders
-from cartnet.shop.orders import search
 from cartnet.shop.orders.commands import ConfirmPayment
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.views import for_customer, for_staff
+from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
@@ -31,11 +31,12 @@ if TYPE_CHECKING:
     from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.orders.results import Orders
 
-_ARGUMENTS_SINCE_V7: Final = {
-    "internal_note": "the internal note",
-    "refund": "the refund's id",
-    "provider": "the provider",
-}
+
+class _Change(Protocol):
+    """The arguments of a call that changes an order."""
+
+    @property
+    def by(self) -> str | None: ...
 
 
 class OrderHandlers:
@@ -45,22 +46,17 @@ class OrderHandlers:
         """:param coordinator: Restocks cancelled orders."""
         self._dispatcher = dispatcher
         self._coordinator = coordinator
-        dispatcher.add_public(
-            {
-                "list_orders": self._list_orders,
-                "get_order": self._get_order,
-                "cancel_order": self._change_order,
-            }
-        )
-        dispatcher.add_internal(
-            {
-                "view_order": self._view_order,
-                "find_orders": self._find_orders,
-                "list_events": self._list_events,
-                "refund_order": self._change_order,
-                **dict.fromkeys(writes_via("order"), self._change_order),
-            }
-        )
+        dispatcher.serve(calls.LIST_ORDERS, self._list_orders)
+        dispatcher.serve(calls.GET_ORDER, self._get_order)
+        dispatcher.serve(calls.CANCEL_ORDER, self._change_order)
+        dispatcher.serve(calls.VIEW_ORDER, self._view_order)
+        dispatcher.serve(calls.FIND_ORDERS, self._find_orders)
+        dispatcher.serve(calls.LIST_EVENTS, self._list_events)
+        dispatcher.serve(refund_calls.REFUND_ORDER, self._change_order)
+        dispatcher.serve(calls.MARK_ORDER, self._change_order)
+        dispatcher.serve(calls.CONFIRM_PAYMENT, self._change_order)
+        dispatcher.serve(calls.EXTEND_PAYMENT, self._change_order)
+        dispatcher.serve(calls.CONFIRM_REFUND, self._change_order)
 
     def _customer_query(
         self, context: RequestContext
@@ -70,7 +66,9 @@ class OrderHandlers:
             return lambda tables: None
         return self._dispatcher.user_query(context)
 
-    async def _list_orders(self, context: RequestContext) -> object:
+    async def _list_orders(
+        self, context: RequestContext[calls.ListOrdersArgs]
+    ) -> object:
         user, args = self._dispatcher.user_query(context), context.args
 
         def query(tables: Tables) -> Orders:
@@ -79,7 +77,7 @@ class OrderHandlers:
 
         return await self._dispatcher.read_response(context, query)
 
-    async def _get_order(self, context: RequestContext) -> object:
+    async def _get_order(self, context: RequestContext[calls.GetOrderArgs]) -> object:
         user, order = self._customer_query(context), context.args.order
 
         def query(tables: Tables) -> Order:
@@ -93,7 +91,7 @@ class OrderHandlers:
 
         return await self._dispatcher.read_response(context, query)
 
-    async def _view_order(self, context: RequestContext) -> object:
+    async def _view_order(self, context: RequestContext[calls.ViewOrderArgs]) -> object:
         """Return an order to a caller who has the secret of its private link."""
         found = await self._dispatcher.read_linearizable(
             context, lambda tables: orders.find(tables, None, context.args.order)
@@ -105,21 +103,20 @@ class OrderHandlers:
             UNKNOWN.raise_()
         return for_customer(found)
 
-    async def _change_order(self, context: RequestContext) -> object:
-        if self._dispatcher.store.version < versions.V7:
-            for name, noun in _ARGUMENTS_SINCE_V7.items():
-                if getattr(context.args, name, None) is not None:
-                    raise still_upgrading(
-                        "this shard", f"omit {noun} until that has finished"
-                    )
+    async def _change_order(
+        self,
+        context: RequestContext[_Change],
+    ) -> object:
         order = await self._propose_and_restock(context)
         return for_staff(order) if context.args.by else for_customer(order)
 
-    async def _propose_and_restock(self, context: RequestContext) -> Order:
+    async def _propose_and_restock(self, context: RequestContext[_Change]) -> Order:
         """Propose a change to an order, and wait for any restock that it starts."""
         session = None if context.args.by else self._dispatcher.session_hash(context)
         command = self._dispatcher.build_command(context, session)
-        is_before_v8 = self._dispatcher.store.version < versions.V8
+        is_before_v8 = not versions.TEST_PAYMENTS.is_available(
+            self._dispatcher.store.version
+        )
         if is_before_v8 and isinstance(command, ConfirmPayment):
             command = replace(command, livemode=None)
         result = await self._dispatcher.propose(command, context.deadline)
@@ -137,11 +134,7 @@ class OrderHandlers:
             raise _restock_pending()
         return restocked
 
-    async def _find_orders(self, context: RequestContext) -> object:
-        if self._dispatcher.store.version < versions.V4_FULFILMENT:
-            raise still_upgrading(
-                "this shard", "orders can be searched when that has finished"
-            )
+    async def _find_orders(self, context: RequestContext[calls.FindOrders]) -> object:
         order_filter = msgspec.convert(
             context.args, search.OrderFilter, from_attributes=True
         )
@@ -157,7 +150,9 @@ class OrderHandlers:
 
         return await self._dispatcher.read_linearizable(context, query)
 
-    async def _list_events(self, context: RequestContext) -> object:
+    async def _list_events(
+        self, context: RequestContext[calls.ListEventsArgs]
+    ) -> object:
         """Return the orders of the requested events, as many as fit in a page."""
         args = context.args
 

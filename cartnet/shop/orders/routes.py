@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, Protocol
 
 import msgspec
 
@@ -13,25 +13,29 @@ from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.field_types import GroupId, is_valid
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
-from cartnet.shop.assembly.definitions import CALLS
-from cartnet.shop.orders import views
+from cartnet.shop.orders import calls, views
 from cartnet.shop.orders.feed import OrderFeed, OrderSubscription
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.search import OrderPosition
+from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.shards.probe import is_response
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
-
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.orders.shard_ids import ShardIds
-    from cartnet.shop.routing.forwarder import Forwarder
-    from cartnet.shop.routing.rights import CallerRights, RightsChecker
+    from cartnet.shop.routing.routes import Routes
+
+
+class _AboutOrder(Protocol):
+    """The arguments of a call that goes to an order's shard."""
+
+    @property
+    def order(self) -> str: ...
 
 
 class _SortFields(msgspec.Struct):
@@ -51,37 +55,33 @@ _SORT_FIELDS: Final = msgspec.json.Decoder(_SortFields)
 
 
 class OrderRoutes:
-    """Routes order calls to the order's shard, and checks staff rights.
-
-    :ivar handlers: The handlers, by call name.
-    """
+    """Routes order calls to the order's shard, and checks staff rights."""
 
     def __init__(
         self,
-        forwarder: Forwarder,
+        routes: Routes,
         ids: ShardIds,
-        rights: RightsChecker,
         feed: OrderFeed,
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
-        self._forwarder = forwarder
-        self._rights = rights
+        self._forwarder = routes.forwarder
+        self._rights = routes.rights
+        self._require_right = routes.require_right
         self._feed = feed
         self._clock = clock
         self._logger = logger
         self._ids = ids
-        self.handlers: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
-            "get_order": self._get,
-            "view_order": self._view,
-            "cancel_order": self._cancel,
-            "refund_order": self._refund,
-            "find_orders": self._find,
-            "watch_orders": self._watch,
-            "list_order_events": self._list_events,
-        }
+        routes.add_default("order", self._forward)
+        routes.add(calls.GET_ORDER, self._get)
+        routes.add(calls.VIEW_ORDER, self._view)
+        routes.add(calls.CANCEL_ORDER, self._cancel)
+        routes.add(refund_calls.REFUND_ORDER, self._refund)
+        routes.add(calls.FIND_ORDERS, self._find)
+        routes.add(calls.WATCH_ORDERS, self._watch)
+        routes.add(calls.LIST_ORDER_EVENTS, self._list_events)
 
-    async def _get(self, context: RequestContext) -> object:
+    async def _get(self, context: RequestContext[calls.GetOrderArgs]) -> object:
         if self._rights.is_inventory_session(context.request.session):
             await self._require_right(context)
         else:
@@ -94,23 +94,25 @@ class OrderRoutes:
         order = context.args.order
         return (await self._look_up(order, context))[1]
 
-    async def _view(self, context: RequestContext) -> object:
+    async def _view(self, context: RequestContext[calls.ViewOrderArgs]) -> object:
         """Return an order to a caller who has the secret of its private link."""
         shard = await self._shard_of(context.args.order, context)
         return await shard.call(
             "view_order", context.request.args, resend=True, deadline=context.deadline
         )
 
-    async def _cancel(self, context: RequestContext) -> object:
+    async def _cancel(self, context: RequestContext[calls.CancelOrderArgs]) -> object:
         is_inventory_session = self._rights.is_inventory_session(
             context.request.session
         )
         if is_inventory_session or await self._has_right(context):
-            return await self.forward(context)
+            return await self._forward(context)
         shard = self._forwarder.shard_of(context.request)
         return await self._forwarder.forward(context, shard, write=True)
 
-    async def _refund(self, context: RequestContext) -> object:
+    async def _refund(
+        self, context: RequestContext[refund_calls.RefundOrderArgs]
+    ) -> object:
         if context.request.key is None:
             await self._require_right(context)
             raise ApiError(
@@ -118,9 +120,9 @@ class OrderRoutes:
                 "refund_order requires an idempotency key, so that a retry cannot"
                 " refund twice: send key, or the header Idempotency-Key",
             )
-        return await self.forward(context)
+        return await self._forward(context)
 
-    async def forward(self, context: RequestContext) -> object:
+    async def _forward(self, context: RequestContext[_AboutOrder]) -> object:
         """Check the caller's right, then forward the call to the order's shard."""
         staff = await self._require_right(context)
         shard, _ = await self._look_up(context.args.order, context)
@@ -138,13 +140,6 @@ class OrderRoutes:
                 return False
             raise
         return True
-
-    async def _require_right(self, context: RequestContext) -> CallerRights:
-        right = CALLS[context.request.call].right
-        assert right is not None, "every call on this route requires a right"
-        return await self._rights.require(
-            context.request.session, right, context.deadline
-        )
 
     async def _look_up(
         self, order: str, context: RequestContext
@@ -166,7 +161,7 @@ class OrderRoutes:
 
     # --- Calls that span all shards --------------------------------------------------
 
-    async def _find(self, context: RequestContext) -> object:
+    async def _find(self, context: RequestContext[calls.FindOrders]) -> object:
         await self._require_right(context)
         filters = msgspec.to_builtins(context.args)
         if "user" in filters:
@@ -198,7 +193,9 @@ class OrderRoutes:
                 raise
             return None
 
-    async def _watch(self, context: RequestContext) -> WatchResult:
+    async def _watch(
+        self, context: RequestContext[calls.WatchOrdersArgs]
+    ) -> WatchResult:
         await self._require_right(context)
         after = context.args.after
         # Read once, so that an invalid cursor fails before the watch starts.
@@ -223,7 +220,9 @@ class OrderRoutes:
             )
         )
 
-    async def _list_events(self, context: RequestContext) -> object:
+    async def _list_events(
+        self, context: RequestContext[calls.ListOrderEventsArgs]
+    ) -> object:
         await self._require_right(context)
         args = context.args
         return {

@@ -310,7 +310,7 @@ def place(
     )
     if payment_seconds:
         tables.add(HoldRow(order.log_index, now + payment_seconds))
-    if group.version(tables) >= versions.V4_FULFILMENT:
+    if versions.FULFILMENT.is_available(group.version(tables)):
         order_events.record(tables, now, placed, placed.status or "placed")
     else:
         tables.put(placed)

@@ -6,11 +6,15 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.api.arguments import NoArguments
-from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.call import Call
+from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.field_types import Timestamp
+from cartnet.shop.overview import queries
 from cartnet.shop.overview.results import Overview
 
 OVERVIEW_DAYS_MAX: Final = 92
@@ -41,21 +45,52 @@ class SumSalesArgs(Arguments, frozen=True):
     after: tuple[Timestamp, Index] | None = None
 
 
-CALLS: Final = by_name(
-    Call(
-        "get_overview",
-        GetOverviewArgs,
-        "staff",
-        "Get the paid sales of the last `days` days, the number of orders that need"
-        " attention, and the items that are low on stock",
-        Overview,
-        http="GET /overview",
-        right="orders",
-    ),
+def shard_upgrading() -> ApiError:
+    return still_upgrading("a shard", "the overview is available after that")
+
+
+GET_OVERVIEW: Final = Call(
+    "get_overview",
+    GetOverviewArgs,
+    "staff",
+    "Get the paid sales of the last `days` days, the number of orders that need"
+    " attention, and the items that are low on stock",
+    Overview,
+    http="GET /overview",
+    right="orders",
+    group="router",
 )
 
-INTERNAL_CALLS: Final = by_name(
-    Call("count_orders", NoArguments, "replica", is_read=True),
-    Call("count_users", NoArguments, "replica", is_read=True),
-    Call("sum_sales", SumSalesArgs, "replica", is_read=True),
+
+COUNT_ORDERS: Final = Call(
+    "count_orders",
+    NoArguments,
+    "replica",
+    is_read=True,
+    group="shard",
+    query=lambda tables, _: queries.count_orders(tables),
+    since=versions.V7,
+    too_early=shard_upgrading,
 )
+
+COUNT_USERS: Final = Call(
+    "count_users",
+    NoArguments,
+    "replica",
+    is_read=True,
+    group="shard",
+    query=lambda tables, _: {"users": queries.count_users(tables)},
+)
+
+SUM_SALES: Final = Call(
+    "sum_sales",
+    SumSalesArgs,
+    "replica",
+    is_read=True,
+    group="shard",
+    query=lambda tables, args: queries.sum_sales(tables, args.midnights, args.after),
+    since=versions.V7,
+    too_early=shard_upgrading,
+)
+
+CALLS: Final = (GET_OVERVIEW, COUNT_ORDERS, COUNT_USERS, SUM_SALES)

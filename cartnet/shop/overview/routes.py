@@ -12,7 +12,8 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
-from cartnet.shop.overview.handlers import shard_upgrading
+from cartnet.shop.overview import calls
+from cartnet.shop.overview.calls import shard_upgrading
 from cartnet.shop.overview.queries import ORDERS_COUNTED_MAX
 from cartnet.shop.overview.results import (
     DaySales,
@@ -27,16 +28,15 @@ from cartnet.shop.overview.results import (
 from cartnet.shop.search.results import StockSummary
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping, Sequence
+    from collections.abc import Iterable, Sequence
     from datetime import date
 
     from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.catalogue.cache import CatalogueCache
     from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.routing.forwarder import Forwarder
-    from cartnet.shop.routing.rights import RightsChecker
+    from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
 
 LOW_ITEMS_LISTED_MAX: Final = 20
@@ -46,27 +46,25 @@ T = TypeVar("T")
 
 
 class OverviewRoutes:
-    """Combines the shards' figures with the items that are low in stock.
-
-    :ivar handlers: The handlers, by call name.
-    """
+    """Combines the shards' figures with the items that are low in stock."""
 
     def __init__(
         self,
-        forwarder: Forwarder,
-        rights: RightsChecker,
+        routes: Routes,
         catalogue: CatalogueCache,
         settings: SettingsCache,
         environment: Environment,
     ) -> None:
-        self._forwarder = forwarder
-        self._rights = rights
+        self._forwarder = routes.forwarder
+        self._rights = routes.rights
         self._catalogue = catalogue
         self._settings = settings
         self._environment = environment
-        self.handlers: Mapping[str, Handler] = {"get_overview": self._get_overview}
+        routes.add(calls.GET_OVERVIEW, self._get_overview)
 
-    async def _get_overview(self, context: RequestContext) -> Overview:
+    async def _get_overview(
+        self, context: RequestContext[calls.GetOverviewArgs]
+    ) -> Overview:
         deadline = context.deadline
         await self._rights.require(context.request.session, "orders", deadline)
         if not await self._catalogue.wait_until_ready(

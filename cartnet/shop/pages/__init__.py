@@ -7,7 +7,7 @@ Read in this order::
     commands.py  the commands that change them
     results.py   pages as the API returns them
     rules.py     reads and changes pages in the state machine
-    handlers.py  handles the calls in the inventory
+    machine.py   lists the tables, and passes each command to its rule
     markdown.py  turns a page's text into safe HTML
     routes.py    forwards reads from a balancer, and renders the text
 """

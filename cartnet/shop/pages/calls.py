@@ -7,9 +7,11 @@ from typing import Annotated, Final
 from msgspec import Meta
 
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.arguments import NoArguments, arguments_for
-from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import SingleLine
+from cartnet.shop.api.marks import Logged, Trusted
+from cartnet.shop.pages import rules
 from cartnet.shop.pages.commands import PutPage, RemovePage
 from cartnet.shop.pages.results import ContentPage, PageList, PagePreview
 
@@ -45,55 +47,79 @@ class PreviewPage(Arguments, frozen=True):
     text: Markdown
 
 
-CALLS: Final = by_name(
-    Call(
-        "list_pages",
-        NoArguments,
-        "anyone",
-        "List the shop's own pages",
-        PageList,
-        http="GET /pages",
-        is_read=True,
-    ),
-    Call(
-        "get_page",
-        GetPage,
-        "anyone",
-        "Get a page's `text` in Markdown, and the same as `html`",
-        ContentPage,
-        http="GET /pages/{slug}",
-        errors=("not_found",),
-        is_read=True,
-        is_large=True,
-    ),
-    Call(
-        "put_page",
-        arguments_for(PutPage, slug=Slug, title=SingleLine, text=Markdown),
-        "staff",
-        "Create or replace the page at `/pages/SLUG`",
-        http="PUT /pages/{slug}",
-        errors=("conflict", "too_large"),
-        via="inventory",
-        right="settings",
-    ),
-    Call(
-        "remove_page",
-        arguments_for(RemovePage, slug=Slug),
-        "staff",
-        "Remove a page. Links to it in the setting `pages` stay",
-        http="DELETE /pages/{slug}",
-        errors=("not_found", "conflict"),
-        via="inventory",
-        right="settings",
-    ),
-    Call(
-        "preview_page",
-        PreviewPage,
-        "staff",
-        "Render Markdown as a page would show it, and save nothing",
-        PagePreview,
-        http="POST /page-preview",
-        right="settings",
-        is_large=True,
-    ),
+class PutPageArgs(Arguments, frozen=True):
+    slug: Logged[Slug]
+    title: SingleLine
+    text: Markdown
+    by: Trusted[SingleLine] | None = None
+
+
+class RemovePageArgs(Arguments, frozen=True):
+    slug: Logged[Slug]
+    by: Trusted[SingleLine] | None = None
+
+
+LIST_PAGES: Final = Call(
+    "list_pages",
+    NoArguments,
+    "anyone",
+    "List the shop's own pages",
+    PageList,
+    http="GET /pages",
+    is_read=True,
+    group="inventory",
+    query=lambda tables, _: rules.list_all(tables),
 )
+
+GET_PAGE: Final = Call(
+    "get_page",
+    GetPage,
+    "anyone",
+    "Get a page's `text` in Markdown, and the same as `html`",
+    ContentPage,
+    http="GET /pages/{slug}",
+    errors=("not_found",),
+    is_read=True,
+    is_large=True,
+    group="inventory",
+    query=lambda tables, args: rules.get(tables, args.slug),
+)
+
+PUT_PAGE: Final = Call(
+    "put_page",
+    PutPageArgs,
+    "staff",
+    "Create or replace the page at `/pages/SLUG`",
+    http="PUT /pages/{slug}",
+    errors=("conflict", "too_large"),
+    right="settings",
+    group="inventory",
+    command=PutPage,
+    shuts_out_older=True,
+)
+
+REMOVE_PAGE: Final = Call(
+    "remove_page",
+    RemovePageArgs,
+    "staff",
+    "Remove a page. Links to it in the setting `pages` stay",
+    http="DELETE /pages/{slug}",
+    errors=("not_found", "conflict"),
+    right="settings",
+    group="inventory",
+    command=RemovePage,
+)
+
+PREVIEW_PAGE: Final = Call(
+    "preview_page",
+    PreviewPage,
+    "staff",
+    "Render Markdown as a page would show it, and save nothing",
+    PagePreview,
+    http="POST /page-preview",
+    right="settings",
+    is_large=True,
+    group="router",
+)
+
+CALLS: Final = (LIST_PAGES, GET_PAGE, PUT_PAGE, REMOVE_PAGE, PREVIEW_PAGE)

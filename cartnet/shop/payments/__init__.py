@@ -6,6 +6,7 @@ Read in this order::
     commands.py   the commands that change them
     sessions.py   opens and closes payment sessions in a shard's state machine
     unmatched.py  records unmatched payments in the inventory's state machine
+    machine.py    lists the tables, and passes each command to its rule
     results.py    their results and responses
     calls.py      the API calls
     handlers.py   the groups' handlers for the internal calls

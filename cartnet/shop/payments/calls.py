@@ -6,14 +6,19 @@ from typing import Final, Literal
 
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
-from cartnet.shop.api.arguments import NoArguments, arguments_for
-from cartnet.shop.api.call import Call, by_name
-from cartnet.shop.api.field_types import LinkSecret, SingleLine, Timestamp
+from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.call import Call
+from cartnet.shop.api.field_types import (
+    LinkSecret,
+    OrderId,
+    SingleLine,
+    Timestamp,
+    Total,
+)
+from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.orders.calls import GetOrderArgs
 from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.payments.commands import (
-    ClosePaymentSession,
-    OpenPaymentSession,
     RecordUnmatchedPayment,
     ResolveUnmatchedPayment,
 )
@@ -30,86 +35,128 @@ class ListStripeTasksArgs(Arguments, frozen=True):
     after: Index = 0
 
 
-CALLS: Final = by_name(
-    Call(
-        "start_payment",
-        PayOrderArgs,
-        "anyone",
-        "Get the address of Stripe's page for paying an unpaid order. The call needs"
-        " the customer's session, or the secret of the order's private link",
-        PaymentPage,
-        http="POST /orders/{id=order}/pay",
-        errors=("unauthenticated", "forbidden", "not_found", "conflict"),
-    ),
-    Call(
-        "check_payment",
-        PayOrderArgs,
-        "anyone",
-        "Ask Stripe whether an order has been paid, and get the order. The call needs"
-        " the customer's session, or the secret of the order's private link",
-        PlacedOrder,
-        http="POST /orders/{id=order}/check-payment",
-        errors=("unauthenticated", "forbidden", "not_found"),
-    ),
-    Call(
-        "get_stripe_status",
-        NoArguments,
-        "staff",
-        "Find out whether Stripe is in test mode, whether the shop's key and webhook"
-        " secret work, and which refunds are stuck",
-        StripeStatus,
-        http="GET /payments/stripe",
-        right="orders",
-    ),
-    Call(
-        "list_unmatched_payments",
-        NoArguments,
-        "staff",
-        "List the payments that could not pay for their order, and are due to be"
-        " refunded",
-        UnmatchedPayments,
-        http="GET /payments/unmatched",
-        right="payments",
-        is_large=True,
-    ),
-    Call(
-        "resolve_unmatched_payment",
-        arguments_for(ResolveUnmatchedPayment),
-        "staff",
-        "Record that staff have refunded or otherwise settled an unmatched payment",
-        http="POST /payments/unmatched/resolve",
-        errors=("not_found",),
-        via="inventory",
-        right="payments",
-    ),
+class ResolveUnmatchedPaymentArgs(Arguments, frozen=True):
+    order: Logged[OrderId]
+    reference: SingleLine
+    by: Trusted[SingleLine] | None = None
+
+
+START_PAYMENT: Final = Call(
+    "start_payment",
+    PayOrderArgs,
+    "anyone",
+    "Get the address of Stripe's page for paying an unpaid order. The call needs"
+    " the customer's session, or the secret of the order's private link",
+    PaymentPage,
+    http="POST /orders/{id=order}/pay",
+    errors=("unauthenticated", "forbidden", "not_found", "conflict"),
+    group="router",
 )
 
-INTERNAL_CALLS: Final = by_name(
-    Call("get_payment_state", GetOrderArgs, "replica"),
-    Call("list_stripe_tasks", ListStripeTasksArgs, "replica", is_large=True),
-    Call(
-        "open_payment_session",
-        arguments_for(
-            OpenPaymentSession,
-            attempt=Index,
-            session_id=str,
-            url=str,
-            expires_at=Timestamp,
-        ),
-        "replica",
-    ),
-    Call(
-        "close_payment_session",
-        arguments_for(ClosePaymentSession, session_id=str),
-        "replica",
-    ),
-    Call(
-        "record_unmatched_payment",
-        arguments_for(
-            RecordUnmatchedPayment,
-            reason=Literal["wrong_amount", "already_paid", "unknown_order"],
-            currency=SingleLine,
-        ),
-        "replica",
-    ),
+CHECK_PAYMENT: Final = Call(
+    "check_payment",
+    PayOrderArgs,
+    "anyone",
+    "Ask Stripe whether an order has been paid, and get the order. The call needs"
+    " the customer's session, or the secret of the order's private link",
+    PlacedOrder,
+    http="POST /orders/{id=order}/check-payment",
+    errors=("unauthenticated", "forbidden", "not_found"),
+    group="router",
+)
+
+GET_STRIPE_STATUS: Final = Call(
+    "get_stripe_status",
+    NoArguments,
+    "staff",
+    "Find out whether Stripe is in test mode, whether the shop's key and webhook"
+    " secret work, and which refunds are stuck",
+    StripeStatus,
+    http="GET /payments/stripe",
+    right="orders",
+    group="router",
+)
+
+LIST_UNMATCHED_PAYMENTS: Final = Call(
+    "list_unmatched_payments",
+    NoArguments,
+    "staff",
+    "List the payments that could not pay for their order, and are due to be refunded",
+    UnmatchedPayments,
+    http="GET /payments/unmatched",
+    right="payments",
+    is_large=True,
+    group="inventory",
+)
+
+RESOLVE_UNMATCHED_PAYMENT: Final = Call(
+    "resolve_unmatched_payment",
+    ResolveUnmatchedPaymentArgs,
+    "staff",
+    "Record that staff have refunded or otherwise settled an unmatched payment",
+    http="POST /payments/unmatched/resolve",
+    errors=("not_found",),
+    right="payments",
+    group="inventory",
+    command=ResolveUnmatchedPayment,
+)
+
+
+class OpenPaymentSessionArgs(Arguments, frozen=True):
+    order: OrderId
+    attempt: Index
+    session_id: str
+    url: str
+    expires_at: Timestamp
+
+
+class ClosePaymentSessionArgs(Arguments, frozen=True):
+    order: OrderId
+    session_id: str
+
+
+class RecordUnmatchedPaymentArgs(Arguments, frozen=True):
+    order: OrderId
+    reference: SingleLine
+    amount: Total
+    reason: Literal["wrong_amount", "already_paid", "unknown_order"]
+    currency: SingleLine | None = None
+    provider: SingleLine | None = None
+
+
+GET_PAYMENT_STATE: Final = Call(
+    "get_payment_state", GetOrderArgs, "replica", group="shard"
+)
+
+LIST_STRIPE_TASKS: Final = Call(
+    "list_stripe_tasks", ListStripeTasksArgs, "replica", is_large=True, group="shard"
+)
+
+OPEN_PAYMENT_SESSION: Final = Call(
+    "open_payment_session", OpenPaymentSessionArgs, "replica", group="shard"
+)
+
+CLOSE_PAYMENT_SESSION: Final = Call(
+    "close_payment_session", ClosePaymentSessionArgs, "replica", group="shard"
+)
+
+RECORD_UNMATCHED_PAYMENT: Final = Call(
+    "record_unmatched_payment",
+    RecordUnmatchedPaymentArgs,
+    "replica",
+    group="inventory",
+    command=RecordUnmatchedPayment,
+)
+
+CALLS: Final = (
+    START_PAYMENT,
+    CHECK_PAYMENT,
+    GET_STRIPE_STATUS,
+    LIST_UNMATCHED_PAYMENTS,
+    RESOLVE_UNMATCHED_PAYMENT,
+    GET_PAYMENT_STATE,
+    LIST_STRIPE_TASKS,
+    OPEN_PAYMENT_SESSION,
+    CLOSE_PAYMENT_SESSION,
+    RECORD_UNMATCHED_PAYMENT,
 )

@@ -11,15 +11,15 @@ from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.views import for_staff
-from cartnet.shop.payments import unmatched
+from cartnet.shop.payments import calls, unmatched
 from cartnet.shop.payments.commands import (
     ClosePaymentSession,
     OpenPaymentSession,
-    RecordUnmatchedPayment,
 )
 from cartnet.shop.payments.results import PaymentState, StripeTasks, UnmatchedPayments
 from cartnet.shop.payments.stripe.tasks import list_tasks
 from cartnet.shop.payments.tables import PaymentSessionRow
+from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.refunds.commands import UpdateRefund
 
 if TYPE_CHECKING:
@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.checkout.coordinator import Coordinator
+    from cartnet.shop.orders.calls import GetOrderArgs
 
 
 class PaymentSessionHandlers:
@@ -36,17 +37,13 @@ class PaymentSessionHandlers:
         """:param coordinator: Cancels the orders that are not paid in time."""
         self._dispatcher = dispatcher
         self._coordinator = coordinator
-        dispatcher.add_internal(
-            {
-                "get_payment_state": self._get_state,
-                "list_stripe_tasks": self._list_tasks,
-                "open_payment_session": self._open,
-                "close_payment_session": self._close,
-                "update_refund": self._update_refund,
-            }
-        )
+        dispatcher.serve(calls.GET_PAYMENT_STATE, self._get_state)
+        dispatcher.serve(calls.LIST_STRIPE_TASKS, self._list_tasks)
+        dispatcher.serve(calls.OPEN_PAYMENT_SESSION, self._open)
+        dispatcher.serve(calls.CLOSE_PAYMENT_SESSION, self._close)
+        dispatcher.serve(refund_calls.UPDATE_REFUND, self._update_refund)
 
-    async def _get_state(self, context: RequestContext) -> object:
+    async def _get_state(self, context: RequestContext[GetOrderArgs]) -> object:
         def query(tables: Tables) -> PaymentState:
             row = orders.by_id(tables, context.args.order) or UNKNOWN.raise_()
             order = for_staff(orders.to_response(tables, row))
@@ -54,29 +51,37 @@ class PaymentSessionHandlers:
 
         return await self._dispatcher.read_linearizable(context, query)
 
-    async def _list_tasks(self, context: RequestContext) -> object:
+    async def _list_tasks(
+        self, context: RequestContext[calls.ListStripeTasksArgs]
+    ) -> object:
         store = self._dispatcher.store
-        if store.version < versions.V7:
+        if not versions.CARD_PAYMENTS.is_available(store.version):
             return StripeTasks((), None)
         now = store.now()
         return await self._dispatcher.read_linearizable(
             context, lambda tables: list_tasks(tables, now, context.args.after)
         )
 
-    async def _open(self, context: RequestContext) -> object:
+    async def _open(
+        self, context: RequestContext[calls.OpenPaymentSessionArgs]
+    ) -> object:
         command = OpenPaymentSession(**asdict(context.args))
         session = await self._dispatcher.propose(command, context.deadline)
         if not isinstance(session, PaymentSessionRow):
             UNKNOWN.raise_()
         return session
 
-    async def _close(self, context: RequestContext) -> object:
+    async def _close(
+        self, context: RequestContext[calls.ClosePaymentSessionArgs]
+    ) -> object:
         command = ClosePaymentSession(**asdict(context.args))
         await self._dispatcher.propose(command, context.deadline)
         self._coordinator.rescan()
         return NoResult()
 
-    async def _update_refund(self, context: RequestContext) -> object:
+    async def _update_refund(
+        self, context: RequestContext[refund_calls.UpdateRefundArgs]
+    ) -> object:
         command = UpdateRefund(**asdict(context.args))
         await self._dispatcher.propose(command, context.deadline)
         return NoResult()
@@ -87,23 +92,9 @@ class UnmatchedPaymentHandlers:
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
-        dispatcher.add_internal(
-            {
-                "record_unmatched_payment": self._record,
-                "resolve_unmatched_payment": self._resolve,
-                "list_unmatched_payments": self._list,
-            }
-        )
-
-    async def _record(self, context: RequestContext) -> object:
-        command = RecordUnmatchedPayment(**asdict(context.args))
-        return await self._dispatcher.propose(command, context.deadline)
-
-    async def _resolve(self, context: RequestContext) -> object:
-        command = self._dispatcher.build_command(context, None)
-        return await self._dispatcher.propose(command, context.deadline)
+        dispatcher.serve(calls.LIST_UNMATCHED_PAYMENTS, self._list)
 
     async def _list(self, context: RequestContext) -> object:
-        if self._dispatcher.store.version < versions.V7:
+        if not versions.CARD_PAYMENTS.is_available(self._dispatcher.store.version):
             return UnmatchedPayments(())
         return await self._dispatcher.read_linearizable(context, unmatched.list_due)

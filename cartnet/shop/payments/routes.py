@@ -12,6 +12,8 @@ from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.base.timeouts import with_timeout
 from cartnet.shop.api.errors import timed_out
+from cartnet.shop.orders import calls as order_calls
+from cartnet.shop.payments import calls
 from cartnet.shop.payments.records import Payment
 from cartnet.shop.payments.results import StripeStatus, StuckRefund
 from cartnet.shop.payments.stripe.service import not_payable
@@ -19,17 +21,13 @@ from cartnet.shop.refunds.failures import is_dispute
 from cartnet.shop.settings.file_warning import STRIPE_KEYS_MISSING
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
-
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.request_context import Handler, RequestContext
-    from cartnet.shop.orders.routes import OrderRoutes
+    from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.payments.records import PaymentRecords
     from cartnet.shop.payments.stripe.service import StripeService
-    from cartnet.shop.routing.forwarder import Forwarder
-    from cartnet.shop.routing.rights import RightsChecker
+    from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
 
 CANCEL_WAIT_SECONDS_MAX: Final = 3.0
@@ -44,44 +42,39 @@ _KEY_CHECK_SECONDS_MAX: Final = 3.0
 class PaymentRoutes:
     """Serves the payment calls, and adds to the order calls that involve money.
 
-    :ivar handlers: The handlers, by call name. Those of ``confirm_payment`` and
-        ``cancel_order`` wrap the ones in ``orders``.
     :param stripe: None if the shop has no Stripe account.
     """
 
     def __init__(
         self,
-        forwarder: Forwarder,
-        rights: RightsChecker,
-        orders: OrderRoutes,
+        routes: Routes,
         records: PaymentRecords,
         stripe: StripeService | None,
         settings: SettingsCache,
         clock: IReactorTime,
     ) -> None:
-        self._forwarder = forwarder
-        self._rights = rights
-        self._orders = orders
+        self._forwarder = routes.forwarder
+        self._rights = routes.rights
         self._records = records
         self._stripe = stripe
         self._settings = settings
         self._clock = clock
-        self.handlers: Mapping[str, Handler] = {
-            "start_payment": self._start,
-            "check_payment": self._check,
-            "cancel_order": self._cancel,
-            "confirm_payment": self._confirm,
-            "get_stripe_status": self._get_stripe_status,
-            "list_unmatched_payments": self._list_unmatched,
-        }
+        routes.add(calls.START_PAYMENT, self._start)
+        routes.add(calls.CHECK_PAYMENT, self._check)
+        self._cancel_order = routes.replace(order_calls.CANCEL_ORDER, self._cancel)
+        self._confirm_payment = routes.replace(
+            order_calls.CONFIRM_PAYMENT, self._confirm
+        )
+        routes.add(calls.GET_STRIPE_STATUS, self._get_stripe_status)
+        routes.add(calls.LIST_UNMATCHED_PAYMENTS, self._list_unmatched)
 
-    async def _start(self, context: RequestContext) -> object:
+    async def _start(self, context: RequestContext[calls.PayOrderArgs]) -> object:
         await self._read_own_order(context, context.args.access_key)
         if self._stripe is None:
             raise not_payable()
         return {"url": await self._stripe.start_payment(context.args.order)}
 
-    async def _check(self, context: RequestContext) -> object:
+    async def _check(self, context: RequestContext[calls.PayOrderArgs]) -> object:
         order = await self._read_own_order(context, context.args.access_key)
         if self._stripe is None:
             return order
@@ -89,7 +82,9 @@ class PaymentRoutes:
         return await self._read_own_order(context, context.args.access_key)
 
     async def _read_own_order(
-        self, context: RequestContext, access_key: str | None
+        self,
+        context: RequestContext[calls.PayOrderArgs | order_calls.CancelOrderArgs],
+        access_key: str | None,
     ) -> msgspec.Raw:
         """Return the order, if the caller is its customer or has its private link."""
         order = context.args.order
@@ -105,7 +100,9 @@ class PaymentRoutes:
             deadline=self._records.deadline(),
         )
 
-    async def _cancel(self, context: RequestContext) -> object:
+    async def _cancel(
+        self, context: RequestContext[order_calls.CancelOrderArgs]
+    ) -> object:
         """End the order's session first, because the customer may just have paid.
 
         If that fails, the order is cancelled anyway. The background job then ends the
@@ -118,19 +115,23 @@ class PaymentRoutes:
                     self._clock, CANCEL_WAIT_SECONDS_MAX, ending, timed_out
                 )
             context.deadline = self._records.deadline()
-        return await self._orders.handlers["cancel_order"](context)
+        return await self._cancel_order(context)
 
-    async def _end_session(self, context: RequestContext) -> None:
+    async def _end_session(
+        self, context: RequestContext[order_calls.CancelOrderArgs]
+    ) -> None:
         assert self._stripe is not None
         caller = await self._rights.find(context.request.session, context.deadline)
         if "orders" not in caller.rights:
             await self._read_own_order(context, None)
         await self._stripe.end_session(context.args.order)
 
-    async def _confirm(self, context: RequestContext) -> object:
+    async def _confirm(
+        self, context: RequestContext[order_calls.ConfirmPaymentArgs]
+    ) -> object:
         """Confirm a payment. If its order refuses it, record it before failing."""
         try:
-            return await self._orders.forward(context)
+            return await self._confirm_payment(context)
         except ApiError as refusal:
             if refusal.code in ("conflict", "not_found"):
                 args = context.args

@@ -10,7 +10,7 @@ from msgspec import Meta
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Hash, Index
 from cartnet.shop.api.arguments import NoArguments
-from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.call import Call
 from cartnet.shop.pictures.names import NAME
 
 NAMES_PER_CALL_MAX: Final = 1_000
@@ -72,11 +72,25 @@ class Digests(msgspec.Struct):
     digests: dict[str, str]
 
 
-INTERNAL_CALLS: Final = by_name(
-    Call("write_picture", WritePicture, "replica"),
-    Call("read_picture", ReadPicture, "replica"),
-    Call("check_picture", CheckPicture, "replica"),
-    Call("find_pictures", FindPictures, "replica"),
-    Call("list_pictures", ListPictures, "replica"),
-    Call("get_picture_digests", NoArguments, "replica"),
+WRITE_PICTURE: Final = Call("write_picture", WritePicture, "replica", group="inventory")
+
+READ_PICTURE: Final = Call("read_picture", ReadPicture, "replica", group="inventory")
+
+CHECK_PICTURE: Final = Call("check_picture", CheckPicture, "replica", group="inventory")
+
+FIND_PICTURES: Final = Call("find_pictures", FindPictures, "replica", group="inventory")
+
+LIST_PICTURES: Final = Call("list_pictures", ListPictures, "replica", group="inventory")
+
+GET_PICTURE_DIGESTS: Final = Call(
+    "get_picture_digests", NoArguments, "replica", group="inventory"
+)
+
+CALLS: Final = (
+    WRITE_PICTURE,
+    READ_PICTURE,
+    CHECK_PICTURE,
+    FIND_PICTURES,
+    LIST_PICTURES,
+    GET_PICTURE_DIGESTS,
 )

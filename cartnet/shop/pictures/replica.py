@@ -12,9 +12,12 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from twisted.internet.defer import CancelledError, Deferred
+from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import IterativeSemaphore, pause
+from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.pictures import calls
 from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX, Chunk, Digests, Names
 
 if TYPE_CHECKING:
@@ -23,7 +26,8 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.base.environment import Environment
-    from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.pictures.folder import PictureFolder
     from cartnet.shop.pictures.replicated_store import ReplicatedStore
 
@@ -44,10 +48,9 @@ THREADS_MAX: Final = 2
 T = TypeVar("T")
 
 
-class PictureReplica:
+class PictureReplica(Listener):
     """One replica's part in the picture store.
 
-    :ivar handlers: the handlers of the internal calls, by name.
     :param name: the replica's name.
     :param peers: the client through which it reaches the other members.
     """
@@ -71,14 +74,16 @@ class PictureReplica:
         # The two digests at which a peer's bucket was last found to have nothing new.
         self._compared: dict[tuple[str, str], tuple[str, str | None]] = {}
         self._fetched_count = 0
-        self.handlers: dict[str, Handler] = {
-            "write_picture": self._write,
-            "read_picture": self._read,
-            "check_picture": self._check_on_request,
-            "find_pictures": self._find,
-            "list_pictures": self._list,
-            "get_picture_digests": self._get_digests,
-        }
+
+    def serve(self, dispatcher: Dispatcher) -> None:
+        """Register the handlers of the internal calls."""
+        dispatcher.listeners.append(self)
+        dispatcher.serve(calls.WRITE_PICTURE, self._write)
+        dispatcher.serve(calls.READ_PICTURE, self._read)
+        dispatcher.serve(calls.CHECK_PICTURE, self._check_on_request)
+        dispatcher.serve(calls.FIND_PICTURES, self._find)
+        dispatcher.serve(calls.LIST_PICTURES, self._list)
+        dispatcher.serve(calls.GET_PICTURE_DIGESTS, self._get_digests)
 
     def start(self) -> None:
         """Start the repair and the scrub."""
@@ -87,6 +92,7 @@ class PictureReplica:
             Deferred.fromCoroutine(self._repeat(self.scrub, PICTURE_SCRUB_SECONDS)),
         ]
 
+    @override
     def stop(self) -> None:
         """Stop the background work, and close the connections to the peers."""
         self._stopped = True
@@ -104,24 +110,26 @@ class PictureReplica:
 
     # --- Calls -----------------------------------------------------------------------
 
-    async def _write(self, context: RequestContext) -> object:
+    async def _write(self, context: RequestContext[calls.WritePicture]) -> object:
         args = context.args
         chunk = args.name, args.transfer, args.offset, args.data, args.last
         await self._on_disk(self._folder.write_chunk, *chunk)
         return {}
 
-    async def _read(self, context: RequestContext) -> object:
+    async def _read(self, context: RequestContext[calls.ReadPicture]) -> object:
         name, offset = context.args.name, context.args.offset
         return Chunk(await self._on_disk(self._folder.read_chunk, name, offset))
 
-    async def _check_on_request(self, context: RequestContext) -> object:
+    async def _check_on_request(
+        self, context: RequestContext[calls.CheckPicture]
+    ) -> object:
         await self._check(context.args.name)
         return {}
 
-    async def _find(self, context: RequestContext) -> object:
+    async def _find(self, context: RequestContext[calls.FindPictures]) -> object:
         return Names(await self._on_disk(self._folder.find, context.args.names))
 
-    async def _list(self, context: RequestContext) -> object:
+    async def _list(self, context: RequestContext[calls.ListPictures]) -> object:
         names = await self._on_disk(self._folder.names_in, context.args.bucket)
         start = bisect_right(names, context.args.after or "")
         return Names(names[start : start + NAMES_PER_CALL_MAX])

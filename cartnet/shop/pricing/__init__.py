@@ -11,10 +11,12 @@ Read in this order::
     sale.py               runs the calculation in the inventory's state machine
     choices.py            normalises the customer's choices
     handlers.py           handles quotes in a shard and in the inventory
-    routes.py             routes quotes at a balancer
+    routes.py             routes cart calls and quotes at a balancer
     cart_prices.py        adds names, prices and the total to a cart
+    cart_pricer.py        does so from a balancer's caches
     tables.py             the recorded currency
     commands.py           the command that records it
     rules.py              applies that command in the state machine
+    machine.py            lists the tables, and passes each command to its rule
     currency_recorder.py  the leader's task that proposes that command
 """

@@ -6,10 +6,13 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField
-from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.call import Call
+from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.field_types import ItemId, Quantity, SingleLine, Total
 from cartnet.shop.pricing.results import Choice, Quote
 
@@ -39,20 +42,34 @@ class PriceLinesArgs(Arguments, frozen=True):
     tax: Total | None = None
 
 
-CALLS: Final = by_name(
-    Call(
-        "quote",
-        QuoteArgs,
-        "shopper",
-        "Price the cart with shipping, tax and a discount code. Of the address, only"
-        " `country` and `region` are used",
-        Quote,
-        http="POST /cart/quote",
-        errors=("not_found", "conflict", "too_large"),
-        public_fields=("address",),
-    ),
+def no_quotes_yet() -> ApiError:
+    return still_upgrading("the shop", "use the cart's total until then")
+
+
+QUOTE: Final = Call(
+    "quote",
+    QuoteArgs,
+    "shopper",
+    "Price the cart with shipping, tax and a discount code. Of the address, only"
+    " `country` and `region` are used",
+    Quote,
+    http="POST /cart/quote",
+    errors=("not_found", "conflict", "too_large"),
+    group="session",
+    direct=True,
+    since=versions.V7,
+    too_early=no_quotes_yet,
 )
 
-INTERNAL_CALLS: Final = by_name(
-    Call("price_lines", PriceLinesArgs, "replica", is_read=True),
+
+PRICE_LINES: Final = Call(
+    "price_lines",
+    PriceLinesArgs,
+    "replica",
+    is_read=True,
+    group="inventory",
+    since=versions.V7,
+    too_early=no_quotes_yet,
 )
+
+CALLS: Final = (QUOTE, PRICE_LINES)

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from cartnet.base import versions
-from cartnet.shop.api import capabilities
 from cartnet.shop.carts.results import Cart, PricedCart, PricedLine
 from cartnet.shop.catalogue.fields import line_name
 from cartnet.shop.pricing.quote import Prices, quote
@@ -36,7 +35,7 @@ def price_cart(
     cart: ShardCart,
     catalogue: Mapping[str, Item | None],
     settings: Settings,
-    version: int,
+    offered: tuple[str, ...],
     *,
     inventory_version: int = versions.NEWEST,
     stale: bool = False,
@@ -44,8 +43,8 @@ def price_cart(
     """Add names, prices and the checkout total to a cart that a shard returned.
 
     :param catalogue: The items by id. Other lines get no name and no price.
-    :param version: The format version of the processes that may get the user's next
-        call.
+    :param offered: The advertised arguments of ``checkout`` that are known to all
+        processes which may get the user's next call.
     :param inventory_version: The format version of the group that prices the checkout.
     :param stale: Whether ``catalogue`` may be outdated, or lack items that exist.
     """
@@ -64,7 +63,7 @@ def price_cart(
         prices = quote(for_sale, settings, version=inventory_version)
         assert isinstance(prices, Prices), "only the customer's choices can be declined"
         total, shipping = prices.total, prices.shipping.cost
-    accepted, offered = cart.checkout_takes, capabilities.checkout_arguments(version)
+    accepted = cart.checkout_takes
     if accepted != offered:
         accepted = tuple([name for name in accepted if name in offered])
     return PricedCart(

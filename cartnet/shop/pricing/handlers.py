@@ -9,11 +9,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.carts import rules as carts
+from cartnet.shop.pricing import calls
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.sale import flat_settings, quote_cart
@@ -33,12 +32,8 @@ def explain_old_release(error: ApiError) -> ApiError:
     """Return the error for callers, given one from the next group on a quote's path."""
     # A valid request only gets this error from a release that does not know the call.
     if error.code == "bad_request" and "field" not in error.details:
-        return _no_quotes_yet()
+        return calls.no_quotes_yet()
     return error
-
-
-def _no_quotes_yet() -> ApiError:
-    return still_upgrading("the shop", "use the cart's total until then")
 
 
 class QuoteHandlers:
@@ -54,11 +49,9 @@ class QuoteHandlers:
         self._dispatcher = dispatcher
         self._inventory = inventory
         self._terms = terms
-        dispatcher.add_public({"quote": guesses.wrap(self._quote)})
+        dispatcher.serve(calls.QUOTE, guesses.wrap(self._quote))
 
-    async def _quote(self, context: RequestContext) -> object:
-        if self._dispatcher.store.version < versions.V7:
-            raise _no_quotes_yet()
+    async def _quote(self, context: RequestContext[calls.QuoteArgs]) -> object:
         user, terms = self._dispatcher.user_query(context), self._terms
         cart = await self._dispatcher.read_linearizable(
             context, lambda tables: carts.find(tables, user(tables))
@@ -84,12 +77,12 @@ class PricingHandlers:
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
-        dispatcher.add_internal({"price_lines": self._price_lines})
+        dispatcher.serve(calls.PRICE_LINES, self._price_lines)
 
-    async def _price_lines(self, context: RequestContext) -> object:
+    async def _price_lines(
+        self, context: RequestContext[calls.PriceLinesArgs]
+    ) -> object:
         store, args = self._dispatcher.store, context.args
-        if store.version < versions.V7:
-            raise _no_quotes_yet()
         now = store.now()
         from_file = flat_settings(args.shipping, args.shipping_free_from, args.tax)
 

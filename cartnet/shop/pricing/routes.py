@@ -1,45 +1,95 @@
-"""A balancer's routes for quotes and address forms."""
+"""A balancer's routes for carts and quotes."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+from twisted.internet.defer import Deferred, ensureDeferred
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.addresses import countries
+from cartnet.shop.carts import calls as carts
+from cartnet.shop.pricing import calls
 from cartnet.shop.pricing.handlers import explain_old_release
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from cartnet.shop.api.request_context import Handler, RequestContext
-    from cartnet.shop.routing.forwarder import Forwarder
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.carts.results import PricedCart
+    from cartnet.shop.catalogue.cache_tracker import ItemTracker
+    from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.discounts.guess_limit import GuessLimit
+    from cartnet.shop.pricing.cart_pricer import CartPricer
+    from cartnet.shop.routing.routes import Routes
 
 
-class QuoteRoutes:
-    """Forwards quotes to the caller's shard, and serves address forms.
+class PricingRoutes:
+    """Forwards cart calls and quotes to the caller's shard, and prices the carts."""
 
-    :ivar handlers: The handlers, by call name.
-    """
+    def __init__(
+        self,
+        routes: Routes,
+        pricer: CartPricer,
+        tracker: ItemTracker,
+        guesses: GuessLimit,
+        clock: IReactorTime,
+    ) -> None:
+        self._routes = routes
+        self._pricer = pricer
+        self._tracker = tracker
+        self._catalogue = tracker.cache
+        self._clock = clock
+        routes.add(carts.GET_CART, self._forward_and_price)
+        routes.add(carts.ADD_TO_CART, self._add_items)
+        routes.add(carts.SET_QUANTITY, self._add_items)
+        routes.add(carts.REMOVE_FROM_CART, self._forward_and_price)
+        routes.add(carts.MERGE_CART, self._add_items)
+        routes.add(calls.QUOTE, guesses.wrap(self._quote))
 
-    def __init__(self, forwarder: Forwarder) -> None:
-        self._forwarder = forwarder
-        self.handlers: Mapping[str, Handler] = {
-            "quote": self._quote,
-            "list_countries": _list_countries,
-            "get_address_form": _get_address_form,
-        }
+    def _forward_and_price(
+        self, context: RequestContext, args: object = None
+    ) -> Deferred[Any]:
+        response = self._routes.forward_by_session(context, args)
+        return response.addCallback(self._pricer.price_response, context.deadline)
+
+    def _add_items(
+        self,
+        context: RequestContext[
+            carts.AddToCartArgs | carts.SetQuantityArgs | carts.MergeCartArgs
+        ],
+    ) -> Deferred[PricedCart]:
+        """Forward a call that adds one item, or a list of items, to a cart."""
+        catalogue, args = self._catalogue, context.args
+        lines = args.items if isinstance(args, carts.MergeCartArgs) else (args,)
+        for line in lines:
+            if line.quantity and not catalogue.has_item(line.item):
+                ids = [line.item for line in lines if line.quantity]
+                return ensureDeferred(self._add_uncached(context, ids))
+        return self._forward_and_price(context)
+
+    async def _add_uncached(
+        self, context: RequestContext, ids: list[str]
+    ) -> PricedCart:
+        # Fetch nothing without a session.
+        self._routes.forwarder.shard_of(context.request)
+        args = None
+        items: Mapping[str, Item | None] = {}
+        if self._catalogue.ready:
+            # Leave the shard at least half of the time.
+            halfway = (self._clock.seconds() + context.deadline) / 2
+            items = await self._tracker.load(ids, halfway)
+        if any((item := items.get(each)) is None or item.hidden for each in ids):
+            # The item may be newer than the cache, so have the shard check with the
+            # inventory. The shard also recognises a retry of an add that succeeded.
+            args = {**msgspec.to_builtins(context.args), "unchecked": True}
+        cart: PricedCart = await self._forward_and_price(context, args)
+        return cart
 
     async def _quote(self, context: RequestContext) -> object:
-        shard = self._forwarder.shard_of(context.request)
         try:
-            return await self._forwarder.forward(context, shard)
+            return await self._routes.forward_by_session(context)
         except ApiError as error:
             raise explain_old_release(error) from None
-
-
-async def _list_countries(_: RequestContext) -> object:
-    return countries.list_countries()
-
-
-async def _get_address_form(context: RequestContext) -> object:
-    return countries.address_form(context.args.country)

@@ -70,7 +70,7 @@ def choose_shipping(
         ]
     )
     is_collected = all(method.pickup for method in methods) and (
-        choice.country is None or version >= versions.V8
+        choice.country is None or versions.PICKUP_WITH_ADDRESS.is_available(version)
     )
     if wanted is None:
         defaults = [option for option in options if is_collected or not option.pickup]

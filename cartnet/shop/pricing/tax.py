@@ -71,7 +71,8 @@ class LocalRates:
         if settings.shipping_tax == NO_TAX:
             return [Charge(cost)]
         is_flat = not settings.tax_rates and (
-            settings.tax is not None or version < versions.V8
+            settings.tax is not None
+            or not versions.SHIPPING_TAXED_LIKE_ITEMS.is_available(version)
         )
         if is_flat or settings.shipping_tax != TAX_LIKE_GOODS:
             return [Charge(cost, self._of_class(settings.shipping_tax))]

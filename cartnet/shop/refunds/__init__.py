@@ -11,4 +11,5 @@ Read in this order::
     failures.py        recognises disputes and server errors among Stripe's failures
     rules.py           creates and completes refunds in a shard's state machine
     stripe_reports.py  applies Stripe's reports about refunds
+    machine.py         lists the tables, and passes each command to its rule
 """

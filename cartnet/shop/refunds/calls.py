@@ -2,17 +2,27 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Any, Final, Literal
+from typing import Annotated, Final, Literal
 
 from msgspec import Meta
 
 from cartnet.base.limits import CART_LINES_MAX, INTEGER_MAX
-from cartnet.shop.api.arguments import arguments_for, list_of
-from cartnet.shop.api.call import Call, by_name
-from cartnet.shop.api.field_types import SingleLine
-from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.arguments import list_of
+from cartnet.shop.api.call import Call
+from cartnet.shop.api.field_types import (
+    Flag,
+    ItemId,
+    Note,
+    OrderId,
+    Quantity,
+    SingleLine,
+    Total,
+)
+from cartnet.shop.api.marks import Logged, Trusted
+from cartnet.shop.orders.calls import InternalNote
 from cartnet.shop.orders.results import PlacedOrder
-from cartnet.shop.refunds.commands import RefundOrder, UpdateRefund
+from cartnet.shop.refunds.commands import RefundOrder
 
 RefundedShipping = Annotated[
     bool | Annotated[int, Meta(ge=0, le=INTEGER_MAX)],
@@ -20,42 +30,56 @@ RefundedShipping = Annotated[
 ]
 
 
-def _check_refund(args: Any) -> None:
-    if not (args.lines or args.shipping or args.amount):
-        raise ValueError("give at least one of lines, shipping and amount")
-    if len({line.item for line in args.lines}) != len(args.lines):
-        raise ValueError("lines must not repeat an item")
+class RequestedLineArgs(Arguments, frozen=True):
+    item: ItemId
+    quantity: Quantity
 
 
-CALLS: Final = by_name(
-    Call(
-        "refund_order",
-        arguments_for(
-            RefundOrder,
-            _check_refund,
-            lines=list_of(
-                RequestedLine, CART_LINES_MAX, "objects with item and quantity", 0
-            ),
-            shipping=RefundedShipping,
-        ),
-        "staff",
-        "Refund a part of an order at the prices paid. `amount` is money on top of"
-        " `lines` and `shipping`. The call requires an idempotency key",
-        PlacedOrder,
-        http="POST /orders/{id=order}/refunds 201",
-        errors=("not_found", "conflict", "too_large"),
-        right="payments",
-    ),
+class RefundOrderArgs(Arguments, frozen=True):
+    order: Logged[OrderId]
+    lines: Annotated[
+        tuple[RequestedLineArgs, ...],
+        list_of(CART_LINES_MAX, "objects with item and quantity", 0),
+    ] = ()
+    shipping: RefundedShipping = False
+    amount: Total = 0
+    restock: Flag = True
+    note: Note | None = None
+    by: Trusted[SingleLine] | None = None
+    internal_note: InternalNote | None = None
+
+    def __post_init__(self) -> None:
+        if not (self.lines or self.shipping or self.amount):
+            raise ValueError("give at least one of lines, shipping and amount")
+        if len({line.item for line in self.lines}) != len(self.lines):
+            raise ValueError("lines must not repeat an item")
+
+
+REFUND_ORDER: Final = Call(
+    "refund_order",
+    RefundOrderArgs,
+    "staff",
+    "Refund a part of an order at the prices paid. `amount` is money on top of"
+    " `lines` and `shipping`. The call requires an idempotency key",
+    PlacedOrder,
+    http="POST /orders/{id=order}/refunds 201",
+    errors=("not_found", "conflict", "too_large"),
+    right="payments",
+    group="order",
+    command=RefundOrder,
+    shuts_out_older=True,
 )
 
-INTERNAL_CALLS: Final = by_name(
-    Call(
-        "update_refund",
-        arguments_for(
-            UpdateRefund,
-            outcome=Literal["pending", "succeeded", "failed"],
-            failure=SingleLine,
-        ),
-        "replica",
-    ),
-)
+
+class UpdateRefundArgs(Arguments, frozen=True):
+    order: OrderId
+    amount: Total
+    outcome: Literal["pending", "succeeded", "failed"]
+    refund: SingleLine | None = None
+    reference: SingleLine | None = None
+    failure: SingleLine | None = None
+
+
+UPDATE_REFUND: Final = Call("update_refund", UpdateRefundArgs, "replica", group="shard")
+
+CALLS: Final = (REFUND_ORDER, UPDATE_REFUND)

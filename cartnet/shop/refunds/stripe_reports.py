@@ -67,12 +67,14 @@ def _is_unsent(row: RefundRow) -> bool:
 
 def _record_delay(tables: Tables, row: RefundRow, report: UpdateRefund) -> None:
     """Store the error that delays an unsent refund, but keep any server error."""
-    if group.version(tables) >= versions.V8 and not is_indeterminate(row.failure):
+    keeps_failures = versions.REFUND_FAILURES.is_available(group.version(tables))
+    if keeps_failures and not is_indeterminate(row.failure):
         history.write(tables, replace(row, failure=report.failure))
 
 
 def _status_after(tables: Tables, order: OrderRow, report: UpdateRefund) -> str:
-    if report.outcome == "failed" and group.version(tables) >= versions.V8:
+    keeps_failures = versions.REFUND_FAILURES.is_available(group.version(tables))
+    if report.outcome == "failed" and keeps_failures:
         payment = tables.get(PaymentRow, order.log_index)
         assert payment is not None, "the order is paid through Stripe"
         if refunds.is_test_payment(tables, payment):
@@ -157,7 +159,7 @@ def _should_cancel(tables: Tables, order: OrderRow, unrefunded: int) -> bool:
         unrefunded == 0
         and order.status is None
         and order.delivery in (None, "packed")
-        and group.version(tables) >= versions.V8
+        and versions.REFUND_CANCELS.is_available(group.version(tables))
     )
 
 

@@ -2,6 +2,7 @@
 
 Read in this order::
 
+    routes.py     the table of routes, and the default routes
     forwarder.py  forwards a request to a group
     rights.py     checks a caller's staff rights
 """

@@ -7,7 +7,7 @@ from typing import Annotated, Final, Literal
 from msgspec import Meta
 
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Category, Flag, ItemId, Label, Stock
 from cartnet.shop.search import cursors
 from cartnet.shop.search.results import Categories, FoundItems, ItemIdPage, StockSummary
@@ -114,49 +114,56 @@ class ListItemIdsArgs(Arguments, frozen=True):
     after: ItemId | None = None
 
 
-CALLS: Final = by_name(
-    Call(
-        "find_items",
-        FindItemsArgs,
-        "anyone",
-        "Search or list products, one page at a time. The variants of a group are one"
-        " result, unless `group` or `ungrouped` is given. `category` includes its"
-        " descendants",
-        FoundItems,
-        errors=("too_large",),
-        http="GET /search",
-        is_read=True,
-        is_large=True,
-    ),
-    Call(
-        "list_categories",
-        ListCategoriesArgs,
-        "anyone",
-        "List the categories with their numbers of products. With `parent`, list only"
-        " its direct children; an empty `parent` stands for the top level",
-        Categories,
-        http="GET /categories",
-        is_read=True,
-    ),
-    Call(
-        "get_stock_summary",
-        GetStockSummaryArgs,
-        "staff",
-        "Count the items and units, and list the items with the least stock."
-        " `threshold` defaults to the shop's setting `low_stock`",
-        StockSummary,
-        http="GET /stock",
-        is_read=True,
-        right="catalogue",
-    ),
-    Call(
-        "list_item_ids",
-        ListItemIdsArgs,
-        "anyone",
-        "List the ids of the items for sale, for a sitemap. They are split into parts"
-        " of about 5,000, numbered from 0",
-        ItemIdPage,
-        is_read=True,
-        is_large=True,
-    ),
+FIND_ITEMS: Final = Call(
+    "find_items",
+    FindItemsArgs,
+    "anyone",
+    "Search or list products, one page at a time. The variants of a group are one"
+    " result, unless `group` or `ungrouped` is given. `category` includes its"
+    " descendants",
+    FoundItems,
+    errors=("too_large",),
+    http="GET /search",
+    is_read=True,
+    is_large=True,
+    group="inventory",
 )
+
+LIST_CATEGORIES: Final = Call(
+    "list_categories",
+    ListCategoriesArgs,
+    "anyone",
+    "List the categories with their numbers of products. With `parent`, list only"
+    " its direct children; an empty `parent` stands for the top level",
+    Categories,
+    http="GET /categories",
+    is_read=True,
+    group="inventory",
+)
+
+GET_STOCK_SUMMARY: Final = Call(
+    "get_stock_summary",
+    GetStockSummaryArgs,
+    "staff",
+    "Count the items and units, and list the items with the least stock."
+    " `threshold` defaults to the shop's setting `low_stock`",
+    StockSummary,
+    http="GET /stock",
+    is_read=True,
+    right="catalogue",
+    group="inventory",
+)
+
+LIST_ITEM_IDS: Final = Call(
+    "list_item_ids",
+    ListItemIdsArgs,
+    "anyone",
+    "List the ids of the items for sale, for a sitemap. They are split into parts"
+    " of about 5,000, numbered from 0",
+    ItemIdPage,
+    is_read=True,
+    is_large=True,
+    group="inventory",
+)
+
+CALLS: Final = (FIND_ITEMS, LIST_CATEGORIES, GET_STOCK_SUMMARY, LIST_ITEM_IDS)

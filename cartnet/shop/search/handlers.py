@@ -8,14 +8,16 @@ from typing import TYPE_CHECKING, Final, TypeVar
 import msgspec
 from msgspec.structs import asdict, replace
 from twisted.internet.defer import Deferred
+from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LINE_BYTES_MAX
 from cartnet.base.timeouts import IterativeSemaphore
+from cartnet.shop.api.dispatcher import Listener
 from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.rules import to_response
-from cartnet.shop.search import finder, listings
+from cartnet.shop.search import calls, finder, listings
 from cartnet.shop.search.indexer import Indexer
 from cartnet.shop.search.results import FoundItems, Product
 
@@ -39,7 +41,7 @@ _PAGE_BYTES_MAX: Final = LINE_BYTES_MAX // 2
 T = TypeVar("T")
 
 
-class SearchHandlers:
+class SearchHandlers(Listener):
     """Finds items in the index, and reads their current values from the catalogue.
 
     Only the cluster's processes can call them; a balancer checks the caller's rights.
@@ -53,14 +55,19 @@ class SearchHandlers:
         self.indexer = Indexer(
             index, dispatcher.store, dispatcher.environment.clock, dispatcher.logger
         )
-        dispatcher.add_internal(
-            {
-                "find_items": self._find_items,
-                "list_categories": self._list_categories,
-                "get_stock_summary": self._get_stock_summary,
-                "list_item_ids": self._list_item_ids,
-            }
-        )
+        dispatcher.listeners.append(self)
+        dispatcher.serve(calls.FIND_ITEMS, self._find_items)
+        dispatcher.serve(calls.LIST_CATEGORIES, self._list_categories)
+        dispatcher.serve(calls.GET_STOCK_SUMMARY, self._get_stock_summary)
+        dispatcher.serve(calls.LIST_ITEM_IDS, self._list_item_ids)
+
+    @override
+    def on_applied(self) -> None:
+        self.indexer.on_applied()
+
+    @override
+    def stop(self) -> None:
+        self.indexer.stop()
 
     async def _query(
         self, context: RequestContext, job: Callable[[Sql], T]
@@ -100,7 +107,9 @@ class SearchHandlers:
             context.deadline, reading, read_timed_out
         )
 
-    async def _find_items(self, context: RequestContext) -> FoundItems:
+    async def _find_items(
+        self, context: RequestContext[calls.FindItemsArgs]
+    ) -> FoundItems:
         args = context.args
         (hits, has_more, total), is_current = await self._query(
             context, partial(finder.find, args=args)
@@ -132,18 +141,24 @@ class SearchHandlers:
             total > finder.RESULTS_COUNTED_MAX,
         )
 
-    async def _list_categories(self, context: RequestContext) -> object:
+    async def _list_categories(
+        self, context: RequestContext[calls.ListCategoriesArgs]
+    ) -> object:
         job = partial(listings.categories, args=context.args)
         categories, _ = await self._query(context, job)
         return categories
 
-    async def _get_stock_summary(self, context: RequestContext) -> object:
+    async def _get_stock_summary(
+        self, context: RequestContext[calls.GetStockSummaryArgs]
+    ) -> object:
         job = partial(listings.stock_summary, threshold=context.args.threshold or 0)
         (summary, ids), _ = await self._query(context, job)
         items = await self._items(context, ids)
         return replace(summary, lowest=tuple(items[key] for key in ids if key in items))
 
-    async def _list_item_ids(self, context: RequestContext) -> object:
+    async def _list_item_ids(
+        self, context: RequestContext[calls.ListItemIdsArgs]
+    ) -> object:
         job = partial(listings.item_ids, args=context.args)
         page, is_current = await self._query(context, job)
         if is_current:

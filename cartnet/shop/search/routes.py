@@ -4,40 +4,36 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-if TYPE_CHECKING:
-    from collections.abc import Mapping
+from cartnet.shop.search import calls
 
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.request_context import Handler, RequestContext
-    from cartnet.shop.routing.rights import RightsChecker
+if TYPE_CHECKING:
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
 
 
 class SearchRoutes:
-    """Checks the caller's rights, and asks an inventory replica whose index is ready.
+    """Checks the caller's rights, and asks a replica whose index is ready."""
 
-    :ivar handlers: The handlers, by call name.
-    """
-
-    def __init__(
-        self, inventory: Client, rights: RightsChecker, settings: SettingsCache
-    ) -> None:
-        self._inventory = inventory
-        self._rights = rights
+    def __init__(self, routes: Routes, settings: SettingsCache) -> None:
+        self._inventory = routes.forwarder.inventory
+        self._rights = routes.rights
         self._settings = settings
-        self.handlers: Mapping[str, Handler] = {
-            "find_items": self._list,
-            "list_categories": self._list,
-            "get_stock_summary": self._get_stock_summary,
-            "list_item_ids": self._forward,
-        }
+        routes.add(calls.FIND_ITEMS, self._list)
+        routes.add(calls.LIST_CATEGORIES, self._list)
+        routes.add(calls.GET_STOCK_SUMMARY, self._get_stock_summary)
+        routes.add(calls.LIST_ITEM_IDS, self._forward)
 
-    async def _list(self, context: RequestContext) -> object:
+    async def _list(
+        self, context: RequestContext[calls.FindItemsArgs | calls.ListCategoriesArgs]
+    ) -> object:
         if context.args.all:
             await self._require_right(context)
         return await self._forward(context)
 
-    async def _get_stock_summary(self, context: RequestContext) -> object:
+    async def _get_stock_summary(
+        self, context: RequestContext[calls.GetStockSummaryArgs]
+    ) -> object:
         await self._require_right(context)
         threshold = context.args.threshold
         if threshold is None:

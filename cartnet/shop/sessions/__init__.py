@@ -9,4 +9,5 @@ Read in this order::
     tables.py    the stored sessions
     commands.py  the command that keeps a session alive
     rules.py     looks up and extends sessions in a state machine
+    machine.py   lists the tables, and passes each command to its rule
 """

@@ -10,7 +10,7 @@ from cartnet.shop.machines.locks import Lock
 class ExtendSession(Command, frozen=True, tag="keep_session"):
     """Restart the idle timeout of a session, so that it expires in ``seconds``."""
 
-    since = versions.V6_IDLE_SESSIONS
+    since = versions.V6
     locks = (Lock.SESSION_ACCOUNT,)
 
     session: str

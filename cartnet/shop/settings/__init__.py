@@ -11,6 +11,7 @@ Read in this order::
     tables.py          the row that stores the settings
     commands.py        the command that saves them
     rules.py           reads and saves them in the state machine
+    machine.py         lists the tables, and passes each command to its rule
     handlers.py        the inventory group's handlers
     routes.py          forwards the calls from a balancer
     feed.py            sends each change to the other processes

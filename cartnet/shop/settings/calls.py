@@ -7,11 +7,12 @@ from typing import Annotated, Final, Literal, get_args
 import msgspec
 from msgspec import UNSET, Meta, UnsetType
 
+from cartnet.base import versions
 from cartnet.config.shop import CHECKOUT_FIELDS, PAYMENT_MINUTES_MAX
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import AddressText, Country
 from cartnet.shop.api.arguments import NoArguments
-from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
     Flag,
     Positive,
@@ -21,6 +22,7 @@ from cartnet.shop.api.field_types import (
     Stock,
     Total,
 )
+from cartnet.shop.api.marks import Logged, Omittable, Trusted
 from cartnet.shop.pages.calls import SLUG
 from cartnet.shop.pictures.calls import PictureName
 from cartnet.shop.settings.commands import SaveSettings
@@ -198,10 +200,8 @@ PaymentMethods = Annotated[
 class ChangeSettings(Arguments, frozen=True):
     """An absent setting keeps its value, and null restores its default."""
 
-    command_type = SaveSettings
-
     expected_version: Total
-    name: SingleLine | UnsetType | None = UNSET
+    name: Logged[SingleLine] | UnsetType | None = UNSET
     address: Text | UnsetType | None = UNSET
     tax_number: AddressText | UnsetType | None = UNSET
     country: Country | UnsetType | None = UNSET
@@ -216,7 +216,7 @@ class ChangeSettings(Arguments, frozen=True):
     unpaid_pieces: Quantity | UnsetType | None = UNSET
     low_stock: Stock | UnsetType | None = UNSET
     prices_include_tax: Flag | UnsetType | None = UNSET
-    tax: Rate | UnsetType | None = UNSET
+    tax: Logged[Rate] | UnsetType | None = UNSET
     tax_rates: TaxRates | UnsetType | None = UNSET
     shipping_tax: TaxClass | UnsetType | None = UNSET
     shipping: Total | UnsetType | None = UNSET
@@ -233,9 +233,9 @@ class ChangeSettings(Arguments, frozen=True):
     headline: SingleLine | UnsetType | None = UNSET
     home_picture: PictureName | UnsetType | None = UNSET
     footer: Text | UnsetType | None = UNSET
-    by: SingleLine | None = None
+    by: Trusted[SingleLine] | None = None
     # For the first save: the settings in the file of the process that was called.
-    from_file: Settings | None = None
+    from_file: Annotated[Trusted[Settings], Omittable(versions.V8)] | None = None
 
 
 class CompareFileSettings(Arguments, frozen=True):
@@ -256,42 +256,56 @@ class FileDifferences(msgspec.Struct, frozen=True):
     processes: tuple[str, ...]
 
 
-CALLS: Final = by_name(
-    Call(
-        "get_settings",
-        NoArguments,
-        "staff",
-        "Get the shop's settings and their `version`",
-        Settings,
-        http="GET /settings",
-        via="inventory",
-        right="settings",
-    ),
-    Call(
-        "change_settings",
-        ChangeSettings,
-        "staff",
-        "Change some of the shop's settings, unless they have been saved since"
-        " `expected_version`. A list is replaced as a whole, and null restores a"
-        " setting's default",
-        Settings,
-        http="PATCH /settings",
-        errors=("conflict", "too_large"),
-        via="inventory",
-        right="settings",
-        public_fields=("address",),
-    ),
-    Call(
-        "list_languages",
-        NoArguments,
-        "anyone",
-        "List the languages that the shop has translations for",
-        Languages,
-        http="GET /languages",
-    ),
+GET_SETTINGS: Final = Call(
+    "get_settings",
+    NoArguments,
+    "staff",
+    "Get the shop's settings and their `version`",
+    Settings,
+    http="GET /settings",
+    right="settings",
+    group="inventory",
 )
 
-INTERNAL_CALLS: Final = by_name(
-    Call("watch_settings", NoArguments, "replica"),
-    Call("compare_file_settings", CompareFileSettings, "replica"),
+CHANGE_SETTINGS: Final = Call(
+    "change_settings",
+    ChangeSettings,
+    "staff",
+    "Change some of the shop's settings, unless they have been saved since"
+    " `expected_version`. A list is replaced as a whole, and null restores a"
+    " setting's default",
+    Settings,
+    http="PATCH /settings",
+    errors=("conflict", "too_large"),
+    right="settings",
+    group="inventory",
+    command=SaveSettings,
+    shuts_out_older=True,
+)
+
+LIST_LANGUAGES: Final = Call(
+    "list_languages",
+    NoArguments,
+    "anyone",
+    "List the languages that the shop has translations for",
+    Languages,
+    http="GET /languages",
+    group="router",
+)
+
+
+WATCH_SETTINGS: Final = Call(
+    "watch_settings", NoArguments, "replica", group="inventory"
+)
+
+COMPARE_FILE_SETTINGS: Final = Call(
+    "compare_file_settings", CompareFileSettings, "replica", group="directory"
+)
+
+CALLS: Final = (
+    GET_SETTINGS,
+    CHANGE_SETTINGS,
+    LIST_LANGUAGES,
+    WATCH_SETTINGS,
+    COMPARE_FILE_SETTINGS,
 )

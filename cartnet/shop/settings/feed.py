@@ -31,7 +31,7 @@ class SettingsEvent(msgspec.Struct, frozen=True):
 
     saved: Settings | None
     stale: bool
-    format_version: int = versions.V7
+    format_version: int = versions.SAVED_SETTINGS.since
 
 
 class _SettingsSubscription(FeedSubscription):

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from cartnet.shop.settings import calls
 from cartnet.shop.settings.calls import FileDifferences
 from cartnet.shop.settings.model import Settings
 
@@ -28,9 +29,11 @@ class FileRegistry:
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._clock = dispatcher.environment.clock
         self._reports: dict[str, tuple[float, Settings]] = {}
-        dispatcher.add_internal({"compare_file_settings": self._compare})
+        dispatcher.serve(calls.COMPARE_FILE_SETTINGS, self._compare)
 
-    async def _compare(self, context: RequestContext) -> FileDifferences:
+    async def _compare(
+        self, context: RequestContext[calls.CompareFileSettings]
+    ) -> FileDifferences:
         now, own = self._clock.seconds(), context.args.from_file
         self._reports[context.args.process] = (now, own)
         self._reports = {

@@ -7,24 +7,28 @@ from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
+from typing_extensions import override
 
 from cartnet.replication.replica.interfaces import WatchResult
-from cartnet.shop.settings import rules
+from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.settings import calls, rules
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.feed import SettingsFeed
+from cartnet.shop.settings.model import settings_from_file
 from cartnet.shop.settings.validation import apply_changes
 
 if TYPE_CHECKING:
+    from cartnet.config.shop import ShopConfig
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.settings.model import Settings
     from cartnet.shop.settings.shop_currency import ShopCurrency
 
 
-class SettingsHandlers:
+class SettingsHandlers(Listener):
     """Reads and changes the settings. A balancer has checked the caller's right.
 
-    :param from_file: The settings that apply until they are first saved.
+    :param shop: Has the settings that apply until they are first saved.
     :param currency: Determines the decimals that the configuration file implies.
     :param has_stripe: Whether Stripe's keys are configured.
     """
@@ -32,13 +36,13 @@ class SettingsHandlers:
     def __init__(
         self,
         dispatcher: Dispatcher,
-        from_file: Settings,
+        shop: ShopConfig,
         currency: ShopCurrency,
         *,
         has_stripe: bool,
     ) -> None:
         self._dispatcher = dispatcher
-        self._from_file = from_file
+        self._from_file = settings_from_file(shop)
         self._currency = currency
         self._has_stripe = has_stripe
         self._feed = SettingsFeed(
@@ -48,18 +52,17 @@ class SettingsHandlers:
             dispatcher.logger,
             dispatcher.on_fatal_error,
         )
-        dispatcher.add_internal(
-            {
-                "get_settings": self._current,
-                "change_settings": self._change,
-                "watch_settings": self._watch,
-            }
-        )
+        dispatcher.listeners.append(self)
+        dispatcher.serve(calls.GET_SETTINGS, self._current)
+        dispatcher.serve(calls.CHANGE_SETTINGS, self._change)
+        dispatcher.serve(calls.WATCH_SETTINGS, self._watch)
 
+    @override
     def on_applied(self) -> None:
         """Notify the feed that entries were applied."""
         self._feed.on_applied()
 
+    @override
     def stop(self) -> None:
         """End all subscriptions."""
         self._feed.stop()
@@ -71,10 +74,9 @@ class SettingsHandlers:
         saved = await self._dispatcher.read_linearizable(context, rules.saved)
         if saved is not None:
             return saved
-        currency = await self._currency.get(context.deadline)
-        return replace(self._from_file, decimals=currency.decimals)
+        return await self._currency.add_decimals(self._from_file, context.deadline)
 
-    async def _change(self, context: RequestContext) -> object:
+    async def _change(self, context: RequestContext[calls.ChangeSettings]) -> object:
         changes = msgspec.to_builtins(context.args)
         expected, by = changes.pop("expected_version"), changes.pop("by", "")
         # The idempotency key ignores the file, because a retry may take another route.

@@ -12,10 +12,13 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.shop.settings import calls
+from cartnet.shop.settings.languages import list_languages
 from cartnet.shop.settings.model import Settings
 
 if TYPE_CHECKING:
-    from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.shop.settings.shop_currency import ShopCurrency
 
@@ -23,35 +26,31 @@ if TYPE_CHECKING:
 class SettingsRoutes:
     """Forwards the calls, and updates the cache so that the caller's next call agrees.
 
-    :param forward: Checks the caller's right, and calls the inventory group.
     :param currency: Determines the decimals that the configuration file implies.
     """
 
     def __init__(
-        self, forward: Handler, cache: SettingsCache, currency: ShopCurrency
+        self, routes: Routes, cache: SettingsCache, currency: ShopCurrency
     ) -> None:
-        self._forward = forward
+        self._forward = routes.forward_to_inventory
         self._cache = cache
         self._currency = currency
-        self.handlers: dict[str, Handler] = {
-            "get_settings": self._get,
-            "change_settings": self._change,
-        }
+        routes.add(calls.GET_SETTINGS, self._get)
+        routes.add(calls.CHANGE_SETTINGS, self._change)
+        routes.add(calls.LIST_LANGUAGES, list_languages)
 
-    async def from_file(self, deadline: float) -> Settings:
-        """Return the settings of this process's configuration file."""
-        currency = await self._currency.get(deadline)
-        return replace(self._cache.from_file, decimals=currency.decimals)
+    async def _from_file(self, deadline: float) -> Settings:
+        return await self._currency.add_decimals(self._cache.from_file, deadline)
 
     async def _get(self, context: RequestContext) -> object:
         response = await self._forward_and_cache(context)
         if msgspec.json.decode(response, type=Settings).version:
             return response
-        return await self.from_file(context.deadline)
+        return await self._from_file(context.deadline)
 
-    async def _change(self, context: RequestContext) -> object:
+    async def _change(self, context: RequestContext[calls.ChangeSettings]) -> object:
         if context.args.expected_version == 0:
-            from_file = await self.from_file(context.deadline)
+            from_file = await self._from_file(context.deadline)
             context = replace(context, args=replace(context.args, from_file=from_file))
         return await self._forward_and_cache(context)
 

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 def saved(tables: Tables) -> Settings | None:
     """Return the saved settings, or None while the configuration file applies."""
     format_version = group.version(tables)
-    if format_version < versions.V7:
+    if not versions.SAVED_SETTINGS.is_available(format_version):
         return None
     row = tables.get(SettingsRow, 1)
     return None if row is None else _decode(row, format_version)
@@ -32,7 +32,7 @@ def saved(tables: Tables) -> Settings | None:
 @lru_cache(maxsize=1)
 def _decode(row: SettingsRow, format_version: int) -> Settings:
     settings = msgspec.json.decode(row.settings, type=Settings)
-    if format_version >= versions.V8:
+    if versions.STANDARD_TIME_ZONES.is_available(format_version):
         # Release 0.6.0 also saved time zones that browsers do not know.
         settings = replace(
             settings, timezone=timezones.standard_name(settings.timezone)

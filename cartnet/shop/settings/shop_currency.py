@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, TypeAlias
 
 import msgspec
+from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.base.currencies import Currency, decimals_before_v7, iso_decimals
@@ -15,6 +16,7 @@ if TYPE_CHECKING:
 
     from cartnet.config.shop import ShopConfig
     from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.settings.model import Settings
 
 FirstVersionSource: TypeAlias = "Callable[[float], Awaitable[int]]"
 """A function that takes a deadline, and returns the format version at which the shop
@@ -86,7 +88,13 @@ class ShopCurrency:
         if self._currency is None:
             is_old = (
                 self._shop.decimals is None
-                and await self._get_first_version(deadline) < versions.V7
+                and not versions.CURRENCIES.is_available(
+                    await self._get_first_version(deadline)
+                )
             )
             self._currency = configured_currency(self._shop, created_before_v7=is_old)
         return self._currency
+
+    async def add_decimals(self, from_file: Settings, deadline: float) -> Settings:
+        """Return a configuration file's settings with the currency's decimals."""
+        return replace(from_file, decimals=(await self.get(deadline)).decimals)

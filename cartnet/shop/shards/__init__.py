@@ -5,6 +5,7 @@ Read in this order::
     tables.py          the stored map
     commands.py        the commands that change it
     rules.py           applies them, and chooses the shard of a new account
+    machine.py         lists the tables, and passes each command to its rule
     calls.py           the internal calls that read and change the map
     handlers.py        handles those calls in the directory
     keeper.py          the leader's task that opens shards and keeps their rows current

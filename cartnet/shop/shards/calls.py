@@ -12,7 +12,8 @@ from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.topology import SHARD_NAME, VACANT
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import NoArguments
-from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.call import Call
+from cartnet.shop.api.marks import Logged
 from cartnet.shop.shards.tables import ShardRow
 
 ShardName = Annotated[
@@ -32,13 +33,13 @@ Addresses = Annotated[
 
 
 class ShardArgs(Arguments, frozen=True):
-    name: ShardName
+    name: Logged[ShardName]
 
 
 class AddShardArgs(ShardArgs, frozen=True):
     """Names a shard's replicas in the order of its own setting ``replicas``."""
 
-    addresses: Addresses
+    addresses: Logged[Addresses]
 
     def __post_init__(self) -> None:
         if not [split(each) for each in self.addresses if each != VACANT]:
@@ -63,12 +64,32 @@ class ShardIdentity(msgspec.Struct, frozen=True):
     epoch: int = 0
 
 
-INTERNAL_CALLS: Final = by_name(
-    Call("get_shard_map", NoArguments, "replica", is_read=True),
-    Call("add_shard", AddShardArgs, "replica"),
-    Call("close_shard", ShardArgs, "replica"),
-    Call("open_shard", ShardArgs, "replica"),
-    Call("lose_shard", ShardArgs, "replica"),
-    Call("get_group_id", NoArguments, "replica", is_read=True),
-    Call("list_shards", NoArguments, "replica", is_read=True),
+GET_SHARD_MAP: Final = Call(
+    "get_shard_map", NoArguments, "replica", is_read=True, group="directory"
+)
+
+ADD_SHARD: Final = Call("add_shard", AddShardArgs, "replica", group="directory")
+
+CLOSE_SHARD: Final = Call("close_shard", ShardArgs, "replica", group="directory")
+
+OPEN_SHARD: Final = Call("open_shard", ShardArgs, "replica", group="directory")
+
+LOSE_SHARD: Final = Call("lose_shard", ShardArgs, "replica", group="directory")
+
+GET_GROUP_ID: Final = Call(
+    "get_group_id", NoArguments, "replica", is_read=True, group="shard"
+)
+
+LIST_SHARDS: Final = Call(
+    "list_shards", NoArguments, "replica", is_read=True, group="any"
+)
+
+CALLS: Final = (
+    GET_SHARD_MAP,
+    ADD_SHARD,
+    CLOSE_SHARD,
+    OPEN_SHARD,
+    LOSE_SHARD,
+    GET_GROUP_ID,
+    LIST_SHARDS,
 )

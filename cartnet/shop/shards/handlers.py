@@ -9,7 +9,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import normalise_address, split
 from cartnet.shop.api.errors import no_shard_map
-from cartnet.shop.shards import rules
+from cartnet.shop.shards import calls, rules
 from cartnet.shop.shards.calls import ShardList
 from cartnet.shop.shards.commands import AddShard, AdoptShards, SetShardState
 from cartnet.shop.shards.tables import ShardRow, State
@@ -35,15 +35,11 @@ class ShardMapHandlers:
         self._dispatcher = dispatcher
         self._clock = dispatcher.environment.clock
         self._optional_keeper = keeper
-        dispatcher.add_internal(
-            {
-                "get_shard_map": self._get,
-                "add_shard": self._add,
-                "open_shard": partial(self._set_state, "open"),
-                "close_shard": partial(self._set_state, "closed"),
-                "lose_shard": self._lose,
-            }
-        )
+        dispatcher.serve(calls.GET_SHARD_MAP, self._get)
+        dispatcher.serve(calls.ADD_SHARD, self._add)
+        dispatcher.serve(calls.OPEN_SHARD, partial(self._set_state, "open"))
+        dispatcher.serve(calls.CLOSE_SHARD, partial(self._set_state, "closed"))
+        dispatcher.serve(calls.LOSE_SHARD, self._lose)
 
     @property
     def _keeper(self) -> MapKeeper:
@@ -54,18 +50,20 @@ class ShardMapHandlers:
     async def _get(self, context: RequestContext) -> object:
         return ShardList(await self._dispatcher.read(context, rules.all_shards))
 
-    async def _add(self, context: RequestContext) -> object:
+    async def _add(self, context: RequestContext[calls.AddShardArgs]) -> object:
         keeper, deadline = self._keeper, context.deadline
         row = ShardRow(context.args.name, " ".join(context.args.addresses), "joining")
         await keeper.adopt(deadline, repairs=row.name)
         _require_free_addresses(row.group, keeper.shard_map)
         _require_configured_addresses(row.group, keeper.shard_map)
         # The caller retries, and would time out before it got the gate's reason.
-        await keeper.gate.require(versions.V7, deadline, wait=False)
+        await keeper.gate.require(versions.SHARD_MAP.since, deadline, wait=False)
         command = AddShard(row.name, row.addresses)
         return ShardList(await keeper.propose(command, deadline))
 
-    async def _set_state(self, state: State, context: RequestContext) -> object:
+    async def _set_state(
+        self, state: State, context: RequestContext[calls.ShardArgs]
+    ) -> object:
         keeper, name, deadline = self._keeper, context.args.name, context.deadline
         await keeper.adopt(deadline)
         row = keeper.shard_map.rows.get(name)
@@ -77,7 +75,7 @@ class ShardMapHandlers:
                 raise ApiError("conflict", message)
         return ShardList(await keeper.propose(SetShardState(name, state), deadline))
 
-    async def _lose(self, context: RequestContext) -> object:
+    async def _lose(self, context: RequestContext[calls.ShardArgs]) -> object:
         keeper, name, deadline = self._keeper, context.args.name, context.deadline
         await keeper.adopt(deadline, repairs=name)
         if name in keeper.shard_map.missing:

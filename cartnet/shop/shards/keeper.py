@@ -82,7 +82,7 @@ class MapKeeper:
             unless the operator is repairing such a shard.
         """
         rows = await self._read(deadline)
-        if not rows and self._dispatcher.store.version >= versions.V7:
+        if not rows and versions.SHARD_MAP.is_available(self._dispatcher.store.version):
             if not self.shard_map.missing:
                 await self.shard_map.verify(deadline)
             if (missing := self.shard_map.missing) and repairs not in missing:
@@ -135,7 +135,7 @@ class MapKeeper:
     async def _run(self) -> None:
         for turn in count():
             rows: list[ShardRow] = []
-            if self._dispatcher.store.version >= versions.V7:
+            if versions.SHARD_MAP.is_available(self._dispatcher.store.version):
                 with suppress(ApiError):
                     rows = await self.adopt(self._deadline())
             for row in rows:
@@ -155,7 +155,9 @@ class MapKeeper:
             if shard.has_data and group_id != row.group_id:
                 await self._require_known(name)
             # An older process would take the shard's events for lost ones.
-            await self.gate.require(versions.V7, self._deadline(), wait=False)
+            await self.gate.require(
+                versions.SHARD_MAP.since, self._deadline(), wait=False
+            )
             await self.gate.extend_to(self.clients[name], self._deadline())
             # The inventory learns the name before the shard can hold any data, so a
             # search of all shards can be complete even while the directory is down.
@@ -183,7 +185,9 @@ class MapKeeper:
 
     def _later_epoch(self, row: ShardRow, shard: ShardIdentity) -> int:
         """Return the epoch to record. The shard accepts no sign-up below its own."""
-        is_upgraded = self._dispatcher.store.version >= versions.V8
+        is_upgraded = versions.RELEASED_NAMES.is_available(
+            self._dispatcher.store.version
+        )
         return max(row.epoch, shard.epoch) if is_upgraded else 0
 
     async def _update(self, row: ShardRow, check_id: bool) -> None:

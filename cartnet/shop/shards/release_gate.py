@@ -3,13 +3,13 @@
 A group's upgrade does not wait for the processes that only call it, such as consoles.
 An older process would ignore the saved settings, or misread refunds. So the first call
 that needs a version waits until no older process is left, and then makes every group
-refuse them for good. To protect another call, add it to :data:`GATED`.
+refuse them for good. A call asks for this with ``shuts_out_older``.
 """
 
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -18,20 +18,19 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.replication.objects.store import Versions
 from cartnet.shop.api.errors import still_upgrading
-from cartnet.shop.assembly.definitions import CALLS
-from cartnet.shop.catalogue.commands import needs_version_7
 from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.shards.clients import ShardClients
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
+    from collections.abc import Mapping
 
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.cluster.topology import Topology
+    from cartnet.replication.rpc.arguments import Arguments
+    from cartnet.shop.api.call import Call
     from cartnet.shop.api.request_context import Handler, RequestContext
-    from cartnet.shop.routing.rights import RightsChecker
     from cartnet.shop.shards.follower import ShardMap
 
 GATE_SECONDS_MAX: Final = 2.0
@@ -47,31 +46,6 @@ replica leaves enough time for the write.
 """
 
 _decode_versions = msgspec.json.Decoder(Versions).decode
-
-
-def _item_version(*changes: Any) -> int:
-    return versions.V7 if any(map(needs_version_7, changes)) else 0
-
-
-GATED: Final[Mapping[str, Callable[[Any], int]]] = {
-    "change_settings": lambda _: versions.V7,
-    "put_discount": lambda _: versions.V7,
-    "put_page": lambda _: versions.V7,
-    "refund_order": lambda _: versions.V7,
-    "extend_payment": lambda _: versions.V7,
-    "confirm_refund": lambda args: 0 if args.refund is None else versions.V7,
-    "put_item": _item_version,
-    "change_item": _item_version,
-    "stage_items": lambda args: _item_version(*args.items),
-    "import_items": lambda _: 0,
-    "begin_import": lambda _: versions.V7,
-}
-"""The staff calls that may shut out older processes. Each has a function that returns
-the format version that its arguments need, or 0.
-
-A call also needs a version if its group says so with the error detail
-``NEEDS_VERSION``, for example because the catalogue would become large.
-"""
 
 
 class ReleaseGate:
@@ -102,23 +76,26 @@ class ReleaseGate:
         return [self._balancers, *shards, self._inventory]
 
     def wrap(
-        self, handlers: Mapping[str, Handler], rights: RightsChecker
-    ) -> dict[str, Handler]:
-        """Return the handlers, with the gate in front of those in :data:`GATED`."""
-        return {
-            name: partial(self._call, handler, rights) if name in GATED else handler
-            for name, handler in handlers.items()
-        }
+        self, call: Call[Arguments], handler: Handler, check_right: Handler
+    ) -> Handler:
+        """Return a call's route, behind the gate if the call shuts out processes.
+
+        Such a call also needs a version if its group says so with the error detail
+        ``NEEDS_VERSION``, for example because the catalogue would become large.
+
+        :param check_right: Raises unless the caller may make the call.
+        """
+        if not call.shuts_out_older:
+            return handler
+        return partial(self._call, handler, check_right)
 
     async def _call(
-        self, handler: Handler, rights: RightsChecker, context: RequestContext
+        self, handler: Handler, check_right: Handler, context: RequestContext
     ) -> object:
-        request = context.request
-        version = GATED[request.call](context.args)
+        rule = context.call.shuts_out_older
+        version = rule(context.args) if callable(rule) else context.call.since
         if version > self._minimum:
-            right = CALLS[request.call].right
-            assert right is not None, "only staff can shut processes out"
-            await rights.require(request.session, right, context.deadline)
+            await check_right(context)
             await self.require(version, context.deadline)
         try:
             return await handler(context)

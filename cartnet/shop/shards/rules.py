@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 def all_shards(tables: Tables) -> list[ShardRow]:
     """Return the map's rows, by shard number."""
-    if group.version(tables) < versions.V7:
+    if not versions.SHARD_MAP.is_available(group.version(tables)):
         return []
     rows = tables.select(ShardRow, "TRUE")
     return sorted(rows, key=lambda row: shard_order(row.name))
@@ -41,7 +41,11 @@ def _open_shards(tables: Tables) -> list[str]:
 
 
 def _find(tables: Tables, name: str) -> ShardRow | None:
-    return tables.get(ShardRow, name) if group.version(tables) >= versions.V7 else None
+    return (
+        tables.get(ShardRow, name)
+        if versions.SHARD_MAP.is_available(group.version(tables))
+        else None
+    )
 
 
 def is_lost(tables: Tables, name: str) -> bool:
@@ -68,7 +72,7 @@ def choose_shard(tables: Tables, index: int, proposed: str, preferred: bool) -> 
     :param preferred: Whether the account's orders are on the proposed shard already. A
         closed shard takes such an account, because orders cannot move.
     """
-    if group.version(tables) < versions.V7:
+    if not versions.SHARD_MAP.is_available(group.version(tables)):
         return proposed
     row = tables.get(ShardRow, proposed)
     if row and (row.state == "open" or (preferred and row.state == "closed")):

@@ -30,7 +30,7 @@ from cartnet.ops.backups.format import (
 from cartnet.ops.errors import ToolError
 from cartnet.replication.storage import digest
 from cartnet.replication.storage.folders import sync_folder
-from cartnet.shop.assembly.tables import TABLES
+from cartnet.shop.assembly.machines import TABLES
 from cartnet.shop.pictures.folder import PictureFolder
 from cartnet.shop.pictures.names import NAME, is_intact
 from cartnet.tools.backup.completeness import Coverage

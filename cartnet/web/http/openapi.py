@@ -19,11 +19,9 @@ from cartnet.base.limits import (
     PASSWORD_CHARACTERS_MIN,
     USERNAME_CHARACTERS_MAX,
 )
-from cartnet.shop.api.arguments import arguments_for
 from cartnet.shop.carts.results import PricedCart, PricedLine
 from cartnet.shop.catalogue.spreadsheets.report import Report
 from cartnet.shop.checkout.commands import Shortage
-from cartnet.shop.orders.results import Contact
 from cartnet.web.files.order_export import DECIMALS, FILTERS, SEPARATORS
 from cartnet.web.files.routes import FILE_ROUTES, FileRoute
 from cartnet.web.http.cookies import cookie_name
@@ -31,6 +29,15 @@ from cartnet.web.http.errors import STATUS_OF
 from cartnet.web.http.routes import PREFIX, ROUTES, HttpRoute
 
 _SCHEMAS: Final = "#/components/schemas/"
+
+_PUBLISHED_NAMES: Final = {
+    "Contact": "cartnet.shop.answers.Contact",
+    "ContactArgs": "cartnet.wire.arguments.Contact",
+    "CartItemArgs": "CartItem",
+    "RequestedLineArgs": "RequestedLine",
+    "StagedItemArgs": "StagedItem",
+}
+"""The names that earlier releases gave to schemas. Generated clients depend on them."""
 
 _PASSWORD: Final = {
     "type": "string",
@@ -135,7 +142,6 @@ def document(*, secure: bool) -> dict[str, Any]:
     _, schemas = msgspec.json.schema_components(
         [*response_types, *bodies, Error], ref_template=f"{_SCHEMAS}{{name}}"
     )
-    schemas = _with_published_names(schemas)
     paths: dict[str, dict[str, Any]] = {}
     for route in ROUTES:
         operation = _operation(route, schemas)
@@ -148,7 +154,7 @@ def document(*, secure: bool) -> dict[str, Any]:
         schemas.pop(body.__name__, None)
     for schema in schemas.values():
         _normalise(schema)
-    return {
+    described = {
         "openapi": "3.1.0",
         "info": {
             "title": "cartnet",
@@ -159,7 +165,7 @@ def document(*, secure: bool) -> dict[str, Any]:
         },
         "paths": paths,
         "components": {
-            "schemas": schemas,
+            "schemas": {_PUBLISHED_NAMES.get(n, n): s for n, s in schemas.items()},
             "securitySchemes": {
                 "bearer": {"type": "http", "scheme": "bearer"},
                 "cookie": {
@@ -170,22 +176,16 @@ def document(*, secure: bool) -> dict[str, Any]:
             },
         },
     }
+    return _with_published_names(described)
 
 
-def _with_published_names(schemas: dict[str, Any]) -> dict[str, Any]:
-    """Rename schemas to the names that earlier releases published.
-
-    When two classes share a name, msgspec adds their module paths to the schema names.
-    Generated API clients depend on the published names.
-    """
-    text = msgspec.json.encode(schemas)
-    for module, published in (
-        (Contact.__module__, "cartnet.shop.answers"),
-        (arguments_for.__module__, "cartnet.wire.arguments"),
-    ):
-        text = text.replace(
-            f"{module}.Contact".encode(), f"{published}.Contact".encode()
-        )
+def _with_published_names(described: dict[str, Any]) -> dict[str, Any]:
+    """Use the published names in a document's references and titles."""
+    text = msgspec.json.encode(described).decode()
+    for name, published in _PUBLISHED_NAMES.items():
+        title = published.rpartition(".")[2]
+        text = text.replace(f'"{_SCHEMAS}{name}"', f'"{_SCHEMAS}{published}"')
+        text = text.replace(f'"title":"{name}"', f'"title":"{title}"')
     return msgspec.json.decode(text, type=dict[str, Any])
 
 

@@ -141,7 +141,7 @@ class _LiveCart:
         if self._fetch_timer is not None and self._fetch_timer.active():
             return
         items = self._tracker.values
-        event = _encode(self._router.price_cart(self._cart, items, stale=stale))
+        event = _encode(self._router.pricer.price(self._cart, items, stale=stale))
         if event != self._sent:
             self._sent = event
             self._sink.send(event)

@@ -62,7 +62,7 @@ class IdleTimeoutTests(SynchronousTestCase):
 
     def test_timeout_waits_for_the_upgrade(self) -> None:
         """The timeout starts after the upgrade, and applies to older sessions too."""
-        self.market.groups["s1"].version = versions.V5_ITEM_DETAILS
+        self.market.groups["s1"].version = versions.V5
         ada = self.market.log_in("s1", "ada")
         self.assertTrue(self.is_valid(ada, 10 * IDLE))
         self.market.groups["s1"].version = versions.NEWEST

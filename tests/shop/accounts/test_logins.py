@@ -71,7 +71,7 @@ class RehashTests(ShardTestCase):
 
     def test_login_rehashes_a_weak_password(self) -> None:
         """A login rehashes the password once, and ends no other session."""
-        self.shop.shard.version = versions.V4_FULFILMENT
+        self.shop.shard.version = versions.V4
         before = self.ok("login", ADA)["session"]
         self.assertEqual(self.stored_hash(), self.weak)
         self.shop.shard.version = versions.NEWEST

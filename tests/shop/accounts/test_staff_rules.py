@@ -17,7 +17,7 @@ from cartnet.shop.accounts.commands import (
 )
 from cartnet.shop.accounts.results import Staff, StaffMember, Tokens
 from cartnet.shop.accounts.staff_rules import STAFF_MAX, TOKENS_MAX
-from cartnet.shop.assembly import inventory_machine as shop
+from cartnet.shop.catalogue import rules as shop
 from cartnet.shop.catalogue.commands import PutItem
 from cartnet.shop.catalogue.results import InventoryChanged
 from cartnet.shop.sessions.rules import UNAUTHENTICATED

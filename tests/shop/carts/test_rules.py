@@ -7,7 +7,6 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.limits import CART_LINES_MAX, QUANTITY_MAX, SESSION_SECONDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import CacheView, Tables
-from cartnet.shop.assembly.shard_machine import UNKNOWN_ITEM
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import (
     AddToCart,
@@ -16,6 +15,7 @@ from cartnet.shop.carts.commands import (
     RemoveFromCart,
     SetQuantity,
 )
+from cartnet.shop.carts.machine import UNKNOWN_ITEM
 from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
 from cartnet.shop.carts.rules import LINES_TOO_MANY, QUANTITY_TOO_LARGE
 from cartnet.shop.checkout.commands import BeginCheckout

@@ -16,10 +16,10 @@ from cartnet.base.limits import (
     WATCH_KEEPALIVE_SECONDS,
 )
 from cartnet.replication.objects.commands import InitGroup
-from cartnet.shop.assembly.inventory_machine import items
 from cartnet.shop.catalogue import size
 from cartnet.shop.catalogue.commands import PutItem, RemoveItem, SetStock
 from cartnet.shop.catalogue.feed import CatalogueFeed
+from cartnet.shop.catalogue.rules import items
 from tests import examples
 from tests.shop.memory import MemoryGroup, quiet
 

@@ -155,7 +155,7 @@ class ImportTests(SynchronousTestCase):
 
     def test_old_format_keeps_its_rejection_text(self) -> None:
         """Before format version 5, the rejection is the same as an older replica's."""
-        self.group = LogFixture("inventory", version=versions.V4_FULFILMENT)
+        self.group = LogFixture("inventory", version=versions.V4)
         for n in range(SMALL_CATALOGUE_ITEMS_MAX - 3):
             put = PutItem(None, None, f"i{n}", f"{n:095}", 1, 1)
             self.assertNotIsInstance(self.group.do(put), CommandRejected)

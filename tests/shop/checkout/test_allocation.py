@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.replication.objects.commands import Command, InitGroup, TimestampedCommand
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED
 from cartnet.replication.objects.machine import CommandResult
-from cartnet.shop.assembly import inventory_machine as inventory
+from cartnet.shop.catalogue import rules as inventory
 from cartnet.shop.catalogue.commands import (
     ChangeItem,
     ChangeStock,

@@ -17,9 +17,9 @@ from cartnet.config.shop import Terms
 from cartnet.replication.objects.commands import InitGroup
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import CreateAccount, OpenSession
-from cartnet.shop.assembly import inventory_machine as inventory
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.catalogue import rules as inventory
 from cartnet.shop.catalogue.commands import SetStock
 from cartnet.shop.checkout.commands import (
     AllocateBatch,

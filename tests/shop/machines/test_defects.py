@@ -5,8 +5,8 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.assembly import inventory_machine as inventory
 from cartnet.shop.carts.commands import AddToCart, SetQuantity
+from cartnet.shop.catalogue import rules as inventory
 from cartnet.shop.catalogue.commands import ChangeStock, SetStock
 from cartnet.shop.checkout.commands import (
     Allocated,

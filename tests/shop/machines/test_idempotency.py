@@ -7,10 +7,10 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX, QUANTITY_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.machine import CommandResult
-from cartnet.shop.assembly import shard_machine as shard
-from cartnet.shop.assembly.shard_machine import EMPTY_CART, UNKNOWN_ITEM
+from cartnet.shop.carts import machine as shard
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart, RemoveFromCart, SetQuantity
+from cartnet.shop.carts.machine import UNKNOWN_ITEM
 from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
 from cartnet.shop.carts.rules import QUANTITY_TOO_LARGE
 from cartnet.shop.carts.tables import CartLineRow, CartRow
@@ -23,6 +23,7 @@ from cartnet.shop.checkout.commands import (
     PriceChanged,
     Shortage,
 )
+from cartnet.shop.checkout.machine import EMPTY_CART
 from cartnet.shop.machines.idempotency import CONFLICT, KEYS_EXPIRED_AT_ONCE_MAX
 from cartnet.shop.orders.results import Order
 from cartnet.shop.sessions.rules import UNAUTHENTICATED

@@ -14,8 +14,8 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.objects.commands import Command, CommandRejected, InitGroup
 from cartnet.replication.objects.machine import CommandResult
-from cartnet.shop.assembly import inventory_machine as inventory
-from cartnet.shop.assembly.inventory_machine import ITEM_UNKNOWN
+from cartnet.shop.catalogue import machine
+from cartnet.shop.catalogue import rules as inventory
 from cartnet.shop.catalogue.commands import (
     ChangeItem,
     ChangeStock,
@@ -24,6 +24,7 @@ from cartnet.shop.catalogue.commands import (
     ResetInventory,
     SetStock,
 )
+from cartnet.shop.catalogue.machine import ITEM_UNKNOWN
 from cartnet.shop.catalogue.results import (
     CatalogueChanges,
     Inventory,
@@ -317,7 +318,7 @@ class OperatorTests(InventoryCase):
         ) -> CommandResult | None:
             command = ChangeStock(session, key, "A", change)
             return self.group.read(
-                lambda c: inventory.known_result(c, command, self.group.time)
+                lambda c: machine.known_result(c, command, self.group.time)
             )
 
         self.assertIsInstance(ask(session, "k", -10), InventoryChanged)

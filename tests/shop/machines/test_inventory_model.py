@@ -17,7 +17,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.commands import Command, CommandRejected
 from cartnet.replication.objects.machine import CommandResult
-from cartnet.shop.assembly import inventory_machine as inventory
+from cartnet.shop.catalogue import rules as inventory
 from cartnet.shop.catalogue.commands import (
     ChangeStock,
     PutItem,

@@ -2,23 +2,16 @@
 
 from __future__ import annotations
 
-from typing import get_args
-
 import pytest
 
 from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
 from cartnet.replication.objects.layout import LAYOUTS
-from cartnet.shop.assembly.machines import machine_for
-from cartnet.shop.assembly.registry import (
-    DirectoryCommand,
-    InventoryCommand,
-    ShardCommand,
-)
-from cartnet.shop.assembly.tables import TABLES
+from cartnet.shop.assembly import machines
+from cartnet.shop.assembly.machines import TABLES, machine_for
 
 COMMANDS = [
     command
-    for command in get_args(DirectoryCommand | ShardCommand | InventoryCommand)
+    for command in machines.COMMANDS
     if command not in (InitGroup, RecordClockSkew)
 ]
 

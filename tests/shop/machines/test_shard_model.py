@@ -18,9 +18,9 @@ from cartnet.base.limits import KEY_SECONDS_MAX, SESSION_SECONDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.accounts.commands import OpenSession
-from cartnet.shop.assembly.shard_machine import EMPTY_CART, UNKNOWN_ITEM, CartCommand
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart, RemoveFromCart, SetQuantity
+from cartnet.shop.carts.machine import UNKNOWN_ITEM, CartCommand
 from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
 from cartnet.shop.checkout.commands import (
     Allocated,
@@ -34,6 +34,7 @@ from cartnet.shop.checkout.commands import (
     RequestedLine,
     Shortage,
 )
+from cartnet.shop.checkout.machine import EMPTY_CART
 from cartnet.shop.checkout.rejections import (
     already_finished,
     cart_changed,

@@ -10,7 +10,7 @@ from cartnet.base.limits import CART_LINES_MAX, ORDERS_PAGE_BYTES_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED
 from cartnet.replication.objects.machine import CommandResult
-from cartnet.shop.assembly.shard_machine import EMPTY_CART, ShardMachine
+from cartnet.shop.assembly.machines import ShardMachine
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.carts.results import Cart
@@ -25,6 +25,7 @@ from cartnet.shop.checkout.commands import (
     RequestedLine,
     Shortage,
 )
+from cartnet.shop.checkout.machine import EMPTY_CART
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import rules as orders

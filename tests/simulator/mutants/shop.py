@@ -13,7 +13,7 @@ from cartnet.shop.accounts import directory
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.results import AccountCreated, SessionClosed
 from cartnet.shop.accounts.tables import AccountRow, ShardAssignmentRow
-from cartnet.shop.assembly import inventory_machine as inventory
+from cartnet.shop.assembly import machines as inventory
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.catalogue import imports, view

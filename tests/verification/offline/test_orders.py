@@ -40,7 +40,7 @@ class FulfilmentFiles(ClusterFiles):
 
     def __init__(self, data: Path) -> None:
         super().__init__(data)
-        upgrade = msgspec.json.encode(Upgrade(versions.V4_FULFILMENT))
+        upgrade = msgspec.json.encode(Upgrade(versions.V4))
         for group in self.groups.values():
             group.append(upgrade)
         self.shard = self.groups["s1"]

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.shop.api.arguments import HISTORY_SECONDS_MAX
+from cartnet.web.definitions import HISTORY_SECONDS_MAX
 from cartnet.web.monitoring.history import (
     HISTORY_ITEMS_MAX,
     HISTORY_SAMPLES_MAX,

@@ -11,6 +11,7 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.replica.interfaces import Subscription, WatchResult
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.catalogue.cache_tracker import FETCH_SECONDS_MAX
+from cartnet.web.definitions import WATCH_CART
 from cartnet.web.websocket.live_carts import LiveCarts
 from tests.replication.client.scripted import error, ok
 from tests.shop.api.balancer_fixture import (
@@ -78,7 +79,7 @@ class CartsTests(SynchronousTestCase):
     def begin(self, session: str | None = "s1.token") -> Deferred[WatchResult]:
         request = request_for("watch_cart", session=session)
         deadline = self.clock.seconds() + REQUEST_TIMEOUT
-        context = RequestContext(request, FakeCaller(), None, deadline)
+        context = RequestContext(request, FakeCaller(), WATCH_CART, None, deadline)
         return Deferred.fromCoroutine(self.carts.watch(context))
 
     def watch(self, cart: dict[str, Any] = CART) -> Browser:

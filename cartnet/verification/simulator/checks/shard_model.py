@@ -177,7 +177,7 @@ class ShardModel(LogModel):
             purchase,
             self.time + payment_seconds if payment_seconds else None,
             self.date,
-            has_events=self.version >= versions.V4_FULFILMENT,
+            has_events=self.version >= versions.V4,
         )
 
     def _apply_order_command(self, kind: str, command: dict[str, Any]) -> None:

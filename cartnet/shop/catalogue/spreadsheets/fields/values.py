@@ -16,8 +16,9 @@ from cartnet.base.limits import (
     ITEM_OPTIONS_MAX,
     LABEL_CHARACTERS_MAX,
 )
-from cartnet.shop.api.arguments import FIELD_TYPES, describe_type
+from cartnet.shop.api.arguments import describe_type
 from cartnet.shop.api.field_types import is_valid
+from cartnet.shop.catalogue.calls import StagedItemArgs
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.spreadsheets.errors import InvalidCell
 from cartnet.shop.catalogue.spreadsheets.fields.html_text import plain_line, plain_text
@@ -56,9 +57,13 @@ _TEXT_LIMITS: Final = (
 )
 _CATEGORY_CELL_CHARACTERS_MAX: Final = 2_000
 
+_TYPES: Final = {
+    each.name: each.type for each in msgspec.structs.fields(StagedItemArgs)
+}
+
 _ValidItem: Final = msgspec.defstruct(
     "_ValidItem",
-    [(name, FIELD_TYPES[name], None) for name in StagedItem.__struct_fields__],
+    [(name, _TYPES[name], None) for name in StagedItem.__struct_fields__],
 )
 """Validates all fields of an item at once, which is much faster than one by one."""
 
@@ -181,7 +186,7 @@ def _tax(row: ProductRow, header: Header) -> str:
     rate = text.replace("%", "").strip()
     if rate and re.fullmatch(r"0\.[0-9]{1,4}", rate) and "%" not in text:
         rate = format((Decimal(rate) * 100).normalize(), "f")
-    if rate and header.is_platform_export and not is_valid(rate, FIELD_TYPES["tax"]):
+    if rate and header.is_platform_export and not is_valid(rate, _TYPES["tax"]):
         text = f"Tax rates in {header.title_of('tax')} were not understood"
         row.note(f"{text}, so the shop's rate applies", is_warning=True)
         return ""
@@ -189,7 +194,7 @@ def _tax(row: ProductRow, header: Header) -> str:
 
 
 def _validate(name: str, value: object) -> None:
-    if not is_valid(value, FIELD_TYPES[name]):
-        expected = describe_type(FIELD_TYPES[name])
+    if not is_valid(value, _TYPES[name]):
+        expected = describe_type(_TYPES[name])
         shown = " ".join(value) if isinstance(value, tuple) else value
         raise InvalidCell(name, f"it must be {expected}, not {quoted(shown)}")

@@ -1,0 +1,27 @@
+"""A balancer's routes for countries and their address forms."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.shop.addresses import calls, countries
+
+if TYPE_CHECKING:
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.routing.routes import Routes
+
+
+class AddressRoutes:
+    """Responds from the library's data, without asking a group."""
+
+    def __init__(self, routes: Routes) -> None:
+        routes.add(calls.LIST_COUNTRIES, self._list_countries)
+        routes.add(calls.GET_ADDRESS_FORM, self._get_form)
+
+    async def _list_countries(self, _: RequestContext) -> object:
+        return countries.list_countries()
+
+    async def _get_form(
+        self, context: RequestContext[calls.GetAddressFormArgs]
+    ) -> object:
+        return countries.address_form(context.args.country)

@@ -1,0 +1,98 @@
+"""The calls that belong to no feature: those of a connection, replica or group."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from cartnet.replication.rpc.arguments import (
+    AddReplica,
+    Cancel,
+    ReadCopy,
+    RemoveReplica,
+    RequireVersion,
+    Supervise,
+    TakeCopy,
+)
+from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.call import Call
+from cartnet.shop.api.responses import OwnStatus
+
+CANCEL: Final = Call(
+    "cancel",
+    Cancel,
+    "anyone",
+    "End the subscription with this `id`. No further events are sent for it",
+    errors=("not_found",),
+    group="any",
+)
+
+PING: Final = Call(
+    "ping",
+    NoArguments,
+    "anyone",
+    "Do nothing",
+    group="any",
+)
+
+STATUS: Final = Call(
+    "status",
+    NoArguments,
+    "anyone",
+    "Get the replica's status. Only replica ports serve it",
+    OwnStatus,
+    group="any",
+)
+
+HEARTBEAT: Final = Call(
+    "heartbeat",
+    NoArguments,
+    "anyone",
+    "Get the replica's name, term, role and leader. Only replica ports serve it",
+    OwnStatus,
+    group="any",
+)
+
+
+GET_ORIGIN: Final = Call(
+    "get_origin", NoArguments, "replica", is_read=True, group="inventory"
+)
+
+LIST_KNOWN_GROUPS: Final = Call(
+    "list_known_groups", NoArguments, "replica", is_read=True, group="any"
+)
+
+GET_VERSIONS: Final = Call(
+    "get_versions", NoArguments, "replica", is_read=True, group="any"
+)
+
+REQUIRE_VERSION: Final = Call("require_version", RequireVersion, "replica", group="any")
+
+SUPERVISE: Final = Call("supervise", Supervise, "replica", group="any")
+
+MEMBERS: Final = Call("members", NoArguments, "replica", is_read=True, group="any")
+
+ADD_REPLICA: Final = Call("add_replica", AddReplica, "replica", group="any")
+
+REMOVE_REPLICA: Final = Call("remove_replica", RemoveReplica, "replica", group="any")
+
+TAKE_COPY: Final = Call("take_copy", TakeCopy, "replica", group="any")
+
+READ_COPY: Final = Call("read_copy", ReadCopy, "replica", group="any")
+
+
+CALLS: Final = (
+    CANCEL,
+    PING,
+    STATUS,
+    HEARTBEAT,
+    GET_ORIGIN,
+    LIST_KNOWN_GROUPS,
+    GET_VERSIONS,
+    REQUIRE_VERSION,
+    SUPERVISE,
+    MEMBERS,
+    ADD_REPLICA,
+    REMOVE_REPLICA,
+    TAKE_COPY,
+    READ_COPY,
+)

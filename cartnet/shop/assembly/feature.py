@@ -1,0 +1,144 @@
+"""The description of a feature, and the objects that its handlers can build on."""
+
+from __future__ import annotations
+
+from dataclasses import KW_ONLY, dataclass, field
+from typing import TYPE_CHECKING, Literal
+
+from cartnet.shop.machines.machine import Part
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+
+    from twisted.logger import Logger
+
+    from cartnet.base.environment import Environment
+    from cartnet.config.shop import ShopConfig
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.rpc.arguments import Arguments
+    from cartnet.shop.accounts.handlers import MailLink
+    from cartnet.shop.accounts.operator import OperatorAccount
+    from cartnet.shop.accounts.passwords import Passwords
+    from cartnet.shop.accounts.shard_locator import LocalLookup
+    from cartnet.shop.api.call import Call
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.carts.proposer import CartProposer
+    from cartnet.shop.catalogue.cache_tracker import ItemTracker
+    from cartnet.shop.checkout.coordinator import Coordinator
+    from cartnet.shop.discounts.guess_limit import GuessLimit
+    from cartnet.shop.notifications.subscriber_list import SubscriberList
+    from cartnet.shop.orders.feed import OrderFeed
+    from cartnet.shop.orders.shard_ids import ShardIds
+    from cartnet.shop.payments.records import PaymentRecords
+    from cartnet.shop.payments.stripe.service import StripeService
+    from cartnet.shop.pictures.replica import PictureReplica
+    from cartnet.shop.pricing.cart_pricer import CartPricer
+    from cartnet.shop.routing.routes import Routes
+    from cartnet.shop.search.schema import Index
+    from cartnet.shop.settings.cache import SettingsCache
+    from cartnet.shop.settings.shop_currency import ShopCurrency
+    from cartnet.shop.shards.keeper import MapKeeper
+
+Topic = Literal["shopping", "accounts", "catalogue", "orders", "settings"]
+"""The tables of calls in docs/protocol.md."""
+
+
+@dataclass(frozen=True)
+class InDirectory:
+    """The objects that a balancer's replica shares among its handlers.
+
+    :ivar shards: The names of the configured shards.
+    :ivar keeper: None on PostgreSQL, which has no shard map.
+    """
+
+    dispatcher: Dispatcher
+    shards: Sequence[str]
+    keeper: MapKeeper | None
+
+
+@dataclass(frozen=True)
+class InShard:
+    """The objects that a shard's replica shares among its handlers.
+
+    :ivar inventory: The client of the inventory group.
+    :ivar mail_link: None if the shop sends no mail.
+    """
+
+    dispatcher: Dispatcher
+    inventory: Client
+    settings: SettingsCache
+    currency: ShopCurrency
+    passwords: Passwords
+    mail_link: MailLink | None
+    coordinator: Coordinator
+    carts: CartProposer
+    guesses: GuessLimit
+
+
+@dataclass(frozen=True)
+class InInventory:
+    """The objects that an inventory replica shares among its handlers.
+
+    :ivar shop: The section ``[shop]`` of the configuration.
+    :ivar has_stripe: Whether Stripe's keys are configured.
+    :ivar search_index: None if this replica does not search.
+    :ivar pictures: None if this replica keeps no pictures.
+    """
+
+    dispatcher: Dispatcher
+    shop: ShopConfig
+    currency: ShopCurrency
+    passwords: Passwords
+    operator: OperatorAccount
+    subscribers: SubscriberList
+    has_stripe: bool
+    search_index: Index | None
+    pictures: PictureReplica | None
+
+
+@dataclass(frozen=True)
+class InRouter:
+    """The objects that a balancer or web server shares among its routes.
+
+    :ivar locate_locally: Looks a username up in a balancer's own copy of the directory.
+    :ivar mail: Whether the shop mails password reset links.
+    :ivar stripe: None if the shop takes no cards.
+    """
+
+    routes: Routes
+    environment: Environment
+    logger: Logger
+    settings: SettingsCache
+    currency: ShopCurrency
+    locate_locally: LocalLookup | None
+    mail: bool
+    tracker: ItemTracker
+    pricer: CartPricer
+    guesses: GuessLimit
+    shard_ids: ShardIds
+    order_feed: OrderFeed
+    payments: PaymentRecords
+    stripe: StripeService | None
+
+
+@dataclass(frozen=True)
+class Feature:
+    """Everything that one feature adds to the shop.
+
+    :ivar directory: Its part of the balancers' state machine. ``shard`` and
+        ``inventory`` are its parts of the other two.
+    :ivar in_directory: Creates its handlers in a balancer's replica, as ``in_shard``
+        and ``in_inventory`` do in the other groups. Handlers register themselves.
+    :ivar in_router: Creates its routes at a balancer or web server.
+    """
+
+    topic: Topic
+    calls: Sequence[Call[Arguments]] = ()
+    _: KW_ONLY
+    directory: Part = field(default_factory=Part)
+    shard: Part = field(default_factory=Part)
+    inventory: Part = field(default_factory=Part)
+    in_directory: Callable[[InDirectory], object] | None = None
+    in_shard: Callable[[InShard], object] | None = None
+    in_inventory: Callable[[InInventory], object] | None = None
+    in_router: Callable[[InRouter], object] | None = None

@@ -1,0 +1,260 @@
+"""The list of the shop's features. A feature is registered here, and nowhere else."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from cartnet.shop.accounts import calls as accounts_calls
+from cartnet.shop.accounts import machine as accounts_machine
+from cartnet.shop.accounts.assigner import ShardAssigner
+from cartnet.shop.accounts.handlers import (
+    CommonAccountHandlers,
+    CustomerAccountHandlers,
+)
+from cartnet.shop.accounts.routes import AccountRoutes
+from cartnet.shop.accounts.staff_handlers import StaffHandlers
+from cartnet.shop.accounts.staff_routes import StaffRoutes
+from cartnet.shop.addresses import calls as addresses_calls
+from cartnet.shop.addresses.routes import AddressRoutes
+from cartnet.shop.api import calls as api_calls
+from cartnet.shop.assembly import shop_info
+from cartnet.shop.assembly.feature import Feature
+from cartnet.shop.assembly.witnesses import WitnessHandlers
+from cartnet.shop.carts import calls as carts_calls
+from cartnet.shop.carts import machine as carts_machine
+from cartnet.shop.carts.handlers import CartHandlers
+from cartnet.shop.catalogue import calls as catalogue_calls
+from cartnet.shop.catalogue import machine as catalogue_machine
+from cartnet.shop.catalogue.handlers import CatalogueHandlers
+from cartnet.shop.catalogue.routes import CatalogueRoutes
+from cartnet.shop.checkout import calls as checkout_calls
+from cartnet.shop.checkout import machine as checkout_machine
+from cartnet.shop.checkout.handlers import AllocationHandlers, CheckoutHandlers
+from cartnet.shop.checkout.routes import CheckoutRoutes
+from cartnet.shop.customers import calls as customers_calls
+from cartnet.shop.customers import machine as customers_machine
+from cartnet.shop.customers.handlers import ReleaseHandlers
+from cartnet.shop.discounts import calls as discounts_calls
+from cartnet.shop.discounts import machine as discounts_machine
+from cartnet.shop.discounts.handlers import DiscountHandlers
+from cartnet.shop.machines import common
+from cartnet.shop.notifications import calls as notifications_calls
+from cartnet.shop.notifications import machine as notifications_machine
+from cartnet.shop.notifications.handlers import SubscriberHandlers
+from cartnet.shop.orders import calls as orders_calls
+from cartnet.shop.orders import machine as orders_machine
+from cartnet.shop.orders.feed_handlers import OffsetHandlers
+from cartnet.shop.orders.handlers import OrderHandlers
+from cartnet.shop.orders.routes import OrderRoutes
+from cartnet.shop.orders.rules import has_bought
+from cartnet.shop.overview import calls as overview_calls
+from cartnet.shop.overview.routes import OverviewRoutes
+from cartnet.shop.pages import calls as pages_calls
+from cartnet.shop.pages import machine as pages_machine
+from cartnet.shop.pages.routes import PageRoutes
+from cartnet.shop.payments import calls as payments_calls
+from cartnet.shop.payments import machine as payments_machine
+from cartnet.shop.payments.handlers import (
+    PaymentSessionHandlers,
+    UnmatchedPaymentHandlers,
+)
+from cartnet.shop.payments.routes import PaymentRoutes
+from cartnet.shop.pictures import calls as pictures_calls
+from cartnet.shop.pricing import calls as pricing_calls
+from cartnet.shop.pricing import machine as pricing_machine
+from cartnet.shop.pricing.handlers import PricingHandlers, QuoteHandlers
+from cartnet.shop.pricing.routes import PricingRoutes
+from cartnet.shop.refunds import calls as refunds_calls
+from cartnet.shop.refunds import machine as refunds_machine
+from cartnet.shop.search import calls as search_calls
+from cartnet.shop.search.handlers import SearchHandlers
+from cartnet.shop.search.routes import SearchRoutes
+from cartnet.shop.sessions import machine as sessions_machine
+from cartnet.shop.settings import calls as settings_calls
+from cartnet.shop.settings import machine as settings_machine
+from cartnet.shop.settings.file_registry import FileRegistry
+from cartnet.shop.settings.handlers import SettingsHandlers
+from cartnet.shop.settings.routes import SettingsRoutes
+from cartnet.shop.shards import calls as shards_calls
+from cartnet.shop.shards import machine as shards_machine
+from cartnet.shop.shards.handlers import ShardMapHandlers
+
+FEATURES: Final = (
+    Feature("accounts", shard=sessions_machine.PART, inventory=sessions_machine.PART),
+    Feature(
+        "accounts",
+        shards_calls.CALLS,
+        directory=shards_machine.DIRECTORY,
+        in_directory=lambda d: ShardMapHandlers(d.dispatcher, d.keeper),
+    ),
+    Feature(
+        "accounts",
+        accounts_calls.CALLS,
+        directory=accounts_machine.DIRECTORY,
+        shard=accounts_machine.SHARD,
+        inventory=accounts_machine.INVENTORY,
+        in_directory=lambda d: ShardAssigner(d.dispatcher, d.shards, d.keeper),
+        in_shard=lambda s: CustomerAccountHandlers(
+            s.dispatcher, s.passwords, s.settings.config, s.mail_link, has_bought
+        ),
+        in_inventory=lambda i: (
+            CommonAccountHandlers(i.dispatcher, i.passwords),
+            StaffHandlers(i.dispatcher, i.operator),
+        ),
+        in_router=lambda r: StaffRoutes(
+            r.routes,
+            AccountRoutes(r.routes, r.settings, r.environment.clock, r.locate_locally),
+            r.environment,
+        ),
+    ),
+    Feature(
+        "catalogue",
+        catalogue_calls.CALLS,
+        inventory=catalogue_machine.INVENTORY,
+        in_inventory=lambda i: CatalogueHandlers(i.dispatcher),
+        in_router=lambda r: CatalogueRoutes(
+            r.routes, r.tracker, r.environment.clock, r.logger
+        ),
+    ),
+    Feature(
+        "catalogue",
+        search_calls.CALLS,
+        in_inventory=lambda i: (
+            i.search_index and SearchHandlers(i.dispatcher, i.search_index)
+        ),
+        in_router=lambda r: SearchRoutes(r.routes, r.settings),
+    ),
+    Feature(
+        "shopping",
+        carts_calls.CALLS,
+        shard=carts_machine.SHARD,
+        in_shard=lambda s: CartHandlers(
+            s.dispatcher, s.carts, checkout_calls.checkout_arguments
+        ),
+    ),
+    Feature(
+        "settings",
+        settings_calls.CALLS,
+        inventory=settings_machine.INVENTORY,
+        in_directory=lambda d: FileRegistry(d.dispatcher),
+        in_inventory=lambda i: SettingsHandlers(
+            i.dispatcher, i.shop, i.currency, has_stripe=i.has_stripe
+        ),
+        in_router=lambda r: SettingsRoutes(r.routes, r.settings, r.currency),
+    ),
+    Feature(
+        "settings",
+        discounts_calls.CALLS,
+        inventory=discounts_machine.INVENTORY,
+        in_inventory=lambda i: DiscountHandlers(i.dispatcher),
+    ),
+    Feature(
+        "settings",
+        pages_calls.CALLS,
+        inventory=pages_machine.INVENTORY,
+        in_router=lambda r: PageRoutes(r.routes, r.environment),
+    ),
+    Feature(
+        "shopping",
+        pricing_calls.CALLS,
+        shard=pricing_machine.SHARD,
+        inventory=pricing_machine.INVENTORY,
+        in_shard=lambda s: QuoteHandlers(
+            s.dispatcher, s.inventory, s.settings.config.terms, s.guesses
+        ),
+        in_inventory=lambda i: PricingHandlers(i.dispatcher),
+        in_router=lambda r: PricingRoutes(
+            r.routes, r.pricer, r.tracker, r.guesses, r.environment.clock
+        ),
+    ),
+    Feature(
+        "shopping",
+        checkout_calls.CALLS,
+        shard=checkout_machine.SHARD,
+        inventory=checkout_machine.INVENTORY,
+        in_shard=lambda s: CheckoutHandlers(
+            s.dispatcher,
+            s.carts,
+            s.coordinator,
+            s.inventory,
+            s.settings,
+            s.currency,
+            s.guesses,
+        ),
+        in_inventory=lambda i: AllocationHandlers(i.dispatcher),
+        in_router=lambda r: CheckoutRoutes(r.routes, r.pricer, r.guesses),
+    ),
+    Feature(
+        "shopping", addresses_calls.CALLS, in_router=lambda r: AddressRoutes(r.routes)
+    ),
+    Feature(
+        "orders",
+        orders_calls.CALLS,
+        shard=orders_machine.SHARD,
+        inventory=orders_machine.INVENTORY,
+        in_shard=lambda s: OrderHandlers(s.dispatcher, s.coordinator),
+        in_inventory=lambda i: OffsetHandlers(i.dispatcher, i.subscribers.register_new),
+        in_router=lambda r: OrderRoutes(
+            r.routes, r.shard_ids, r.order_feed, r.environment.clock, r.logger
+        ),
+    ),
+    Feature(
+        "orders",
+        payments_calls.CALLS,
+        shard=payments_machine.SHARD,
+        inventory=payments_machine.INVENTORY,
+        in_shard=lambda s: PaymentSessionHandlers(s.dispatcher, s.coordinator),
+        in_inventory=lambda i: UnmatchedPaymentHandlers(i.dispatcher),
+        in_router=lambda r: PaymentRoutes(
+            r.routes, r.payments, r.stripe, r.settings, r.environment.clock
+        ),
+    ),
+    Feature("orders", refunds_calls.CALLS, shard=refunds_machine.SHARD),
+    Feature(
+        "accounts",
+        customers_calls.CALLS,
+        shard=customers_machine.SHARD,
+        in_shard=lambda s: ReleaseHandlers(s.dispatcher),
+    ),
+    Feature(
+        "orders",
+        overview_calls.CALLS,
+        in_router=lambda r: OverviewRoutes(
+            r.routes, r.tracker.cache, r.settings, r.environment
+        ),
+    ),
+    Feature(
+        "orders",
+        notifications_calls.CALLS,
+        inventory=notifications_machine.INVENTORY,
+        in_inventory=lambda i: SubscriberHandlers(i.dispatcher),
+    ),
+    Feature(
+        "catalogue",
+        pictures_calls.CALLS,
+        in_inventory=lambda i: i.pictures.serve(i.dispatcher) if i.pictures else None,
+    ),
+    Feature(
+        "shopping",
+        (shop_info.GET_SHOP,),
+        in_router=lambda r: shop_info.ShopInfoRoutes(
+            r.routes, r.settings, r.currency, mail=r.mail, stripe=r.stripe is not None
+        ),
+    ),
+    # The calls, tables and commands that belong to no feature.
+    Feature(
+        "shopping",
+        api_calls.CALLS,
+        directory=common.DIRECTORY,
+        shard=common.SHARD,
+        inventory=common.INVENTORY,
+        in_directory=lambda d: WitnessHandlers(d.dispatcher),
+        in_shard=lambda s: WitnessHandlers(s.dispatcher),
+        in_inventory=lambda i: WitnessHandlers(i.dispatcher),
+    ),
+)
+"""The features, in the order in which their handlers and routes are created.
+
+A feature that replaces another's route comes after it. Within a topic, this is also the
+order of the calls in the documentation.
+"""

@@ -1,0 +1,48 @@
+"""A balancer's route for ``checkout``."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+from twisted.internet.defer import Deferred, ensureDeferred
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.checkout import calls
+from cartnet.shop.pricing.cart_prices import ShardCart
+
+if TYPE_CHECKING:
+    from twisted.python.failure import Failure
+
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.discounts.guess_limit import GuessLimit
+    from cartnet.shop.pricing.cart_pricer import CartPricer
+    from cartnet.shop.routing.routes import Routes
+
+
+class CheckoutRoutes:
+    """Forwards a checkout to the caller's shard, and prices the cart in an error."""
+
+    def __init__(self, routes: Routes, pricer: CartPricer, guesses: GuessLimit) -> None:
+        self._forwarder = routes.forwarder
+        self._pricer = pricer
+        routes.add(calls.CHECKOUT, guesses.wrap(self._checkout))
+
+    def _checkout(self, context: RequestContext) -> Deferred[msgspec.Raw]:
+        shard = self._forwarder.shard_of(context.request)
+        response = self._forwarder.forward(context, shard, write=True)
+        return response.addErrback(self._price_cart_in_error, context.deadline)
+
+    def _price_cart_in_error(self, failure: Failure, deadline: float) -> Any:
+        error = failure.value
+        if not (isinstance(error, ApiError) and (bare := error.details.get("cart"))):
+            return failure
+
+        async def raise_with_prices() -> None:
+            cart = await self._pricer.load_and_price(
+                msgspec.convert(bare, ShardCart), deadline
+            )
+            error.details["cart"] = msgspec.to_builtins(cart)
+            raise error
+
+        return ensureDeferred(raise_with_prices())

@@ -1,0 +1,50 @@
+"""A shard's commands that concern an account together with its orders."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.accounts.commands import CreateAccount, DeleteAccount
+from cartnet.shop.accounts.results import AccountCreated, AccountDeleted
+from cartnet.shop.customers import deletion, guest_orders, released_names
+from cartnet.shop.customers.commands import RaiseEpoch, ReleaseName
+from cartnet.shop.customers.tables import EpochRow, ReleasedNameRow
+from cartnet.shop.machines.machine import Part
+
+
+def _create(
+    tables: Tables, index: int, now: int, command: CreateAccount
+) -> CommandResult:
+    if command.epoch < released_names.epoch(tables):
+        return released_names.OUTDATED_ASSIGNMENT
+    created = accounts.create_account(tables, now, command)
+    if isinstance(created, AccountCreated) and command.guest_session:
+        guest_orders.adopt(tables, now, command.guest_session, command.username)
+    return created
+
+
+def _delete(
+    tables: Tables, index: int, now: int, command: DeleteAccount
+) -> CommandResult:
+    deleted = deletion.delete(tables, now, command.username)
+    if deleted == AccountDeleted(done=True):
+        released_names.forget(tables, command.username)
+    return deleted
+
+
+def _raise_epoch(tables: Tables, index: int, now: int, command: RaiseEpoch) -> None:
+    released_names.raise_epoch(tables, command.epoch)
+
+
+def _release(
+    tables: Tables, index: int, now: int, command: ReleaseName
+) -> CommandResult:
+    return released_names.release(tables, command)
+
+
+SHARD: Final = Part(
+    (EpochRow, ReleasedNameRow), (_create, _delete, _raise_epoch, _release)
+)

@@ -1,0 +1,69 @@
+"""The subscribers' and mails' part of the inventory's state machine."""
+
+from __future__ import annotations
+
+from typing import Final, assert_never
+
+from cartnet.base import versions
+from cartnet.replication.objects import group
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines.machine import Part
+from cartnet.shop.notifications import mail_limit, rules, subscriber_rules
+from cartnet.shop.notifications.commands import (
+    CountMail,
+    PruneSubscribers,
+    RecordMailFailure,
+    RemoveMailFailure,
+    RetryMail,
+    UpdateSubscriber,
+)
+from cartnet.shop.notifications.tables import (
+    RecentMailRow,
+    SubscriberRow,
+    UndeliveredMailRow,
+)
+
+
+def _update_subscriber(
+    tables: Tables, index: int, now: int, command: UpdateSubscriber
+) -> CommandResult:
+    # A new shop registers its subscribers before it accepts an order.
+    if (
+        not versions.TRACKED_DELIVERIES.is_available(group.version(tables))
+        and group.group_id(tables) is None
+    ):
+        return group.NOT_BOOTSTRAPPED
+    return subscriber_rules.update_subscriber(tables, command)
+
+
+def _apply(
+    tables: Tables,
+    index: int,
+    now: int,
+    command: PruneSubscribers
+    | RecordMailFailure
+    | RemoveMailFailure
+    | RetryMail
+    | CountMail,
+) -> CommandResult:
+    match command:
+        case PruneSubscribers():
+            return subscriber_rules.prune_subscribers(tables, command)
+        case RecordMailFailure():
+            return rules.record(tables, command)
+        case RemoveMailFailure():
+            return rules.forget(tables, command)
+        case RetryMail():
+            return rules.retry(tables, command)
+        case CountMail():
+            return mail_limit.count(tables, now, command)
+        case _:
+            assert_never(command)
+
+
+INVENTORY: Final = Part(
+    (SubscriberRow, UndeliveredMailRow, RecentMailRow),
+    rules=(_apply,),
+    opening_rules=(_update_subscriber,),
+)

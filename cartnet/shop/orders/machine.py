@@ -1,0 +1,129 @@
+"""The orders' part of the state machines."""
+
+from __future__ import annotations
+
+from typing import Final, assert_never
+
+from cartnet.replication.objects.commands import (
+    CommandRejected,
+)
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines import idempotency
+from cartnet.shop.machines.machine import Part
+from cartnet.shop.orders import feed_offsets, fulfilment
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.commands import (
+    AssignOffsets,
+    CancelOrder,
+    ConfirmPayment,
+    ConfirmRefund,
+    ExpireOrder,
+    ExtendPayment,
+    MarkOrder,
+)
+from cartnet.shop.orders.tables import (
+    FeedOffsetsRow,
+    HoldRow,
+    InventoryCountersRow,
+    OrderEventRow,
+    OrderRow,
+    PaymentRow,
+    ShardCountersRow,
+)
+from cartnet.shop.refunds import rules as refunds
+from cartnet.shop.refunds.commands import RefundOrder
+from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
+
+OrderCommand = (
+    MarkOrder
+    | CancelOrder
+    | ConfirmPayment
+    | ConfirmRefund
+    | ExtendPayment
+    | RefundOrder
+)
+"""The commands by which staff or the customer change an existing order."""
+
+
+def _apply_order_command(
+    tables: Tables, index: int, now: int, command: OrderCommand
+) -> CommandResult:
+    """Apply a command to an order. Cancelling and paying need no idempotency key."""
+    user = command.by or session_user(tables, command.session, now)
+    if user is None:
+        return UNAUTHENTICATED
+    order = orders.by_id(tables, command.order)
+    if order is None or (command.by is None and order.username != user):
+        return fulfilment.UNKNOWN
+    match command:
+        case CancelOrder():
+            return fulfilment.cancel(tables, index, now, order, command, user)
+        case ConfirmPayment():
+            return fulfilment.confirm_payment(tables, now, order, command, user)
+        case MarkOrder() | ConfirmRefund() | ExtendPayment() | RefundOrder():
+            return _apply_staff_command_once(tables, index, now, order, command)
+        case _:
+            assert_never(command)
+
+
+def _apply_staff_command_once(
+    tables: Tables,
+    index: int,
+    now: int,
+    order: OrderRow,
+    command: MarkOrder | ConfirmRefund | ExtendPayment | RefundOrder,
+) -> CommandResult:
+    """Change an order for staff, unless the idempotency key has a stored outcome.
+
+    Without the key, a retry could refund twice, undo a later change, or succeed after
+    the first attempt was rejected.
+    """
+    if command.by is None:
+        return fulfilment.UNKNOWN
+
+    def change() -> CommandRejected | None:
+        if isinstance(command, ConfirmRefund):
+            return fulfilment.confirm_refund(tables, now, order, command)
+        if order.placed_at is None:
+            return fulfilment.PENDING
+        match command:
+            case MarkOrder():
+                return fulfilment.mark(tables, now, order, command)
+            case ExtendPayment():
+                return fulfilment.extend_payment(tables, now, order, command)
+            case RefundOrder():
+                return refunds.refund(tables, index, now, order, command)
+            case _:
+                assert_never(command)
+
+    rejection = idempotency.apply_staff_command(
+        tables, index, now, command, command.by, change
+    )
+    if rejection is not None:
+        return rejection
+    changed = orders.reload(tables, order)
+    if isinstance(command, RefundOrder):
+        return orders.response_or_saga(tables, changed)
+    return orders.to_response(tables, changed)
+
+
+def _expire(
+    tables: Tables, index: int, now: int, command: ExpireOrder
+) -> CommandResult | None:
+    order = orders.by_id(tables, command.order)
+    return order and fulfilment.expire(tables, now, order)
+
+
+def _assign_offsets(
+    tables: Tables, index: int, now: int, command: AssignOffsets
+) -> CommandResult:
+    return feed_offsets.assign(tables, command)
+
+
+SHARD: Final = Part(
+    (OrderRow, ShardCountersRow, OrderEventRow, HoldRow, PaymentRow),
+    (_apply_order_command, _expire),
+)
+
+INVENTORY: Final = Part((InventoryCountersRow, FeedOffsetsRow), (_assign_offsets,))

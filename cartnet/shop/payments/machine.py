@@ -1,0 +1,52 @@
+"""The payments' part of the state machines."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines.machine import Part
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.payments import sessions, unmatched
+from cartnet.shop.payments.commands import (
+    ClosePaymentSession,
+    OpenPaymentSession,
+    RecordUnmatchedPayment,
+    ResolveUnmatchedPayment,
+)
+from cartnet.shop.payments.tables import PaymentSessionRow, UnmatchedPaymentRow
+
+
+def _open_session(
+    tables: Tables, index: int, now: int, command: OpenPaymentSession
+) -> CommandResult | None:
+    order = orders.by_id(tables, command.order)
+    return order and sessions.open_session(tables, now, order, command)
+
+
+def _close_session(
+    tables: Tables, index: int, now: int, command: ClosePaymentSession
+) -> CommandResult | None:
+    order = orders.by_id(tables, command.order)
+    if order is None:
+        return None
+    sessions.close_session(tables, order, command)
+    return orders.to_response(tables, orders.reload(tables, order))
+
+
+def _record_unmatched(
+    tables: Tables, index: int, now: int, command: RecordUnmatchedPayment
+) -> CommandResult:
+    return unmatched.record(tables, now, command)
+
+
+def _resolve_unmatched(
+    tables: Tables, index: int, now: int, command: ResolveUnmatchedPayment
+) -> CommandResult:
+    return unmatched.resolve(tables, command)
+
+
+SHARD: Final = Part((PaymentSessionRow,), (_open_session, _close_session))
+
+INVENTORY: Final = Part((UnmatchedPaymentRow,), (_record_unmatched, _resolve_unmatched))

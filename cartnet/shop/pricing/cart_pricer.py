@@ -1,0 +1,75 @@
+"""Prices carts at a balancer or web server, from its caches."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+import msgspec
+from twisted.internet.defer import Deferred, ensureDeferred
+
+from cartnet.shop.pricing.cart_prices import ShardCart, decode_cart, price_cart
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from cartnet.shop.carts.results import PricedCart
+    from cartnet.shop.catalogue.cache_tracker import ItemTracker
+    from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.settings.cache import SettingsCache
+
+
+class CartPricer:
+    """Adds names, prices and the total to the carts that shards return.
+
+    :param offered: Returns the advertised arguments of ``checkout`` that all balancers
+        know.
+    """
+
+    def __init__(
+        self,
+        tracker: ItemTracker,
+        settings: SettingsCache,
+        offered: Callable[[], tuple[str, ...]],
+    ) -> None:
+        self._tracker = tracker
+        self._catalogue = tracker.cache
+        self._settings = settings
+        self._offered = offered
+
+    def price(
+        self, cart: ShardCart, items: Mapping[str, Item | None], *, stale: bool = False
+    ) -> PricedCart:
+        """Price a cart with the given items."""
+        return price_cart(
+            cart,
+            items,
+            self._settings.current,
+            self._offered(),
+            inventory_version=self._settings.inventory_version,
+            stale=stale,
+        )
+
+    def price_response(
+        self, response: msgspec.Raw, deadline: float
+    ) -> PricedCart | Deferred[PricedCart]:
+        """Price the cart in a shard's response, at once if its items are cached."""
+        cart = decode_cart(response)
+        if not self._settings.is_loading:
+            if self._catalogue.complete:
+                return self.price(cart, self._catalogue.items)
+            items = self._catalogue.lookup(cart.item_ids)
+            if len(items) == len(cart.items):
+                return self.price(cart, items)
+        return ensureDeferred(self.load_and_price(cart, deadline))
+
+    async def load_and_price(self, cart: ShardCart, deadline: float) -> PricedCart:
+        """Price a cart after fetching its items.
+
+        The cart may just have been changed, so a failed fetch must not cause an error
+        (S10). It marks the cart as stale.
+        """
+        if self._settings.is_loading:
+            await self._settings.get()
+        items = await self._tracker.load(cart.item_ids, deadline)
+        return self.price(cart, items, stale=len(items) < len(cart.items))

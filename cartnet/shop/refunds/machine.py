@@ -1,0 +1,27 @@
+"""The refunds' part of a shard's state machine."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines.machine import Part
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.refunds import stripe_reports
+from cartnet.shop.refunds.commands import UpdateRefund
+from cartnet.shop.refunds.tables import RefundRow
+
+
+def _update(
+    tables: Tables, index: int, now: int, command: UpdateRefund
+) -> CommandResult | None:
+    order = orders.by_id(tables, command.order)
+    if order is None:
+        return None
+    stripe_reports.apply(tables, index, now, order, command)
+    return orders.to_response(tables, orders.reload(tables, order))
+
+
+# The package ``orders`` applies RefundOrder, like staff's other changes to an order.
+SHARD: Final = Part((RefundRow,), (_update,))

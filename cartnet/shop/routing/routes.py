@@ -1,0 +1,101 @@
+"""The table of routes, by which a balancer or web server handles each public call."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, TypeVar
+
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.routing.rights import RightsChecker
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    import msgspec
+    from twisted.internet.defer import Deferred
+
+    from cartnet.shop.api.call import Call, Destination
+    from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.routing.forwarder import Forwarder
+    from cartnet.shop.routing.rights import CallerRights
+
+A = TypeVar("A", bound=Arguments)
+
+
+class Routes:
+    """Collects the features' routes, which register themselves when they are created.
+
+    A call that has no route of its own takes the default route of its ``group``.
+
+    :ivar on_stop: The functions that end the routes' subscriptions.
+    """
+
+    def __init__(self, forwarder: Forwarder) -> None:
+        self.forwarder = forwarder
+        self.rights = RightsChecker(forwarder.inventory, forwarder.shards)
+        self.on_stop: list[Callable[[], None]] = []
+        self._own: dict[str, Handler] = {}
+        self._defaults: dict[Destination, Handler] = {
+            "session": self.forward_by_session,
+            "inventory": self.forward_to_inventory,
+        }
+
+    def add(self, call: Call[A], route: Handler[A]) -> None:
+        """Give a call a route of its own."""
+        assert call.name not in self._own, f"{call.name} has a route already"
+        self._own[call.name] = route
+
+    def add_default(self, group: Destination, route: Handler) -> None:
+        """Set the default route of the calls to a group."""
+        self._defaults[group] = route
+
+    def replace(self, call: Call[A], route: Handler[A]) -> Handler[A]:
+        """Replace a call's route, and return the former one for the new one to use."""
+        former, self._own[call.name] = self.find(call), route
+        return former
+
+    def find(self, call: Call[A]) -> Handler[A]:
+        """Return the route of a call."""
+        route = self._own.get(call.name) or self._defaults.get(call.group)
+        assert route is not None, f"{call.name} needs a route of its own"
+        return route
+
+    async def require_right(self, context: RequestContext) -> CallerRights:
+        """Check that the caller has the right which the call's definition names."""
+        right = context.call.right
+        assert right is not None, f"{context.call.name} names no right"
+        return await self.rights.require(
+            context.request.session, right, context.deadline
+        )
+
+    def forward_by_session(
+        self, context: RequestContext, args: object = None
+    ) -> Deferred[msgspec.Raw]:
+        """Forward a request to the group that issued the session.
+
+        :param args: The arguments to send instead of the request's.
+        """
+        request, call, forwarder = context.request, context.call, self.forwarder
+        if call.access == "shopper":
+            group = forwarder.shard_of(request)
+        elif call.access == "operator":
+            group = forwarder.require_inventory_session(request)
+        else:
+            group = forwarder.group_of(request)
+        return forwarder.forward(context, group, args, write=call.command is not None)
+
+    async def forward_to_inventory(self, context: RequestContext) -> msgspec.Raw:
+        """Forward a request to the inventory group, after checking the staff right.
+
+        If the call has the argument ``by``, it is set to the staff member's name.
+        """
+        request, call, forwarder = context.request, context.call, self.forwarder
+        inventory = forwarder.inventory
+        if call.access == "anyone":
+            is_write = call.command is not None
+            return await forwarder.forward(context, inventory, write=is_write)
+        staff = await self.require_right(context)
+        if "by" in call.trusted_fields:
+            return await forwarder.forward_as_staff(context, inventory, staff.user)
+        return await inventory.call(
+            request.call, request.args, resend=True, deadline=context.deadline
+        )
