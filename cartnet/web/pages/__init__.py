@@ -2,19 +2,20 @@
 
 Read in this order::
 
-    accent_styles.py    the style sheet for the shop's accent colour
-    static_files.py     assets and static pages, kept in memory
-    urls.py             the addresses of pages and pictures
-    catalogue.py        reads the catalogue, or recent results during an outage
-    prices.py           the note on tax and shipping below a price
-    placeholders.py     patterns for products without a picture
-    templates.py        the Jinja2 environment
-    listings.py         the home, category and search pages
-    variants.py         the links that choose a variant
-    structured_data.py  schema.org data for search engines
-    item_page.py        the page of an item
-    content_page.py     one of the shop's own pages, such as its terms
-    rendered.py         the cache of rendered pages
-    storefront.py       the HTTP handlers of these pages
-    sitemap.py          sitemap.xml and robots.txt
+    accent_styles.py     the style sheet for the shop's accent colour
+    script_constants.py  the limits and lists that the scripts import
+    static_files.py      assets and static pages, kept in memory
+    urls.py              the addresses of pages and pictures
+    catalogue.py         reads the catalogue, or recent results during an outage
+    prices.py            the note on tax and shipping below a price
+    placeholders.py      patterns for products without a picture
+    templates.py         the Jinja2 environment
+    listings.py          the home, category and search pages
+    variants.py          the links that choose a variant
+    structured_data.py   schema.org data for search engines
+    item_page.py         the page of an item
+    content_page.py      one of the shop's own pages, such as its terms
+    rendered.py          the cache of rendered pages
+    storefront.py        the HTTP handlers of these pages
+    sitemap.py           sitemap.xml and robots.txt
 """

@@ -24,6 +24,7 @@ from cartnet.base.translations import (
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.pages.accent_styles import accent_styles
+from cartnet.web.pages.script_constants import constants_module
 
 STATIC: Final = "/static/"
 """The URL prefix of assets in the pages' source."""
@@ -116,6 +117,7 @@ class StaticFiles:
             and not path.is_relative_to(folder / "sample")
             and path.suffix not in (".po", ".pot")
         }
+        found["generated/constants.js"] = constants_module()
         pages = [name for name in found if name.endswith(".html")]
         assets = [name for name in found if name not in pages]
         digest = sha256()

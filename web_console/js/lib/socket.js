@@ -1,5 +1,6 @@
 // The WebSocket connection to the server. It carries calls, and watches that survive reconnects.
 
+import { WEBSOCKETS_PER_SESSION_MAX } from "../../generated/constants.js";
 import { ApiError } from "./api.js";
 import { openChannel } from "./storage.js";
 import { sleep } from "./store.js";
@@ -10,7 +11,6 @@ const SILENCE_MS_MAX = 15_000; // Watches and our pings each produce a message e
 const PING_MS = 5_000;
 const CALL_MS_MAX = 15_000;
 const PROBE_MS = 2_000;
-const SOCKETS_MAX = 5; // The server's limit per session (limits.py).
 const TAB_COUNT_MS = 300;
 const CROWDED_MS = 5_000;
 const TRANSIENT_CODES = new Set(["unavailable", "overloaded", "not_leader", "timeout", "internal"]);
@@ -252,7 +252,7 @@ export class Socket extends EventTarget {
   /** Suspend reconnecting while other tabs use all of the session's connections. */
   async waitForFreeConnection() {
     // Browsers hide the reason for a refused handshake from scripts, so ask the other tabs.
-    while (!this.open && (await this.countOtherTabs()) >= SOCKETS_MAX) {
+    while (!this.open && (await this.countOtherTabs()) >= WEBSOCKETS_PER_SESSION_MAX) {
       this.retryAt = 0;
       this.crowded = true;
       this.updateState();

@@ -1,14 +1,16 @@
 // The username, password and email fields of the account forms.
 
+import {
+  PASSWORD_CHARACTERS_MAX,
+  PASSWORD_CHARACTERS_MIN,
+  USERNAME_CHARACTERS_MAX,
+} from "../../generated/constants.js";
 import { h, icon } from "../lib/dom.js";
 import { formatInteger } from "../lib/format.js";
 import { gettext, interpolate, ngettext } from "../lib/i18n.js";
 import { EMAIL_INPUT, normaliseEmail, normaliseText } from "../lib/input.js";
 import { field } from "./field.js";
 
-const USERNAME_MAX = 64;
-const PASSWORD_MIN = 8;
-const PASSWORD_MAX = 128;
 // Stricter than the server, which also accepts domains without a dot. The email address may be the
 // only way to reach a guest, so a typo matters.
 const EMAIL = /^[^\s@<>,;:"()[\]\\]{1,64}@(?=[^.]+(\.[^.]+)+$)[^\s@<>,;:"()[\]\\]{1,189}$/;
@@ -38,7 +40,7 @@ export function usernameField(id, hint = null) {
     autocapitalize: "none",
     autocorrect: "off",
     spellcheck: "false",
-    maxlength: USERNAME_MAX,
+    maxlength: USERNAME_CHARACTERS_MAX,
     required: true,
   };
   const base = field(id, gettext("Username"), attributes, hint);
@@ -57,7 +59,7 @@ export function passwordField(id, label = gettext("Password"), isNew = false) {
     type: "password",
     name: isNew ? "new-password" : "password",
     autocomplete: isNew ? "new-password" : "current-password",
-    maxlength: PASSWORD_MAX,
+    maxlength: PASSWORD_CHARACTERS_MAX,
     required: true,
   };
   const base = field(
@@ -66,8 +68,12 @@ export function passwordField(id, label = gettext("Password"), isNew = false) {
     attributes,
     isNew
       ? interpolate(
-          ngettext("At least %(count)s character", "At least %(count)s characters", PASSWORD_MIN),
-          { count: formatInteger(PASSWORD_MIN) },
+          ngettext(
+            "At least %(count)s character",
+            "At least %(count)s characters",
+            PASSWORD_CHARACTERS_MIN,
+          ),
+          { count: formatInteger(PASSWORD_CHARACTERS_MIN) },
         )
       : null,
   );
@@ -98,14 +104,14 @@ export function passwordField(id, label = gettext("Password"), isNew = false) {
     check() {
       const { length } = base.input.value;
       if (length === 0) return gettext("Enter a password.");
-      if (!isNew || length >= PASSWORD_MIN) return "";
+      if (!isNew || length >= PASSWORD_CHARACTERS_MIN) return "";
       return interpolate(
         ngettext(
           "The password must have at least %(count)s character. This one has %(length)s.",
           "The password must have at least %(count)s characters. This one has %(length)s.",
-          PASSWORD_MIN,
+          PASSWORD_CHARACTERS_MIN,
         ),
-        { count: formatInteger(PASSWORD_MIN), length },
+        { count: formatInteger(PASSWORD_CHARACTERS_MIN), length },
       );
     },
   };
