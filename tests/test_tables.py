@@ -21,6 +21,7 @@ from cartnet.shop.api import field_types, responses
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS, REPLICA_CONTROLS
 from cartnet.shop.api.arguments import describe_type
 from cartnet.shop.api.call import Call
+from cartnet.shop.api.marks import Logged
 from cartnet.shop.assembly import definitions
 from cartnet.shop.carts.results import PricedCart
 from cartnet.shop.catalogue.results import DescribedItem, Item
@@ -70,7 +71,8 @@ def named(field: FieldInfo) -> str:
 
 
 def argument(field: FieldInfo) -> str:
-    notes = [describe_type(field.type)] if field.type in SPELT_OUT else []
+    is_spelt_out = field.type in (*SPELT_OUT, *(Logged[each] for each in SPELT_OUT))
+    notes = [describe_type(field.type)] if is_spelt_out else []
     if not field.required and field.default:
         notes.append(f"default {str(field.default).lower()}")
     noted = f" ({'; '.join(notes)})" if notes else ""

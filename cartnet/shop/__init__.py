@@ -1,30 +1,31 @@
-"""The shop: one package for each feature, and two packages that assemble them.
+"""The shop: its features, what they build on, and the package that assembles them.
 
-Read in this order::
+A package imports only those above it in this list, except that ``checkout``,
+``orders``, ``payments`` and ``refunds`` use each other. Read in this order::
 
-    accounts/       accounts, sessions, passwords and staff rights
+    machines/       the building blocks of commands and rules
+    sessions/       sessions, the kinds of user, and staff rights
+    api/            the building blocks of calls and handlers
     shards/         the shard map, and a client for each shard
-    catalogue/      items, stock, and spreadsheet imports
-    pictures/       product pictures and their thumbnails
-    search/         search and listing, from an index of the catalogue
+    routing/        the building blocks of routes
+    addresses/      postal and e-mail addresses
     carts/          shopping carts
-    settings/       the shop's settings
-    pages/          the shop's own pages, such as its terms
-    addresses/      postal addresses
     discounts/      discount codes
+    pages/          the shop's own pages, such as its terms
+    pictures/       product pictures and their thumbnails
+    settings/       the shop's settings
+    accounts/       accounts, logins, passwords and staff
+    catalogue/      items, stock, and spreadsheet imports
+    search/         search and listing, from an index of the catalogue
     pricing/        totals, shipping, tax and currencies
     checkout/       stock allocation and the checkout saga
     orders/         orders, fulfilment and the order feed
     payments/       card payments, and payments that match no order
     refunds/        partial refunds
+    customers/      changes to an account that also concern its orders
     overview/       the owner's overview of sales, open orders and low stock
     notifications/  webhooks and mail
-    customers/      x
-    sessions/       x
-    routing/        x
-    assembly/       x
-    machines/       the state machines, assembled from the features
-    api/            the call registry, dispatch and routing
+    assembly/       the list of features, and everything that is built from it
 
 The features use the same file names, where they need them:
 
@@ -33,6 +34,7 @@ The features use the same file names, where they need them:
 - ``tables.py``: the stored rows.
 - ``results.py``: the results of commands and queries, and the API's responses.
 - ``rules.py``: applies commands to tables; pure and deterministic.
+- ``machine.py``: lists the tables, and passes each command to its rule.
 - ``handlers.py``: handles calls in the group that has the data.
 - ``routes.py``: forwards calls from a balancer to that group.
 """

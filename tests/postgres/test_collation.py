@@ -12,7 +12,7 @@ from cartnet.postgres.dialect import translate
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import PutItem
 from cartnet.shop.notifications.commands import UpdateSubscriber
-from cartnet.shop.notifications.subscriber_rules import subscribers
+from cartnet.shop.notifications.subscriber_rules import all_subscribers
 from cartnet.shop.orders import search
 from cartnet.shop.orders.commands import ConfirmPayment
 from tests.postgres.server import Server
@@ -59,7 +59,7 @@ class CollationTests(TestCase):
         inventory = (await self.shop()).groups["it"]
         for name in NAMES:
             await inventory.propose(UpdateSubscriber(name, 0))
-        found = await inventory.read(subscribers)
+        found = await inventory.read(all_subscribers)
         self.assertEqual([each.name for each in found], sorted(NAMES))
 
     async def test_search_ignores_the_case_of_ascii_letters(self) -> None:

@@ -37,7 +37,7 @@ Destination = Literal[
 ]
 """The Raft group that serves a call.
 
-For the first four, a balancer has a default route, which checks the caller's right:
+For the first four, a balancer has a default route:
 
 - ``session``: the group that issued the session. That is a shard for a shopper, and the
   inventory for the operator.
@@ -125,6 +125,10 @@ class Call(Generic[A_co]):
             assert "by" in self.trusted_fields, f"{self.name} must mark by as Trusted"
         if self.access == "staff" or self.shuts_out_older:
             assert self.right is not None, f"{self.name} must name a right"
+        if self.query is not None:
+            assert self.group not in ("session", "account") and not self.direct, (
+                f"{self.name} needs a handler, because a query does not see the session"
+            )
         if self.command is not None:
             assert self.since == versions.FIRST, f"{self.name} has its command's since"
             self.since = self.command.since

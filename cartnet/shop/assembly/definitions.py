@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final, get_args
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.replication.rpc.call_table import CallTable
@@ -79,10 +78,10 @@ def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments
 
 def downgrade_arguments(version: int, call: str, args: Any) -> Any:
     """Drop a call's omittable arguments that are newer than format ``version``."""
-    if version >= versions.NEWEST or not isinstance(args, dict):
-        return args
     marks = _OMITTABLE.get(call, {})
     newer = [name for name, mark in marks.items() if mark.since > version]
+    if not newer or not isinstance(args, dict):
+        return args
     return {name: value for name, value in args.items() if name not in newer}
 
 

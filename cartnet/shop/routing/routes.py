@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, Final, TypeVar
 
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.routing.rights import RightsChecker
@@ -13,12 +13,20 @@ if TYPE_CHECKING:
     import msgspec
     from twisted.internet.defer import Deferred
 
-    from cartnet.shop.api.call import Call, Destination
+    from cartnet.shop.api.call import Access, Call, Destination
     from cartnet.shop.api.request_context import Handler, RequestContext
     from cartnet.shop.routing.forwarder import Forwarder
     from cartnet.shop.routing.rights import CallerRights
 
 A = TypeVar("A", bound=Arguments)
+
+_CHECKED_BY_DEFAULT: Final[dict[Destination, tuple[Access, ...]]] = {
+    "session": ("anyone", "shopper", "user", "operator"),
+    "account": ("user", "staff"),
+    "order": ("staff",),
+    "inventory": ("anyone", "staff"),
+}
+"""The kinds of access that each default route can enforce."""
 
 
 class Routes:
@@ -55,9 +63,13 @@ class Routes:
 
     def find(self, call: Call[A]) -> Handler[A]:
         """Return the route of a call."""
-        route = self._own.get(call.name) or self._defaults.get(call.group)
-        assert route is not None, f"{call.name} needs a route of its own"
-        return route
+        if call.name in self._own:
+            return self._own[call.name]
+        assert call.access in _CHECKED_BY_DEFAULT.get(call.group, ()), (
+            f"{call.name} needs a route of its own, because no default route to"
+            f" {call.group!r} checks the access {call.access!r}"
+        )
+        return self._defaults[call.group]
 
     async def require_right(self, context: RequestContext) -> CallerRights:
         """Check that the caller has the right which the call's definition names."""

@@ -9,7 +9,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.requests import Request
+from cartnet.shop.accounts.calls import LOCATE
 from cartnet.shop.accounts.commands import CloseSession
+from cartnet.shop.api.calls import PING, STATUS
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.request_context import RequestContext
 from tests.shop.api.groups_fixture import REPLICA, STRANGER, FakeConnection
@@ -33,8 +35,9 @@ class DispatcherTests(SynchronousTestCase):
             quiet(),
             self.broken.append,
         )
-        self.dispatcher.add_public({"ping": self._propose, "status": self._break})
-        self.dispatcher.add_internal({"locate": self._answer})
+        self.dispatcher.serve(PING, self._propose)
+        self.dispatcher.serve(STATUS, self._break)
+        self.dispatcher.serve(LOCATE, self._answer)
 
     async def _answer(self, asked: RequestContext) -> object:
         return {"username": asked.args.username}

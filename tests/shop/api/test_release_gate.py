@@ -15,7 +15,7 @@ from cartnet.replication.objects.group import minimum_version
 from cartnet.replication.objects.store import ClientProcess, Versions
 from cartnet.shop.catalogue import size
 from cartnet.shop.machines.results import NEEDS_VERSION
-from cartnet.shop.shards import release_gate
+from cartnet.shop.pages.calls import PUT_PAGE
 from tests.shop.market import TIMEOUT, Market
 
 CODE = {"code": "TEN", "percent": "10"}
@@ -104,7 +104,7 @@ def test_costs_nothing_once_passed() -> None:
 
 def test_each_version_is_required_separately(monkeypatch) -> None:
     """A shop that has shut out one release still waits for the next one to leave."""
-    monkeypatch.setitem(release_gate.GATED, "put_page", lambda _: versions.V8)
+    monkeypatch.setattr(PUT_PAGE, "since", versions.V8)
     page = {"slug": "terms", "title": "Terms", "text": ""}
     market = GatedMarket()
     console = ClientProcess("console", "10.0.0.4", 7)

@@ -12,7 +12,7 @@ from cartnet.shop.notifications.commands import (
     RetryMail,
     UpdateSubscriber,
 )
-from cartnet.shop.notifications.subscriber_rules import subscribers
+from cartnet.shop.notifications.subscriber_rules import all_subscribers
 from tests.shop.log_fixture import START, inventory
 
 LATER = START + 60
@@ -42,7 +42,7 @@ def recorded(log):
 
 
 def test_recording_advances_the_subscriber(log):
-    assert [receiver.place for receiver in log.read(subscribers)] == [3]
+    assert [receiver.place for receiver in log.read(all_subscribers)] == [3]
 
 
 def test_mails_of_one_order_are_due_in_turn(log):

@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.shop.notifications.commands import PruneSubscribers, UpdateSubscriber
-from cartnet.shop.notifications.subscriber_rules import subscribers
+from cartnet.shop.notifications.subscriber_rules import all_subscribers
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders.commands import AssignOffsets
 from tests import examples
@@ -65,10 +65,10 @@ class FeedTests(SynchronousTestCase):
         group.do(UpdateSubscriber("webhook:books", 7, 1_000, "500"))
         group.do(UpdateSubscriber("webhook:books", 6))
 
-        [receiver] = group.read(subscribers)
+        [receiver] = group.read(all_subscribers)
         self.assertEqual((receiver.place, receiver.failing_since), (7, None))
         group.do(UpdateSubscriber("mail"))
-        self.assertEqual([each.place for each in group.read(subscribers)], [5, 7])
+        self.assertEqual([each.place for each in group.read(all_subscribers)], [5, 7])
 
     def test_unlisted_subscribers_are_pruned(self) -> None:
         group = inventory()
@@ -76,7 +76,7 @@ class FeedTests(SynchronousTestCase):
             group.do(UpdateSubscriber(name))
         group.do(PruneSubscribers(("books",)))
 
-        names = [each.name for each in group.read(subscribers)]
+        names = [each.name for each in group.read(all_subscribers)]
         self.assertEqual(names, ["books"])
 
 

@@ -9,7 +9,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig, Terms
 from cartnet.replication.cluster.topology import Topology
-from cartnet.shop.api.arguments import downgrade_arguments
+from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.assembly.router import Router
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.file_registry import FILE_REMEMBERED_SECONDS
@@ -68,7 +68,9 @@ def test_a_caller_cannot_supply_the_file(market):
 def test_the_first_save_works_with_a_leader_of_the_previous_release():
     args = {"expected_version": 0, "from_file": {}}
 
-    assert downgrade_arguments(versions.V7, args) == {"expected_version": 0}
+    assert downgrade_arguments(versions.V7, "change_settings", args) == {
+        "expected_version": 0
+    }
 
 
 def report(market: Market, process: str, **settings):

@@ -70,7 +70,7 @@ def _(replace: Replace) -> None:
         tables.remove(ShardAssignmentRow(command.username, ""))
         return original(tables, index, command)
 
-    original = replace(directory, "_assign", assign)
+    original = replace(directory, "assign", assign)
 
 
 @mutant("M30", "creating an existing account overwrites it")
