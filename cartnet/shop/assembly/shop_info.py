@@ -3,25 +3,58 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final, get_type_hints
 
 import msgspec
+from msgspec.structs import asdict
 
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
+from cartnet.shop.api.marks import marked_fields
 from cartnet.shop.pricing.sale import payment_seconds
 from cartnet.shop.pricing.tax import home_of
-from cartnet.shop.settings.model import PaymentMethod, ShippingMethod, ShopPage, TaxRate
+from cartnet.shop.settings.model import Public, Settings
+from cartnet.shop.settings.upgrade import NEWER_SETTINGS
 
 if TYPE_CHECKING:
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.model import Settings
     from cartnet.shop.settings.shop_currency import ShopCurrency
 
+_PUBLIC: Final = tuple(marked_fields(Settings, Public))
 
-def shop_info(settings: Settings, *, mail: bool, stripe: bool) -> ShopInfo:
+_FIRST_FIELDS: Final = (
+    "name",
+    "currency",
+    "decimals",
+    "timezone",
+    "address",
+    "ask",
+    "guests",
+    "pages",
+    "accept",
+    "payment_url",
+    "payment_text",
+    "shipping",
+    "shipping_free_from",
+    "tax",
+    "mail",
+    "payment_minutes",
+    "settings_version",
+    "tax_number",
+    "country",
+    "region",
+    "low_stock",
+    "prices_include_tax",
+    "tax_rates",
+    "shipping_methods",
+    "ships_to",
+)
+"""The published order of the response's first fields. A new field needs no entry."""
+
+
+def shop_info(settings: Settings, *, mail: bool, stripe: bool) -> msgspec.Struct:
     """Return a shop's public settings.
 
     The fields that earlier releases had describe a checkout without any choices, which
@@ -40,16 +73,7 @@ def shop_info(settings: Settings, *, mail: bool, stripe: bool) -> ShopInfo:
         code for each in settings.shipping_methods for code in each.countries
     }
     country, region = home_of(settings)
-    return ShopInfo(
-        name=settings.name,
-        currency=settings.currency,
-        decimals=settings.decimals,
-        timezone=settings.timezone,
-        address=settings.address,
-        ask=settings.ask,
-        guests=settings.guests,
-        pages=settings.pages,
-        accept=settings.accept,
+    computed = _Computed(
         payment_url=settings.payment_url if pays_outside else None,
         payment_text=settings.payment_instructions(default_method),
         shipping=settings.shipping if has_flat_shipping else None,
@@ -59,35 +83,17 @@ def shop_info(settings: Settings, *, mail: bool, stripe: bool) -> ShopInfo:
         stripe=stripe,
         payment_minutes=payment_seconds(settings, default_method) // 60 or None,
         settings_version=settings.version,
-        tax_number=settings.tax_number,
         country=country,
         region=region,
-        low_stock=settings.low_stock,
-        prices_include_tax=settings.prices_include_tax,
-        tax_rates=settings.tax_rates,
-        shipping_methods=settings.shipping_methods,
         ships_to=tuple(sorted(destinations)),
-        payment_methods=methods,
-        language=settings.language,
-        logo=settings.logo,
-        accent=settings.accent,
-        headline=settings.headline,
-        home_picture=settings.home_picture,
-        footer=settings.footer,
     )
+    public = {name: getattr(settings, name) for name in _PUBLIC}
+    return ShopInfo(**public, **asdict(computed))
 
 
-class ShopInfo(msgspec.Struct, frozen=True):
-    """The shop's public settings.
+class _Computed(msgspec.Struct, frozen=True):
+    """The fields of ``get_shop`` that are not plain copies of a setting.
 
-    :ivar currency: The ISO 4217 code of all prices, such as CHF, or null.
-    :ivar decimals: The number of decimals of a price. With 2, prices are in cents.
-    :ivar address: The seller's address, for receipts and packing slips.
-    :ivar ask: The ``contact`` fields that a checkout must have; ``note`` stays
-        optional.
-    :ivar guests: Whether customers may buy without an account.
-    :ivar pages: Links to the imprint, the terms and similar pages.
-    :ivar accept: The name of the page that a customer must accept, or null.
     :ivar payment_url: The URL for paying an ``unpaid`` order; append the order id.
     :ivar payment_text: The owner's payment instructions.
     :ivar shipping: The shipping cost of an order, which a cart's total includes. It is
@@ -100,23 +106,10 @@ class ShopInfo(msgspec.Struct, frozen=True):
         orders are placed without waiting for a payment.
     :ivar settings_version: The ``version`` of the settings that this is taken from.
     :ivar country: The shop's own country, or else that of its first tax rate.
-    :ivar low_stock: The stock at or below which the operator's page marks an item.
     :ivar ships_to: The countries of all shipping methods; ``*`` stands for all others.
-    :ivar language: The language of the storefront, such as ``de`` or ``de-CH``.
-    :ivar logo: The name of an uploaded picture, as is ``home_picture``.
-    :ivar accent: The colour of buttons and links, as ``#rrggbb``.
     :ivar stripe: Whether Stripe's keys are configured, which card payments need.
     """
 
-    name: str
-    currency: str | None
-    decimals: int
-    timezone: str
-    address: str | None
-    ask: tuple[str, ...]
-    guests: bool
-    pages: tuple[ShopPage, ...]
-    accept: str | None
     payment_url: str | None
     payment_text: str | None
     shipping: int | None
@@ -125,22 +118,42 @@ class ShopInfo(msgspec.Struct, frozen=True):
     mail: bool
     payment_minutes: int | None
     settings_version: int
-    tax_number: str | None
     country: str | None
     region: str | None
-    low_stock: int
-    prices_include_tax: bool
-    tax_rates: tuple[TaxRate, ...]
-    shipping_methods: tuple[ShippingMethod, ...]
     ships_to: tuple[str, ...]
-    payment_methods: tuple[PaymentMethod, ...]
-    language: str
-    logo: str | None
-    accent: str | None
-    headline: str | None
-    home_picture: str | None
-    footer: str | None
     stripe: bool = False
+
+
+def _response_fields() -> list[tuple[str, Any, Any]]:
+    """Return the name, type and default of each field of ``get_shop``."""
+    types, defaults = get_type_hints(Settings), Settings()
+    fields: dict[str, tuple[Any, Any]] = {}
+    for name in _PUBLIC:
+        # The response of an older release lacks the newer settings.
+        is_newer = name in NEWER_SETTINGS
+        default = getattr(defaults, name) if is_newer else msgspec.NODEFAULT
+        fields[name] = types[name], default
+    for each in msgspec.structs.fields(_Computed):
+        fields[each.name] = each.type, each.default
+    return [(name, *fields[name]) for name in dict.fromkeys([*_FIRST_FIELDS, *fields])]
+
+
+ShopInfo: Final = msgspec.defstruct(
+    "ShopInfo",
+    _response_fields(),
+    module=__name__,
+    namespace={"__doc__": "The shop's public settings."},
+    frozen=True,
+    kw_only=True,
+)
+
+
+class ShopLocale(msgspec.Struct, frozen=True):
+    """The part of a ``get_shop`` response that the web server's own code reads."""
+
+    currency: str | None
+    decimals: int
+    language: str
 
 
 GET_SHOP: Final = Call(
@@ -172,7 +185,7 @@ class ShopInfoRoutes:
         self._describe = partial(shop_info, mail=mail, stripe=stripe)
         routes.add(GET_SHOP, self._get)
 
-    async def _get(self, context: RequestContext) -> ShopInfo:
+    async def _get(self, context: RequestContext) -> object:
         settings = await self._cache.get()
         if not settings.version:
             settings = await self._currency.add_decimals(

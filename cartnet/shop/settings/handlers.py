@@ -11,17 +11,16 @@ from typing_extensions import override
 
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.dispatcher import Listener
-from cartnet.shop.settings import calls, rules
+from cartnet.shop.settings import calls, rules, upgrade
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.feed import SettingsFeed
-from cartnet.shop.settings.model import settings_from_file
+from cartnet.shop.settings.model import Settings, settings_from_file
 from cartnet.shop.settings.validation import apply_changes
 
 if TYPE_CHECKING:
     from cartnet.config.shop import ShopConfig
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.settings.model import Settings
     from cartnet.shop.settings.shop_currency import ShopCurrency
 
 
@@ -53,7 +52,7 @@ class SettingsHandlers(Listener):
             dispatcher.on_fatal_error,
         )
         dispatcher.listeners.append(self)
-        dispatcher.serve(calls.GET_SETTINGS, self._current)
+        dispatcher.serve(calls.GET_SETTINGS, self._get)
         dispatcher.serve(calls.CHANGE_SETTINGS, self._change)
         dispatcher.serve(calls.WATCH_SETTINGS, self._watch)
 
@@ -69,6 +68,9 @@ class SettingsHandlers(Listener):
 
     async def _watch(self, _: RequestContext) -> object:
         return WatchResult(self._feed.subscribe)
+
+    async def _get(self, context: RequestContext) -> object:
+        return upgrade.to_json_values(await self._current(context))
 
     async def _current(self, context: RequestContext) -> Settings:
         saved = await self._dispatcher.read_linearizable(context, rules.saved)
@@ -90,12 +92,18 @@ class SettingsHandlers(Listener):
         # it may be a retry whose idempotency key has a stored outcome.
         if expected == settings.version:
             settings = apply_changes(settings, changes, has_stripe=self._has_stripe)
+        values = upgrade.to_json_values(replace(settings, version=expected + 1))
         command = SaveSettings(
             None,
             context.request.key,
             expected,
-            msgspec.json.encode(replace(settings, version=expected + 1)).decode(),
-            sha256(msgspec.json.encode(changes)).hexdigest(),
+            msgspec.json.encode(values).decode(),
+            # A retry must have the same hash on a leader of an older release.
+            sha256(
+                msgspec.json.encode(upgrade.omit_newer_defaults(changes))
+            ).hexdigest(),
             by,
         )
-        return await self._dispatcher.propose(command, context.deadline)
+        saved = await self._dispatcher.propose(command, context.deadline)
+        assert isinstance(saved, Settings)
+        return upgrade.to_json_values(saved)

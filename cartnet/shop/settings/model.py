@@ -1,13 +1,63 @@
-"""The shop's settings. Amounts are in minor units, and rates are percentages."""
+"""The shop's settings. Amounts are in minor units, and rates are percentages.
+
+A setting is declared once, as a field of :class:`Settings` with a plain type, a default
+and marks::
+
+    motto: Annotated[str | None, Accepts(Text), Public(), Since(versions.V8)] = None
+
+- ``Accepts`` gives the values that ``change_settings`` takes. With
+  ``Accepts(Logged[SingleLine])``, the audit log may show the value.
+- ``Public`` adds the setting to ``get_shop``.
+- ``Since`` gives the format version that added the setting. Every setting that release
+  0.6.0 lacks must have it. Older processes ignore the setting, so its default must
+  describe what they do; see :mod:`cartnet.shop.settings.upgrade`.
+"""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, Literal
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Annotated, Any, Final, Literal, get_args
 
 import msgspec
+from msgspec import Meta
 
 from cartnet.base.currencies import iso_decimals
 from cartnet.config.shop import PAYMENT_MINUTES_DEFAULT, format_tax_rate
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.addresses.calls import AddressText, Country
+from cartnet.shop.api.field_types import (
+    Flag,
+    Positive,
+    Price,
+    Quantity,
+    SingleLine,
+    Stock,
+    Total,
+)
+from cartnet.shop.api.marks import Logged
+from cartnet.shop.pictures.calls import PictureName
+from cartnet.shop.settings.field_types import (
+    SHIPPING_METHODS_MAX,
+    SHOP_PAGES_MAX,
+    TAX_RATES_MAX,
+    CheckoutFields,
+    Colour,
+    CurrencyCode,
+    Decimals,
+    Destinations,
+    LanguageTag,
+    PageUrl,
+    PaymentDays,
+    PaymentMinutes,
+    PaymentMode,
+    Rate,
+    ShippingMethodId,
+    TaxClass,
+    Text,
+    TimeZone,
+    Url,
+    at_most,
+)
 
 if TYPE_CHECKING:
     from cartnet.config.shop import ShopConfig
@@ -22,6 +72,26 @@ TAX_LIKE_GOODS: Final = "goods"
 NO_TAX: Final = "none"
 
 PaymentMethodId = Literal["stripe", "bank_transfer", "on_delivery", "outside"]
+_PAYMENT_METHOD_IDS: Final = get_args(PaymentMethodId)
+PaymentId = Annotated[
+    PaymentMethodId, Meta(description=f"one of {', '.join(_PAYMENT_METHOD_IDS)}")
+]
+
+
+@dataclass(frozen=True)
+class Accepts:
+    """``change_settings`` takes values of ``field_type`` for the setting.
+
+    Saved settings are decoded by their plain types, so a stricter limit never makes
+    them unreadable.
+    """
+
+    field_type: Any
+
+
+@dataclass(frozen=True)
+class Public:
+    """``get_shop`` returns the setting unchanged, to any caller."""
 
 
 class ShopPage(msgspec.Struct, frozen=True):
@@ -87,6 +157,47 @@ class Seller(msgspec.Struct, frozen=True, omit_defaults=True):
     tax_number: str | None = None
 
 
+class PageArgs(Arguments, frozen=True):
+    name: SingleLine
+    url: PageUrl
+
+
+class TaxRateArgs(Arguments, frozen=True):
+    country: Country
+    rate: Rate
+    region: AddressText | None = None
+    tax_class: TaxClass = msgspec.field(name="class", default=STANDARD_CLASS)
+
+
+class ShippingMethodArgs(Arguments, frozen=True):
+    id: ShippingMethodId
+    name: SingleLine
+    price: Price
+    countries: Destinations = ()
+    free_from: Total | None = None
+    max_weight_grams: Positive | None = None
+    pickup: Flag = False
+    instructions: Text | None = None
+
+
+class PaymentMethodArgs(Arguments, frozen=True):
+    id: PaymentId
+    name: SingleLine | None = None
+    instructions: Text | None = None
+    days: PaymentDays | None = None
+    minimum: Total | None = None
+
+
+Pages = Annotated[tuple[PageArgs, ...], at_most(SHOP_PAGES_MAX, "pages")]
+TaxRates = Annotated[tuple[TaxRateArgs, ...], at_most(TAX_RATES_MAX, "tax rates")]
+ShippingMethods = Annotated[
+    tuple[ShippingMethodArgs, ...], at_most(SHIPPING_METHODS_MAX, "shipping methods")
+]
+PaymentMethods = Annotated[
+    tuple[PaymentMethodArgs, ...], at_most(len(_PAYMENT_METHOD_IDS), "payment methods")
+]
+
+
 class Settings(msgspec.Struct, frozen=True):
     """The shop's settings.
 
@@ -121,38 +232,42 @@ class Settings(msgspec.Struct, frozen=True):
     """
 
     version: int = 0
-    name: str = "cartnet"
-    address: str | None = None
-    tax_number: str | None = None
-    country: str | None = None
-    region: str | None = None
-    timezone: str = "UTC"
-    currency: str | None = None
-    decimals: int = 2
-    pages: tuple[ShopPage, ...] = ()
-    accept: str | None = None
-    guests: bool = True
-    ask: tuple[str, ...] = ()
-    unpaid_pieces: int | None = None
-    low_stock: int = 5
-    prices_include_tax: bool = True
-    tax: str | None = None
-    tax_rates: tuple[TaxRate, ...] = ()
-    shipping_tax: str = TAX_LIKE_GOODS
-    shipping: int | None = None
-    shipping_free_from: int | None = None
-    shipping_methods: tuple[ShippingMethod, ...] = ()
-    payment: Literal["none", "outside"] = "none"
-    payment_minutes: int = PAYMENT_MINUTES_DEFAULT
-    payment_url: str | None = None
-    payment_text: str | None = None
-    payment_methods: tuple[PaymentMethod, ...] = ()
-    language: str = "en"
-    logo: str | None = None
-    accent: str | None = None
-    headline: str | None = None
-    home_picture: str | None = None
-    footer: str | None = None
+    name: Annotated[str, Accepts(Logged[SingleLine]), Public()] = "cartnet"
+    address: Annotated[str | None, Accepts(Text), Public()] = None
+    tax_number: Annotated[str | None, Accepts(AddressText), Public()] = None
+    country: Annotated[str | None, Accepts(Country)] = None
+    region: Annotated[str | None, Accepts(AddressText)] = None
+    timezone: Annotated[str, Accepts(TimeZone), Public()] = "UTC"
+    currency: Annotated[str | None, Accepts(CurrencyCode), Public()] = None
+    decimals: Annotated[int, Accepts(Decimals), Public()] = 2
+    pages: Annotated[tuple[ShopPage, ...], Accepts(Pages), Public()] = ()
+    accept: Annotated[str | None, Accepts(SingleLine), Public()] = None
+    guests: Annotated[bool, Accepts(Flag), Public()] = True
+    ask: Annotated[tuple[str, ...], Accepts(CheckoutFields), Public()] = ()
+    unpaid_pieces: Annotated[int | None, Accepts(Quantity)] = None
+    low_stock: Annotated[int, Accepts(Stock), Public()] = 5
+    prices_include_tax: Annotated[bool, Accepts(Flag), Public()] = True
+    tax: Annotated[str | None, Accepts(Logged[Rate])] = None
+    tax_rates: Annotated[tuple[TaxRate, ...], Accepts(TaxRates), Public()] = ()
+    shipping_tax: Annotated[str, Accepts(TaxClass)] = TAX_LIKE_GOODS
+    shipping: Annotated[int | None, Accepts(Total)] = None
+    shipping_free_from: Annotated[int | None, Accepts(Total)] = None
+    shipping_methods: Annotated[
+        tuple[ShippingMethod, ...], Accepts(ShippingMethods), Public()
+    ] = ()
+    payment: Annotated[Literal["none", "outside"], Accepts(PaymentMode)] = "none"
+    payment_minutes: Annotated[int, Accepts(PaymentMinutes)] = PAYMENT_MINUTES_DEFAULT
+    payment_url: Annotated[str | None, Accepts(Url)] = None
+    payment_text: Annotated[str | None, Accepts(Text)] = None
+    payment_methods: Annotated[
+        tuple[PaymentMethod, ...], Accepts(PaymentMethods), Public()
+    ] = ()
+    language: Annotated[str, Accepts(LanguageTag), Public()] = "en"
+    logo: Annotated[str | None, Accepts(PictureName), Public()] = None
+    accent: Annotated[str | None, Accepts(Colour), Public()] = None
+    headline: Annotated[str | None, Accepts(SingleLine), Public()] = None
+    home_picture: Annotated[str | None, Accepts(PictureName), Public()] = None
+    footer: Annotated[str | None, Accepts(Text), Public()] = None
 
     @property
     def seller(self) -> Seller:

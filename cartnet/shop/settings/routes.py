@@ -7,7 +7,7 @@ that happens to lead the inventory group.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
@@ -43,10 +43,8 @@ class SettingsRoutes:
         return await self._currency.add_decimals(self._cache.from_file, deadline)
 
     async def _get(self, context: RequestContext) -> object:
-        response = await self._forward_and_cache(context)
-        if msgspec.json.decode(response, type=Settings).version:
-            return response
-        return await self._from_file(context.deadline)
+        settings = await self._forward_and_cache(context)
+        return settings if settings.version else await self._from_file(context.deadline)
 
     async def _change(self, context: RequestContext[calls.ChangeSettings]) -> object:
         if context.args.expected_version == 0:
@@ -54,7 +52,8 @@ class SettingsRoutes:
             context = replace(context, args=replace(context.args, from_file=from_file))
         return await self._forward_and_cache(context)
 
-    async def _forward_and_cache(self, context: RequestContext) -> Any:
-        response: Any = await self._forward(context)
+    async def _forward_and_cache(self, context: RequestContext) -> Settings:
+        response = await self._forward(context)
         self._cache.advance(response)
-        return response
+        # Decoding adds the newer settings' defaults, which the inventory leaves out.
+        return msgspec.json.decode(response, type=Settings)

@@ -17,7 +17,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import STOCK_MAX
 from cartnet.base.timeouts import gather, pause
-from cartnet.shop.assembly.shop_info import ShopInfo
+from cartnet.shop.assembly.shop_info import ShopLocale
 from cartnet.shop.catalogue.results import DescribedItems
 from cartnet.shop.catalogue.spreadsheets.columns.headers import parse_column_map
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
@@ -267,7 +267,7 @@ class StaffShop:
         await pause(self._clock, seconds)
 
     async def currency(self) -> Currency:
-        shop = msgspec.json.decode(await self.call("get_shop", {}), type=ShopInfo)
+        shop = msgspec.json.decode(await self.call("get_shop", {}), type=ShopLocale)
         return Currency(shop.currency, shop.decimals)
 
 

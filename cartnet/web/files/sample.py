@@ -10,7 +10,7 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import use_language
 from cartnet.base.resources import resource
-from cartnet.shop.assembly.shop_info import ShopInfo
+from cartnet.shop.assembly.shop_info import ShopLocale
 from cartnet.shop.catalogue.results import DescribedItems, Item, SelectedItems
 from cartnet.shop.catalogue.spreadsheets.writer import CsvExport
 from cartnet.shop.pictures.names import is_intact
@@ -69,7 +69,7 @@ class SampleHandlers:
     async def load(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Import the sample items whose ids are free, in the shop's language."""
         shop, taken, samples = await self._look_up(request)
-        info = msgspec.json.decode(await shop.call("get_shop", {}), type=ShopInfo)
+        info = msgspec.json.decode(await shop.call("get_shop", {}), type=ShopLocale)
         with use_language(info.language):
             missing = [item for item in sample_items() if item.id not in taken]
         added = removed = 0

@@ -14,7 +14,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import HTTP_BODY_BYTES_MAX, WEBSOCKET_FRAME_BYTES_MAX
 from cartnet.config.shop import ShopConfig, Terms
 from cartnet.shop.addresses.countries import address_form, country_codes
-from cartnet.shop.settings import calls
+from cartnet.shop.settings import calls, field_types
 from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.validation import apply_changes
 from tests.shop.market import Market
@@ -155,7 +155,11 @@ def unchanged_market():
             "tax_rates.1.class",
             "already",
         ),
-        ({"tax_rates": [VAT] * (calls.TAX_RATES_MAX + 1)}, "tax_rates", "at most"),
+        (
+            {"tax_rates": [VAT] * (field_types.TAX_RATES_MAX + 1)},
+            "tax_rates",
+            "at most",
+        ),
         ({"tax_rates": [VAT], "shipping_tax": "reduced"}, "shipping_tax", "a class"),
         ({"shipping_methods": [PARCEL, PARCEL]}, "shipping_methods.1.id", "another"),
         (
@@ -246,22 +250,24 @@ def test_longest_lists_fit_in_one_request(market):
     places = [("US", state) for state in states] * 5
     rates = [
         {"country": country, "region": region, "class": f"class-{at}", "rate": "18.875"}
-        for at, (country, region) in enumerate(places[: calls.TAX_RATES_MAX])
+        for at, (country, region) in enumerate(places[: field_types.TAX_RATES_MAX])
     ]
     for rate in rates[: len(states)]:
         rate["class"] = "standard"
     details = {"free_from": 5000, "max_weight_grams": 31_500, "instructions": "x" * 200}
     methods = [
         {**PARCEL, **details, "id": f"zone-{at}", "countries": ["DE", "AT", "NL"]}
-        for at in range(calls.SHIPPING_METHODS_MAX)
+        for at in range(field_types.SHIPPING_METHODS_MAX)
     ]
     methods[0]["countries"] = sorted(country_codes())
-    pages = [{**TERMS, "name": f"Page {at}"} for at in range(calls.SHOP_PAGES_MAX)]
+    pages = [
+        {**TERMS, "name": f"Page {at}"} for at in range(field_types.SHOP_PAGES_MAX)
+    ]
     changes = {"tax_rates": rates, "shipping_methods": methods, "pages": pages}
 
     saved = market.change_settings(**changes)
 
-    assert len(saved["tax_rates"]) == calls.TAX_RATES_MAX
+    assert len(saved["tax_rates"]) == field_types.TAX_RATES_MAX
     size = len(msgspec.json.encode(changes))
     assert size < min(HTTP_BODY_BYTES_MAX, WEBSOCKET_FRAME_BYTES_MAX)
 

@@ -1,0 +1,132 @@
+"""The types of the values that settings accept, with their limits and descriptions."""
+
+from __future__ import annotations
+
+from typing import Annotated, Final, Literal
+
+from msgspec import Meta
+
+from cartnet.config.shop import CHECKOUT_FIELDS, PAYMENT_MINUTES_MAX
+from cartnet.shop.pages.calls import SLUG
+
+TAX_RATES_MAX: Final = 250
+"""The most tax rates in the settings."""
+
+SHIPPING_METHODS_MAX: Final = 40
+"""The most shipping methods in the settings."""
+
+METHOD_COUNTRIES_MAX: Final = 260
+"""The most countries in one shipping method."""
+
+SHOP_PAGES_MAX: Final = 20
+"""The most links to pages such as the shop's terms."""
+
+SETTING_TEXT_CHARACTERS_MAX: Final = 1_000
+"""The longest text or URL in the settings, such as payment instructions."""
+
+PAYMENT_DAYS_MAX: Final = PAYMENT_MINUTES_MAX // (24 * 60)
+"""The most days that a customer can be given for a bank transfer."""
+
+
+def _integer(low: int, high: int) -> Meta:
+    return Meta(ge=low, le=high, description=f"an integer from {low} to {high}")
+
+
+def at_most(count_max: int, noun: str) -> Meta:
+    """Return the bound of a list that may be empty, with its description."""
+    return Meta(
+        max_length=count_max, description=f"a list of at most {count_max} {noun}"
+    )
+
+
+Text = Annotated[
+    str,
+    Meta(
+        pattern=r"\A[^\x00-\x09\x0b-\x1f\x7f-\x9f]*\Z",
+        max_length=SETTING_TEXT_CHARACTERS_MAX,
+        description=f"text of at most {SETTING_TEXT_CHARACTERS_MAX} characters",
+    ),
+]
+Url = Annotated[
+    str,
+    Meta(
+        pattern=r"\Ahttps?://[!-~]+\Z",
+        max_length=SETTING_TEXT_CHARACTERS_MAX,
+        description="a URL that starts with https:// or http:// and has no spaces",
+    ),
+]
+PageUrl = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A(https?://[!-~]+|/pages/{SLUG})\Z",
+        max_length=SETTING_TEXT_CHARACTERS_MAX,
+        description="/pages/SLUG, or a URL that starts with https:// or http:// and has"
+        " no spaces",
+    ),
+]
+Rate = Annotated[
+    str,
+    Meta(
+        pattern=r"\A[0-9]{1,2}([.,][0-9]{1,4})?\Z",
+        description="a percentage below 100 with at most 4 decimals, as a string such"
+        ' as "8.875"',
+    ),
+]
+TaxClass = Annotated[
+    str,
+    Meta(
+        pattern=r"\A[a-z0-9_-]{1,32}\Z",
+        description="1 to 32 characters of a-z 0-9 _ -, such as reduced",
+    ),
+]
+ShippingMethodId = Annotated[
+    str,
+    Meta(
+        pattern=r"\A[A-Za-z0-9_-]{1,32}\Z",
+        description="1 to 32 characters of A-Z a-z 0-9 _ -",
+    ),
+]
+Destination = Annotated[
+    str,
+    Meta(
+        pattern=r"\A([A-Za-z]{2}|\*)\Z",
+        description="a country code, such as DE, or * for all other countries",
+    ),
+]
+CurrencyCode = Annotated[
+    str, Meta(pattern=r"\A[A-Z]{3}\Z", description="a currency code, such as EUR")
+]
+TimeZone = Annotated[
+    str,
+    Meta(
+        pattern=r"\A[A-Za-z0-9/_+-]{1,64}\Z",
+        description="a time zone, such as Europe/Berlin",
+    ),
+]
+LanguageTag = Annotated[
+    str,
+    Meta(
+        pattern=r"\A[a-z]{2,3}(-[A-Z][a-z]{3})?(-[A-Z]{2}|-[0-9]{3})?\Z",
+        description="a language tag, such as de or de-CH",
+    ),
+]
+Colour = Annotated[
+    str, Meta(pattern=r"\A#[0-9A-Fa-f]{6}\Z", description="a colour, such as #1a7f5a")
+]
+CheckoutField = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A({'|'.join(CHECKOUT_FIELDS)})\Z",
+        description=f"one of {', '.join(CHECKOUT_FIELDS)}",
+    ),
+]
+PaymentMode = Annotated[Literal["none", "outside"], Meta(description="none or outside")]
+Decimals = Annotated[int, _integer(0, 4)]
+PaymentDays = Annotated[int, _integer(1, PAYMENT_DAYS_MAX)]
+PaymentMinutes = Annotated[int, _integer(1, PAYMENT_MINUTES_MAX)]
+Destinations = Annotated[
+    tuple[Destination, ...], at_most(METHOD_COUNTRIES_MAX, "country codes")
+]
+CheckoutFields = Annotated[
+    tuple[CheckoutField, ...], at_most(len(CHECKOUT_FIELDS), "contact fields")
+]

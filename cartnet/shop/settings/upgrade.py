@@ -1,0 +1,53 @@
+"""Keeps the settings that are marked with ``Since`` safe during a rolling upgrade.
+
+An older process ignores such a setting when it reads the settings, and drops it when it
+saves them. Both are harmless while the setting has its default. So any other value
+first shuts out the older processes, and the default is left out of everything that they
+might compare or send back.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
+from cartnet.shop.api.marks import marked_fields
+from cartnet.shop.settings.model import Settings
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+NEWER_SETTINGS: Final = {
+    name: mark.version for name, mark in marked_fields(Settings, Since).items()
+}
+"""The format version of each setting that release 0.6.0 lacks."""
+
+_DEFAULTS: Final = msgspec.to_builtins(Settings())
+
+
+def omit_newer_defaults(values: Mapping[str, Any]) -> dict[str, Any]:
+    """Return settings or changes without the newer settings that have their default.
+
+    :param values: JSON values by name. In a change, None stands for the default.
+    """
+    return {
+        name: value
+        for name, value in values.items()
+        if name not in NEWER_SETTINGS or value not in (None, _DEFAULTS[name])
+    }
+
+
+def to_json_values(settings: Settings) -> dict[str, Any]:
+    """Return the settings in the form that the inventory saves and responds with."""
+    return omit_newer_defaults(msgspec.to_builtins(settings))
+
+
+def version_for(changes: Mapping[str, Any]) -> int:
+    """Return the format version that every process needs before changes are saved."""
+    names = omit_newer_defaults(changes).keys() & NEWER_SETTINGS.keys()
+    return max(
+        (NEWER_SETTINGS[name] for name in names), default=versions.SAVED_SETTINGS.since
+    )
