@@ -15,7 +15,6 @@ from msgspec import Struct
 from msgspec.structs import FieldInfo, fields
 
 from cartnet.base.resources import resource
-from cartnet.config.shop import CHECKOUT_FIELDS
 from cartnet.replication.rpc.field_types import LogLines
 from cartnet.shop.api import field_types, responses
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS, REPLICA_CONTROLS
@@ -25,7 +24,7 @@ from cartnet.shop.api.marks import Logged
 from cartnet.shop.assembly import definitions
 from cartnet.shop.carts.results import PricedCart
 from cartnet.shop.catalogue.results import DescribedItem, Item
-from cartnet.shop.orders.results import Contact, Order
+from cartnet.shop.orders.results import Order
 from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.http.routes import ROUTES, HttpRoute
 from cartnet.web.monitoring.report import ClusterReport, EventKind
@@ -179,12 +178,3 @@ def keys_in(script: str) -> list[str]:
 def test_buttons() -> None:
     """The operator's page has a button for each control command, and no others."""
     assert set(keys_in("operator/verbs.js")) == {*REPLICA_CONTROLS, "transfer"}
-
-
-def test_contact() -> None:
-    """Every contact field can be configured, and has an input on the shop's page."""
-    assert (
-        set(keys_in("shop/contact.js"))
-        == {*CHECKOUT_FIELDS}
-        == {*Contact.__struct_fields__}
-    )

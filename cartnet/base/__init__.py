@@ -16,5 +16,6 @@ Read in this order::
     timezones.py      checks the names of time zones
     translations.py   reads and checks the .po files
     i18n.py           texts, money, numbers and dates in the shop's language
+    contact.py        the fields of an order's contact
     logs/             log files, the audit log and terminal output
 """

@@ -24,6 +24,9 @@ if TYPE_CHECKING:
 BUILT_IN: Final = resource("web_console") / "locales"
 CONTEXT_SEPARATOR: Final = "\x04"
 
+_SCRIPT_SOURCES: Final = (".js", "contact.py")
+"""Endings of the names of the files whose messages are translated in the browser."""
+
 _PLACEHOLDER: Final = re.compile(r"%\(\w+\)s|%%?")
 _own_files: dict[str, Path] = {}
 
@@ -53,6 +56,11 @@ class Catalogue(NamedTuple):
     messages: dict[str, Translation]
     problems: tuple[str, ...] = ()
     server_only: frozenset[str] = frozenset()
+
+
+def N_(message: str) -> str:  # noqa: N802
+    """Mark a message for extraction. It is translated later, where it is shown."""
+    return message
 
 
 def install_translations(folder: Path | None) -> list[str]:
@@ -129,7 +137,7 @@ def read_catalogue(path: Path) -> Catalogue:
         key = context + sources[0]
         messages[key] = Translation(forms, po.plural_expr if len(forms) > 1 else "0")
         files = [name for name, _line in message.locations]
-        if files and not any(name.endswith(".js") for name in files):
+        if files and not any(name.endswith(_SCRIPT_SOURCES) for name in files):
             server_only.add(key)
     return Catalogue(messages, tuple(problems), frozenset(server_only))
 

@@ -18,6 +18,7 @@ from cartnet.base.translations import read_catalogue, read_po_file
 from cartnet.ops.errors import ToolError
 
 _OPTIONS: Final = {"parse_template_string": True, "silent": "false"}
+_TRANSLATES: Final = re.compile(rb"i18n import|\bN_\(")
 _UNFILLED_HEADER: Final = re.compile(
     rb'^"[\w-]+: .*(EMAIL@ADDRESS|LL@li.org|YEAR-MO-DA|VERSION).*\n', re.MULTILINE
 )
@@ -35,7 +36,7 @@ def source_messages() -> Catalog:
 def _sources() -> Iterator[tuple[str, Path]]:
     package, web = Path(__file__).resolve().parents[1], resource("web_console")
     for path in sorted(package.rglob("*.py")):
-        if path.name == "i18n.py" or b"i18n import" in path.read_bytes():
+        if path.name == "i18n.py" or _TRANSLATES.search(path.read_bytes()):
             yield "python", path
     for path in sorted({*package.rglob("*.html"), *web.rglob("*.html")}):
         yield "jinja2.ext:babel_extract", path

@@ -10,6 +10,7 @@ from msgspec import Meta
 from msgspec.structs import astuple
 
 from cartnet.base import versions
+from cartnet.base.contact import Contact
 from cartnet.base.limits import CART_LINES_MAX, JSON_DELIMITERS_MAX
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
@@ -51,6 +52,10 @@ class ContactArgs(Arguments, frozen=True):
     phone: SingleLine | None = None
     note: Note | None = None
 
+
+assert ContactArgs.__struct_fields__ == Contact.__struct_fields__, (
+    "ContactArgs and cartnet.base.contact.Contact must have the same fields"
+)
 
 *_others, _last = ContactArgs.__struct_fields__
 _ContactField = Annotated[

@@ -6,9 +6,10 @@ from base64 import urlsafe_b64encode
 from typing import TYPE_CHECKING, Final
 
 import msgspec
-from msgspec.structs import astuple, replace
+from msgspec.structs import asdict, replace
 
 from cartnet.base import versions
+from cartnet.base.contact import CONTACT_FIELDS, Contact
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.addresses.countries import format_address, normalise_address
@@ -28,7 +29,7 @@ from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.checkout.saga import Superseded
 from cartnet.shop.machines.idempotency import CONFLICT
 from cartnet.shop.orders import contacts
-from cartnet.shop.orders.results import Contact, Order
+from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.views import for_customer
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.quote import NO_CHOICE
@@ -53,6 +54,11 @@ responds. The item need not exist.
 """
 
 ACCESS_KEY_BYTES: Final = 18
+
+_NOT_YET_ACCEPTED: Final = (
+    "checkout does not accept {} until this shard's upgrade has finished: omit it for"
+    " now"
+)
 
 _OMIT_CHOICES: Final = (
     "check out without address, shipping_method, discount_code and payment_method"
@@ -109,7 +115,7 @@ class CheckoutHandlers:
     ) -> BeginCheckout:
         """Build the command, with a normalised address and choices."""
         session, args = self._dispatcher.session_hash(context), context.args
-        recipient = None if args.contact is None else Contact(*astuple(args.contact))
+        recipient = None if args.contact is None else Contact(**asdict(args.contact))
         address = None if args.address is None else normalise_address(args.address)
         if address is not None:
             recipient = replace(
@@ -193,11 +199,7 @@ class CheckoutHandlers:
         for name in calls.ADVERTISED:
             if getattr(args, name) is not None and name not in accepted:
                 # A follower of an older release could not apply it.
-                return ApiError(
-                    "bad_request",
-                    f"checkout does not accept {name} until this shard's "
-                    "upgrade has finished: omit it for now",
-                )
+                return ApiError("bad_request", _NOT_YET_ACCEPTED.format(name))
         if command.choice is not None and not versions.CHECKOUT_CHOICES.is_available(
             version
         ):
@@ -209,12 +211,7 @@ class CheckoutHandlers:
                     "this shard", "it cannot apply shipping, tax or payment until then"
                 )
             return None
-        for name in settings.required_fields:
-            if getattr(contacts.decode(command.contact), name, None) is None:
-                return ApiError(
-                    "bad_request", f"contact.{name} is missing: this shop requires it"
-                )
-        return None
+        return _check_contact(command.contact, settings.required_fields, version)
 
     async def _check_inventory_version(
         self, context: RequestContext
@@ -325,6 +322,30 @@ class AllocationHandlers:
             raise still_upgrading("the inventory", "it cannot restock a refund yet")
         command = Restock(args.group_id, args.index, args.refund, args.lines)
         return await self._dispatcher.propose(command, context.deadline)
+
+
+def _check_contact(
+    encoded: str | None, required: tuple[str, ...], version: int
+) -> ApiError | None:
+    """Return an error if a field is too new for the shard, or a required one is absent.
+
+    A field that the shard must refuse is never required.
+    """
+    if encoded is None and not required:
+        return None
+    contact = contacts.decode(encoded) or Contact()
+    too_new = [name for name, field in CONTACT_FIELDS.items() if field.since > version]
+    for name in too_new:
+        if getattr(contact, name) is not None:
+            path = f"contact.{name}"
+            message = _NOT_YET_ACCEPTED.format(path)
+            return ApiError("bad_request", message, {"field": path})
+    for name in required:
+        if name not in too_new and getattr(contact, name) is None:
+            return ApiError(
+                "bad_request", f"contact.{name} is missing: this shop requires it"
+            )
+    return None
 
 
 def _inventory_down() -> ApiError:

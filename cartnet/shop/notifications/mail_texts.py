@@ -7,6 +7,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Final, NamedTuple
 from zoneinfo import ZoneInfo
 
+from cartnet.base.contact import labelled_values
 from cartnet.base.i18n import (
     _,
     current_locale,
@@ -63,6 +64,7 @@ def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
             *announcement.blocks,
             _order_table(shop, order),
             *(_shipping_address(order) if announcement.has_address else ()),
+            *(_contact_details(order) if announcement.has_address else ()),
             *_link(shop, _("View your order"), page),
         ]
     return MailMessage(address, title, blocks, _change_time(order), _letterhead(shop))
@@ -72,7 +74,8 @@ class _Announcement(NamedTuple):
     """The part of a customer's mail that depends on the order's latest change.
 
     :ivar title: a template for the order's ``number``.
-    :ivar has_address: whether the mail shows the shipping address.
+    :ivar has_address: whether the mail shows the shipping address, and the contact
+        fields that are listed under their labels.
     """
 
     title: str
@@ -225,6 +228,14 @@ def _shipping_address(order: Order) -> Iterator[str]:
     yield "\n".join([_("Shipping address:"), *shown])
 
 
+def _contact_details(order: Order) -> Iterator[str]:
+    """Yield the contact fields that are listed under their labels."""
+    for label, value in labelled_values(order.contact):
+        if value:
+            lines = [isolate_bidi(break_links(line)) for line in value.split("\n")]
+            yield "\n".join([f"{_(label)}:", *lines])
+
+
 def _note(order: Order) -> Iterator[str]:
     """Yield the staff's message about an order's latest change, if there is one."""
     if order.changes and (note := order.changes[-1].note):
@@ -296,8 +307,8 @@ def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | N
     if contact is not None:
         fields = (contact.name, contact.email, contact.phone, contact.address)
         details += [each for each in fields if each]
-        if contact.note:
-            details.append(f"Note: {contact.note}")
+        labelled = [("Note", contact.note), *labelled_values(contact)]
+        details += [f"{label}: {value}" for label, value in labelled if value]
     if order.payment_method and order.payment_method.id == "on_delivery":
         details.append("Pays on delivery")
     if order.payment and order.payment.test:

@@ -8,8 +8,8 @@ from typing import Final
 
 import msgspec
 
+from cartnet.base.contact import Contact
 from cartnet.shop.addresses.model import PostalAddress
-from cartnet.shop.orders.results import Contact
 
 _REGION_CODE: Final = re.compile(r"[A-Z0-9]{1,3}")
 """Matches a code such as ``NY``. Any other region may be text that a customer typed."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from cartnet.base.contact import Contact
 from cartnet.base.currencies import Currency
 from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.pricing.results import ShippingOption, Tax
@@ -26,16 +27,6 @@ class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
     discount: int = 0
     tax_rate: str | None = None
     total: int | None = None
-
-
-class Contact(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The contact details of an order's recipient, as the customer entered them."""
-
-    name: str | None = None
-    email: str | None = None
-    address: str | None = None
-    phone: str | None = None
-    note: str | None = None
 
 
 class Change(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -14,9 +14,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Final
 
+from cartnet.base.contact import Contact, labelled_values
 from cartnet.base.currencies import Currency, format_amount
 from cartnet.shop.catalogue.spreadsheets.text import escape_cell as escape_text
-from cartnet.shop.orders.results import Contact
 from cartnet.shop.sessions.users import is_guest
 
 if TYPE_CHECKING:
@@ -46,7 +46,9 @@ COLUMNS: Final = (
     *(f"{title} {n + 1}" for n in range(RATES_PER_ROW) for title in _RATE_COLUMNS),
     "Test payment",
 )
-"""The header row. Add new columns at the end, because other programs read the file."""
+"""The header row, which is followed by the labels of any further contact fields. Add
+new columns at the end, because other programs read the file.
+"""
 
 
 @dataclass(frozen=True)
@@ -74,7 +76,8 @@ class OrderCsvFormat:
         )
         if with_header:
             text.write(BYTE_ORDER_MARK)
-            writer.writerow(COLUMNS)
+            labels = [label for label, _ in labelled_values(None)]
+            writer.writerow([*COLUMNS, *labels])
         writer.writerows(self._row(order) for order in orders)
         return text.getvalue().encode()
 
@@ -115,6 +118,7 @@ class OrderCsvFormat:
             *_invoice_cells(order, money),
             *self._rate_cells(order, money),
             "yes" if paid and paid.test else "",
+            *(escape_cell(value) for _, value in labelled_values(contact)),
         )
 
     def _rate_cells(self, order: Order, money: _MoneyFormat) -> list[str]:

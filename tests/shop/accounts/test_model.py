@@ -15,6 +15,7 @@ from hypothesis.stateful import (
 )
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.base.contact import Contact
 from cartnet.base.limits import SESSION_SECONDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.machine import CommandResult
@@ -44,7 +45,6 @@ from cartnet.shop.checkout.commands import (
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.commands import MarkOrder
-from cartnet.shop.orders.results import Contact
 from cartnet.shop.sessions.rules import session_user
 from tests import examples
 from tests.shop.log_fixture import shard

@@ -7,6 +7,7 @@ from dataclasses import replace
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.base.contact import Contact
 from cartnet.base.currencies import format_amount
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.notifications.mail_layout import isolate_bidi
@@ -14,7 +15,7 @@ from cartnet.shop.notifications.mail_texts import (
     customer_mail,
     owner_mail,
 )
-from cartnet.shop.orders.results import Change, Contact, Order, Paid, ShownLine
+from cartnet.shop.orders.results import Change, Order, Paid, ShownLine
 from cartnet.shop.settings.cache import SettingsCache
 
 SHOP = SettingsCache(

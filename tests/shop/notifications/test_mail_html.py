@@ -14,6 +14,7 @@ from PIL import Image, ImageDraw
 from twisted.internet.defer import Deferred, fail, succeed
 from twisted.internet.task import Clock
 
+from cartnet.base.contact import Contact
 from cartnet.base.errors import ApiError
 from cartnet.base.translations import install_translations
 from cartnet.config.shop import ShopConfig
@@ -29,7 +30,7 @@ from cartnet.shop.notifications.mail_texts import (
     owner_mail,
     password_reset_mail,
 )
-from cartnet.shop.orders.results import Contact, ShownLine
+from cartnet.shop.orders.results import ShownLine
 from cartnet.shop.pictures import images
 from cartnet.shop.pictures.image_process import ImageProcess
 from cartnet.shop.settings.cache import SettingsCache

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from cartnet.base.contact import Contact
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.notifications.mail_texts import customer_mail, owner_mail
-from cartnet.shop.orders.results import Change, Contact, Order, ShownLine
+from cartnet.shop.orders.results import Change, Order, ShownLine
 from cartnet.shop.settings.cache import SettingsCache
 
 SHOP = SettingsCache(ShopConfig(url="https://shop.example", currency="JPY", decimals=0))

@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from cartnet.base.contact import Contact
 from cartnet.shop.notifications.mail_texts import customer_mail
-from cartnet.shop.orders.results import Change, Contact
+from cartnet.shop.orders.results import Change
 from tests.shop.notifications.test_mail import ORDER
 from tests.shop.notifications.test_mail_html import Document, shop
 

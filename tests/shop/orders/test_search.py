@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
+from cartnet.base.contact import Contact
 from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.orders import contacts, search
 from cartnet.shop.orders.commands import CancelOrder, ConfirmPayment, MarkOrder
-from cartnet.shop.orders.results import Contact
 from tests.shop.orders.test_rules import OrderCase
 
 

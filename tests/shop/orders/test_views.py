@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
-from cartnet.shop.orders.results import Change, Contact, Order
+from cartnet.base.contact import Contact
+from cartnet.shop.orders.results import Change, Order
 from cartnet.shop.orders.views import for_customer, for_payments, for_staff
 
 PARTS = {"ann", "home", "parcel", "reason", "internal", "secret", "reference"}

@@ -10,8 +10,9 @@ from zoneinfo import ZoneInfo
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.base.contact import Contact
 from cartnet.shop.addresses.model import PostalAddress
-from cartnet.shop.orders.results import Contact, Order, Paid, ShownLine
+from cartnet.shop.orders.results import Order, Paid, ShownLine
 from cartnet.shop.pricing.results import ShippingOption, Tax
 from cartnet.shop.refunds.results import Refund, RefundedLine
 from cartnet.shop.settings.model import PaymentMethod
