@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Annotated, Final
 
 from cartnet.base import timezones
+from cartnet.base.contact import CONTACT_FIELDS
 from cartnet.base.currencies import decimals_before_v7, iso_decimals
 from cartnet.base.limits import INTEGER_MAX, QUANTITY_MAX, SESSION_SECONDS_MAX
 from cartnet.config.sections import Section, is_url
@@ -35,10 +36,6 @@ TAX_MAX: Final = 99
 
 CALLS_PER_MINUTE_MAX: Final = 6_000
 """The highest rate limit that can be configured for a client address or an account."""
-
-
-CHECKOUT_FIELDS: Final = ("name", "email", "address", "phone", "note")
-"""The customer details that the ``ask`` setting can add to the checkout form."""
 
 ALL_CALLS: Final = "all"
 PerMinute = tuple[tuple[str, int], ...]
@@ -97,8 +94,8 @@ def _timezone(section: Section, key: str) -> str:
 
 def _checkout_fields(section: Section, key: str) -> tuple[str, ...]:
     names = section.words(key)
-    if not set(names) <= set(CHECKOUT_FIELDS):
-        section.reject(key, f"expected some of {' '.join(CHECKOUT_FIELDS)}")
+    if not set(names) <= set(CONTACT_FIELDS):
+        section.reject(key, f"expected some of {' '.join(CONTACT_FIELDS)}")
     return names
 
 
@@ -188,7 +185,7 @@ class ShopConfig:
     :ivar pages: the name and URL of each legal page, such as the terms of sale.
     :ivar accept: the name of the page that a customer must accept at checkout.
     :ivar guests: whether customers may buy without an account.
-    :ivar ask: the :data:`CHECKOUT_FIELDS` that the checkout form requests.
+    :ivar ask: the contact fields that the checkout form requests.
     :ivar unpaid_pieces: the most units of an item held for one customer's unpaid
         orders, or None for no limit.
     :ivar payment_url: the payment page. The order's id is appended to it.

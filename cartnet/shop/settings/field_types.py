@@ -6,7 +6,8 @@ from typing import Annotated, Final, Literal
 
 from msgspec import Meta
 
-from cartnet.config.shop import CHECKOUT_FIELDS, PAYMENT_MINUTES_MAX
+from cartnet.base.contact import CONTACT_FIELDS
+from cartnet.config.shop import PAYMENT_MINUTES_MAX
 from cartnet.shop.pages.calls import SLUG
 
 TAX_RATES_MAX: Final = 250
@@ -116,8 +117,8 @@ Colour = Annotated[
 CheckoutField = Annotated[
     str,
     Meta(
-        pattern=rf"\A({'|'.join(CHECKOUT_FIELDS)})\Z",
-        description=f"one of {', '.join(CHECKOUT_FIELDS)}",
+        pattern=rf"\A({'|'.join(CONTACT_FIELDS)})\Z",
+        description=f"one of {', '.join(CONTACT_FIELDS)}",
     ),
 ]
 PaymentMode = Annotated[Literal["none", "outside"], Meta(description="none or outside")]
@@ -128,5 +129,5 @@ Destinations = Annotated[
     tuple[Destination, ...], at_most(METHOD_COUNTRIES_MAX, "country codes")
 ]
 CheckoutFields = Annotated[
-    tuple[CheckoutField, ...], at_most(len(CHECKOUT_FIELDS), "contact fields")
+    tuple[CheckoutField, ...], at_most(len(CONTACT_FIELDS), "contact fields")
 ]

@@ -92,6 +92,7 @@ class SettingsHandlers(Listener):
         # it may be a retry whose idempotency key has a stored outcome.
         if expected == settings.version:
             settings = apply_changes(settings, changes, has_stripe=self._has_stripe)
+            await upgrade.check_ask(settings.ask, self._dispatcher, context)
         values = upgrade.to_json_values(replace(settings, version=expected + 1))
         command = SaveSettings(
             None,

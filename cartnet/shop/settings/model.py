@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING, Annotated, Any, Final, Literal, get_args
 import msgspec
 from msgspec import Meta
 
+from cartnet.base.contact import CONTACT_FIELDS
 from cartnet.base.currencies import iso_decimals
 from cartnet.config.shop import PAYMENT_MINUTES_DEFAULT, format_tax_rate
 from cartnet.replication.rpc.arguments import Arguments
@@ -280,8 +281,10 @@ class Settings(msgspec.Struct, frozen=True):
         If the shop has shipping methods, the chosen method decides whether an address
         is needed.
         """
-        optional = ("note", "address") if self.shipping_methods else ("note",)
-        return tuple(name for name in self.ask if name not in optional)
+        required = {name for name, mark in CONTACT_FIELDS.items() if not mark.optional}
+        if self.shipping_methods:
+            required.remove("address")
+        return tuple(name for name in self.ask if name in required)
 
     @property
     def has_unpaid_orders(self) -> bool:
