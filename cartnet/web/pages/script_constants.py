@@ -15,6 +15,8 @@ from typing import Final
 import msgspec
 
 from cartnet.base import limits
+from cartnet.base.contact import CONTACT_FIELDS
+from cartnet.shop.api import field_types
 from cartnet.web.websocket.server import WEBSOCKETS_PER_SESSION_MAX
 
 CONSTANTS: Final[dict[str, object]] = {
@@ -24,6 +26,10 @@ CONSTANTS: Final[dict[str, object]] = {
     "PASSWORD_CHARACTERS_MAX": limits.PASSWORD_CHARACTERS_MAX,
     "PASSWORD_CHARACTERS_MIN": limits.PASSWORD_CHARACTERS_MIN,
     "USERNAME_CHARACTERS_MAX": limits.USERNAME_CHARACTERS_MAX,
+    # Contact details
+    "CONTACT_CHARACTERS_MAX": field_types.CONTACT_CHARACTERS_MAX,
+    "CONTACT_FIELDS": CONTACT_FIELDS,
+    "NOTE_CHARACTERS_MAX": field_types.NOTE_CHARACTERS_MAX,
 }
 """The module's exports. A value is anything that msgspec can encode as JSON."""
 

@@ -1,6 +1,7 @@
 // Printable invoices and credit notes. They show the amounts that the order has stored, so they
 // never change with the shop's settings. The page must include css/invoice.css.
 
+import { CONTACT_FIELDS } from "../../generated/constants.js";
 import { h } from "./dom.js";
 import { dateFormat, formatInteger, formatMoney, formatPercent } from "./format.js";
 import { gettext, interpolate, locale, pgettext } from "./i18n.js";
@@ -347,4 +348,11 @@ export async function printDocument(content) {
   document.title = content.querySelector("h2").textContent;
   print();
   document.title = pageTitle;
+}
+
+/** Return `[label, value]` for each filled contact field that has no layout of its own. */
+export function labelledValues(contact) {
+  return Object.entries(CONTACT_FIELDS)
+    .filter(([name, field]) => !field.own_layout && contact?.[name])
+    .map(([name, { label }]) => [gettext(label), contact[name]]);
 }

@@ -4,7 +4,7 @@ import { ApiError, newIdempotencyKey } from "../lib/api.js";
 import { copyButton } from "../lib/clipboard.js";
 import { h, KeyedList, setChildren, setText } from "../lib/dom.js";
 import { formatMoney, formatPercent, isolateText, plural } from "../lib/format.js";
-import { creditNoteNumber, paymentMethodName, totalParts } from "../lib/invoice.js";
+import { creditNoteNumber, labelledValues, paymentMethodName, totalParts } from "../lib/invoice.js";
 import { customerUrl } from "./customers.js";
 import { errorNotice } from "./error_notice.js";
 import { icon } from "./icons.js";
@@ -359,6 +359,9 @@ export class OrderDetail {
           h("p", {}, h("a", { href: `mailto:${encodeURIComponent(email)}` }, h("bdi", {}, email))),
         phone &&
           h("p", {}, h("a", { href: `tel:${phone.replace(/[^\d+]/g, "")}` }, h("bdi", {}, phone))),
+        labelledValues(contact).map(([label, value]) =>
+          h("div", {}, h("strong", {}, label), h("p", { class: "typed", dir: "auto" }, value)),
+        ),
         h(
           "p",
           { class: "small" },

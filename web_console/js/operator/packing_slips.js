@@ -4,7 +4,7 @@
 import { h, setChildren } from "../lib/dom.js";
 import { formatInteger, formatMoney } from "../lib/format.js";
 import { gettext, interpolate, loadLanguage, locale, pgettext } from "../lib/i18n.js";
-import { customerAddress, formatDay } from "../lib/invoice.js";
+import { customerAddress, formatDay, labelledValues } from "../lib/invoice.js";
 import { awaitsPaymentOnDelivery, isGuest, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 
@@ -107,6 +107,9 @@ export class PackingSlips {
         ),
       ),
       contact.note && h("div", { class: "slip-note" }, userText(contact.note)),
+      labelledValues(contact).map(([label, value]) =>
+        h("div", { class: "slip-note" }, h("strong", {}, label), userText(value)),
+      ),
       h(
         "table",
         {},

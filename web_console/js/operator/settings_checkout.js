@@ -1,16 +1,8 @@
 // The section of the Settings view for the checkout form.
 
+import { CONTACT_FIELDS } from "../../generated/constants.js";
 import { h, setText } from "../lib/dom.js";
 import { CheckboxField, TextField } from "./form_dialog.js";
-
-/** The labels of the details that the checkout can ask for. */
-const CONTACT_DETAILS = {
-  name: "Name",
-  email: "Email address",
-  address: "Postal address",
-  phone: "Phone number",
-  note: "Order note (optional for the customer)",
-};
 
 export function checkoutSection({ draft }) {
   const ask = new ContactDetailsField();
@@ -34,7 +26,10 @@ class ContactDetailsField {
   name = "ask";
 
   constructor() {
-    this.boxes = Object.entries(CONTACT_DETAILS).map((entry) => new CheckboxField(...entry));
+    this.boxes = Object.entries(CONTACT_FIELDS).map(
+      ([name, { label, optional }]) =>
+        new CheckboxField(name, optional ? `${label} (optional for the customer)` : label),
+    );
     this.hint = h("p", { class: "hint" });
     this.element = h(
       "fieldset",

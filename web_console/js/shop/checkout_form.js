@@ -121,7 +121,7 @@ export function checkoutForm({ session, settings }, quotes, onchange) {
     },
     /** Clear the entries that applied only to the order that has just been placed. */
     finishOrder() {
-      draft.set("note", "");
+      contact.clearOptional();
       draft.set("shipping_method", "");
       discount.clear();
       demanded.clear();

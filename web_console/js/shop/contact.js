@@ -1,25 +1,24 @@
 // The checkout's fields for the customer's contact details.
 
+import {
+  CONTACT_CHARACTERS_MAX,
+  CONTACT_FIELDS,
+  NOTE_CHARACTERS_MAX,
+} from "../../generated/constants.js";
 import { api } from "../lib/api.js";
 import { h, KeyedList } from "../lib/dom.js";
-import { gettext } from "../lib/i18n.js";
+import { gettext, interpolate } from "../lib/i18n.js";
 import { EMAIL_INPUT, normaliseEmail } from "../lib/input.js";
 import { emailError, INVALID_EMAIL } from "./credentials.js";
 import { field, textOf } from "./field.js";
 
-const LINE_MAX = 200;
-const LINES_MAX = 500;
-
-/** The fields in display order, keyed by their names in the checkout's `contact`. */
-const FIELDS = {
+/** Texts and attributes that replace the defaults of `describe`. A field needs no entry here. */
+const OVERRIDES = {
   name: {
-    label: gettext("Name"),
     missing: gettext("Enter a name."),
-    type: "text",
     autocomplete: "name",
   },
   email: {
-    label: gettext("Email address"),
     missing: gettext("Enter an email address."),
     ...EMAIL_INPUT,
     autocomplete: "email",
@@ -29,22 +28,36 @@ const FIELDS = {
     label: gettext("Address"),
     missing: gettext("Enter an address."),
     hint: gettext("Street, postcode, town and country, as they should appear on the parcel"),
-    tag: "textarea",
     rows: 4,
     autocomplete: "street-address",
   },
   phone: {
-    label: gettext("Phone number"),
     missing: gettext("Enter a phone number."),
     type: "tel",
     autocomplete: "tel",
   },
-  note: { label: gettext("Order note (optional)"), tag: "textarea", rows: 2, autocomplete: "off" },
+  note: { label: gettext("Order note (optional)") },
 };
+
+/** Return a field's texts and its input's attributes. Only a required field has `missing`. */
+function describe(name) {
+  const { label: english, optional, multiline } = CONTACT_FIELDS[name];
+  const label = gettext(english);
+  return {
+    label: optional ? interpolate(gettext("%(label)s (optional)"), { label }) : label,
+    missing: optional ? undefined : gettext("Fill in this field."),
+    ...(multiline ? { tag: "textarea", rows: 2 } : { type: "text" }),
+    maxlength: multiline ? NOTE_CHARACTERS_MAX : CONTACT_CHARACTERS_MAX,
+    autocomplete: "off",
+    ...OVERRIDES[name],
+  };
+}
 
 /** Create the fields. Each input is created once, so that updates do not disturb typing. */
 export function contactFields(draft) {
-  const fields = new Map(Object.keys(FIELDS).map((name) => [name, createField(name, draft)]));
+  const fields = new Map(
+    Object.keys(CONTACT_FIELDS).map((name) => [name, createField(name, draft)]),
+  );
   const element = h("div", { class: "contact-fields" });
   const list = new KeyedList(
     element,
@@ -100,7 +113,7 @@ export function contactFields(draft) {
       const invalid = [];
       for (const name of shown) {
         let problem = "";
-        if (values[name] === undefined) problem = FIELDS[name].missing ?? "";
+        if (values[name] === undefined) problem = describe(name).missing ?? "";
         else if (name === "email") problem = emailError(values[name]);
         fields.get(name).setError(problem);
         if (problem !== "") invalid.push(fields.get(name).input);
@@ -111,22 +124,26 @@ export function contactFields(draft) {
     showError(name) {
       if (!shown.includes(name)) return null;
       const { input, setError } = fields.get(name);
-      const missing = textOf(input) === "" && FIELDS[name].missing;
+      const missing = textOf(input) === "" && describe(name).missing;
       const invalid = gettext("The shop cannot accept this entry. Check it.");
       setError(missing || (name === "email" ? INVALID_EMAIL : invalid));
       return input;
+    },
+    /** Empty the optional fields, such as the note, which apply to one order only. */
+    clearOptional() {
+      for (const [name, { optional }] of Object.entries(CONTACT_FIELDS))
+        if (optional) draft.set(name, "");
     },
   };
 }
 
 function createField(name, draft) {
-  const { label, hint = null, missing, ...attributes } = FIELDS[name];
+  const { label, hint = null, missing, ...attributes } = describe(name);
   const created = field(
     `contact-${name}`,
     label,
     {
       name,
-      maxlength: attributes.rows ? LINES_MAX : LINE_MAX,
       required: missing !== undefined,
       oninput: () => created.setError(""),
       ...attributes,

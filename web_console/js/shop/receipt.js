@@ -3,7 +3,7 @@
 import { h } from "../lib/dom.js";
 import { formatDateTime, formatInteger, formatMoney } from "../lib/format.js";
 import { gettext, pgettext } from "../lib/i18n.js";
-import { customerLines, hasInvoice, paymentMethodName } from "../lib/invoice.js";
+import { customerLines, hasInvoice, labelledValues, paymentMethodName } from "../lib/invoice.js";
 import { orderUrl } from "./order_api.js";
 import { statusBadge } from "./order_labels.js";
 import { totalRows } from "./totals.js";
@@ -134,6 +134,7 @@ function deliveryDetails(order) {
       described(paymentMethodName(payment), isDue && payment.instructions),
     ],
     note && [gettext("Your note"), note],
+    ...labelledValues(order.contact),
     order.tracking && [pgettext("parcel", "Tracking"), tracking(order.tracking)],
   ].filter(Boolean);
   if (details.length === 0) return null;
