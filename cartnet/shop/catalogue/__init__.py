@@ -4,9 +4,10 @@ Read in this order::
 
     calls.py            the API calls and their arguments
     tables.py           the stored items, descriptions and staged imports
+    details.py          the fields of an item, for calls, commands and responses
     commands.py         the commands that change items and stock
     results.py          items as the API returns them
-    fields.py           applies the fields of a command to an item's row
+    fields.py           applies a change to an item's row
     view.py             reads items and revisions, also in the middle of an import
     size.py             the size of the catalogue, and its limits
     rules.py            changes items and stock in the state machine

@@ -11,28 +11,19 @@ from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
     Batch,
-    Category,
-    Description,
     Flag,
     ItemId,
     ItemIds,
     ItemName,
     JobPartNumber,
-    Label,
-    Options,
     PartCount,
     PartNumber,
-    Picture,
-    Pictures,
     Price,
     QuantityChange,
     Revision,
     SingleLine,
     Stock,
-    Tax,
-    TaxClassOrEmpty,
     Total,
-    Weight,
 )
 from cartnet.shop.api.marks import Logged, Omittable, Trusted
 from cartnet.shop.catalogue.commands import (
@@ -47,8 +38,8 @@ from cartnet.shop.catalogue.commands import (
     RemoveItem,
     ResetInventory,
     StageItems,
-    needs_version_7,
 )
+from cartnet.shop.catalogue.details import ItemChange, required_version
 from cartnet.shop.catalogue.results import (
     DescribedItems,
     Imported,
@@ -107,25 +98,7 @@ class FindItemArgs(Arguments, frozen=True):
     item: ItemId
 
 
-class ChangeItemArgs(Arguments, frozen=True):
-    item: Logged[ItemId]
-    name: Logged[ItemName] | None = None
-    price: Price | None = None
-    stock: Stock | None = None
-    description: Description | None = None
-    category: Category | None = None
-    picture: Picture | None = None
-    hidden: Flag | None = None
-    tax: Logged[Tax] | None = None
-    group: Logged[Label] | None = None
-    option: Label | None = None
-    tax_class: TaxClassOrEmpty | None = None
-    weight_grams: Weight | None = None
-    requires_shipping: Flag | None = None
-    compare_at_price: Price | None = None
-    track_stock: Flag | None = None
-    options: Options | None = None
-    pictures: Pictures | None = None
+class ChangeItemArgs(ItemChange, frozen=True, kw_only=True):
     by: Trusted[SingleLine] | None = None
 
     def __post_init__(self) -> None:
@@ -134,25 +107,14 @@ class ChangeItemArgs(Arguments, frozen=True):
             raise ValueError("at least one field to change must be given")
 
 
-class StagedItemArgs(Arguments, frozen=True):
-    item: ItemId
-    name: ItemName | None = None
-    price: Price | None = None
-    stock: Stock | None = None
-    description: Description | None = None
-    category: Category | None = None
-    picture: Picture | None = None
-    hidden: Flag | None = None
-    tax: Tax | None = None
-    group: Label | None = None
-    option: Label | None = None
-    tax_class: TaxClassOrEmpty | None = None
-    weight_grams: Weight | None = None
-    requires_shipping: Flag | None = None
-    compare_at_price: Price | None = None
-    track_stock: Flag | None = None
-    options: Options | None = None
-    pictures: Pictures | None = None
+class PutItemArgs(ChangeItemArgs, frozen=True):
+    name: Logged[ItemName]
+    price: Price
+    stock: Stock
+
+
+class StagedItemArgs(ItemChange, frozen=True):
+    pass
 
 
 class StageItemsArgs(Arguments, frozen=True):
@@ -168,28 +130,6 @@ class AddImportItemsArgs(Arguments, frozen=True):
     items: Annotated[
         tuple[StagedItemArgs, ...], list_of(IMPORT_JOB_PART_ITEMS_MAX, "items")
     ]
-    by: Trusted[SingleLine] | None = None
-
-
-class PutItemArgs(Arguments, frozen=True):
-    item: Logged[ItemId]
-    name: Logged[ItemName]
-    price: Price
-    stock: Stock
-    description: Description | None = None
-    category: Category | None = None
-    picture: Picture | None = None
-    hidden: Flag | None = None
-    tax: Logged[Tax] | None = None
-    group: Logged[Label] | None = None
-    option: Label | None = None
-    tax_class: TaxClassOrEmpty | None = None
-    weight_grams: Weight | None = None
-    requires_shipping: Flag | None = None
-    compare_at_price: Price | None = None
-    track_stock: Flag | None = None
-    options: Options | None = None
-    pictures: Pictures | None = None
     by: Trusted[SingleLine] | None = None
 
 
@@ -234,9 +174,9 @@ class CancelImportArgs(Arguments, frozen=True):
     by: Trusted[SingleLine] | None = None
 
 
-def _version_for(*changes: PutItemArgs | ChangeItemArgs | StagedItemArgs) -> int:
+def _version_for(*changes: ItemChange) -> int:
     """Return the format version that every process needs for these changes, or 0."""
-    return versions.SALES_FIELDS.since if any(map(needs_version_7, changes)) else 0
+    return required_version(changes, above=versions.V6)
 
 
 GET_INVENTORY: Final = Call(
@@ -443,6 +383,8 @@ ADD_IMPORT_ITEMS: Final = Call(
     right="catalogue",
     group="inventory",
     command=AddImportItems,
+    # begin_import has shut out the releases that lack import jobs.
+    shuts_out_older=lambda args: required_version(args.items, above=BeginImport.since),
 )
 
 COMMIT_IMPORT: Final = Call(

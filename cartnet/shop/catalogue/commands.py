@@ -2,104 +2,65 @@
 
 from __future__ import annotations
 
-from typing import Any, Final
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
+from cartnet.shop.catalogue.details import DETAILS, ItemChange, plain_fields
 from cartnet.shop.machines.commands import StaffCommand
 from cartnet.shop.machines.locks import Lock
-
-ITEM_DETAIL_FIELDS: Final = (
-    "description",
-    "category",
-    "picture",
-    "hidden",
-    "tax",
-    "group",
-    "option",
-)
-"""The optional fields of an item, which format version 5 added."""
-
-ITEM_SHIPPING_AND_TAX_FIELDS: Final = ("tax_class", "weight_grams", "requires_shipping")
-
-ITEM_V7_FIELDS: Final = (
-    *ITEM_SHIPPING_AND_TAX_FIELDS,
-    "compare_at_price",
-    "track_stock",
-    "options",
-    "pictures",
-)
-"""The optional fields of an item, which format version 7 added."""
-
-_V6_CHARACTERS_MAX: Final = 100
-_V6_PRICE_MAX: Final = 90_000_000
 
 _CHANGES_ANY_ITEM: Final = (Lock.SETTINGS, Lock.CATALOGUE)
 """The locks that keep checkouts, restocks and staff away from all items."""
 
+_OPTIONAL_FIELDS: Final = ("description", *(each.name for each in DETAILS))
 
-class PutItem(StaffCommand, frozen=True, tag="put_item"):
+# A struct can inherit fields from only one base, and would inherit their limits too.
+if TYPE_CHECKING:
+
+    class _ItemCommand(ItemChange, StaffCommand, frozen=True): ...
+
+    class _PlainChange(ItemChange, frozen=True): ...
+
+else:
+    _ItemCommand = msgspec.defstruct(
+        "_ItemCommand", plain_fields(), bases=(StaffCommand,)
+    )
+    _PlainChange = msgspec.defstruct("_PlainChange", plain_fields(), frozen=True)
+
+
+class PutItem(_ItemCommand, frozen=True, tag="put_item"):
     """Create an item, or set the name, price and stock of an existing one.
 
-    An optional field that is null keeps its value. An empty string, list or object
-    clears a field, and so does 0 for the weight and the compare-at price.
+    It also has the optional fields of an ``ItemChange``.
     """
 
     call = "put_item"
     key_fields = ("item", "name", "price", "stock")
-    optional_key_fields = (*ITEM_DETAIL_FIELDS, *ITEM_V7_FIELDS)
+    optional_key_fields = _OPTIONAL_FIELDS
     locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, Lock.CATALOGUE, Lock.ITEM)
 
-    item: str
     name: str
     price: int
     stock: int
-    description: str | None = None
-    category: str | None = None
-    picture: str | None = None
-    hidden: bool | None = None
-    tax: str | None = None
-    group: str | None = None
-    option: str | None = None
-    tax_class: str | None = None
-    weight_grams: int | None = None
-    requires_shipping: bool | None = None
-    compare_at_price: int | None = None
-    track_stock: bool | None = None
-    options: dict[str, str] | None = None
-    pictures: tuple[str, ...] | None = None
     by: str | None = None
 
 
-class ChangeItem(StaffCommand, frozen=True, tag="change_item"):
-    """Change the given fields of an existing item. Null fields keep their value."""
+class ChangeItem(_ItemCommand, frozen=True, tag="change_item"):
+    """Apply an ``ItemChange`` to an existing item. Null fields keep their value."""
 
     since = 3
     call = "change_item"
     key_fields = ("item", "name", "price", "stock")
-    optional_key_fields = (*ITEM_DETAIL_FIELDS, *ITEM_V7_FIELDS)
+    optional_key_fields = _OPTIONAL_FIELDS
     locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, Lock.CATALOGUE, Lock.ITEM)
 
-    item: str
+    # Older releases need these in the log even if null, so they have no defaults.
     name: str | None
     price: int | None
     stock: int | None
-    description: str | None = None
-    category: str | None = None
-    picture: str | None = None
-    hidden: bool | None = None
-    tax: str | None = None
-    group: str | None = None
-    option: str | None = None
-    tax_class: str | None = None
-    weight_grams: int | None = None
-    requires_shipping: bool | None = None
-    compare_at_price: int | None = None
-    track_stock: bool | None = None
-    options: dict[str, str] | None = None
-    pictures: tuple[str, ...] | None = None
     by: str | None = None
 
 
@@ -115,41 +76,9 @@ class RemoveItem(StaffCommand, frozen=True, tag="remove_item"):
 
 
 class StagedItem(
-    msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
+    _PlainChange, frozen=True, forbid_unknown_fields=True, omit_defaults=True
 ):
     """One item of a catalogue import. A null field leaves that value unchanged."""
-
-    item: str
-    name: str | None = None
-    price: int | None = None
-    stock: int | None = None
-    description: str | None = None
-    category: str | None = None
-    picture: str | None = None
-    hidden: bool | None = None
-    tax: str | None = None
-    group: str | None = None
-    option: str | None = None
-    tax_class: str | None = None
-    weight_grams: int | None = None
-    requires_shipping: bool | None = None
-    compare_at_price: int | None = None
-    track_stock: bool | None = None
-    options: dict[str, str] | None = None
-    pictures: tuple[str, ...] | None = None
-
-
-ItemChange = PutItem | ChangeItem | StagedItem
-
-
-def needs_version_7(change: Any) -> bool:
-    """Return whether a change has a field or a value that older releases reject."""
-    return (
-        any(getattr(change, name) is not None for name in ITEM_V7_FIELDS)
-        or len(change.name or "") > _V6_CHARACTERS_MAX
-        or len(change.category or "") > _V6_CHARACTERS_MAX
-        or (change.price or 0) > _V6_PRICE_MAX
-    )
 
 
 class StageItems(StaffCommand, frozen=True, tag="stage_items"):

@@ -3,26 +3,22 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import Any, Final
 
 import msgspec
 
 from cartnet.base.limits import LABEL_CHARACTERS_MAX, STOCK_MAX
 from cartnet.config.shop import format_tax_rate, parse_tax_rate
+from cartnet.shop.catalogue.details import DETAILS, ItemChange
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.settings.model import STANDARD_CLASS
 
-if TYPE_CHECKING:
-    from cartnet.shop.catalogue.commands import ItemChange
-
-T = TypeVar("T", str, int)
-
 _BLANK: Final = ItemRow("", "", 0, 0, 0, 0, 0, 0)
+_COLUMNS: Final = tuple((each.name, each.column) for each in DETAILS)
 
 _words = re.compile(r"\w+").findall
 _encode = msgspec.json.Encoder().encode
-decode_options = msgspec.json.Decoder(dict[str, str]).decode
-decode_pictures = msgspec.json.Decoder(tuple[str, ...]).decode
+_decode_pictures = msgspec.json.Decoder(tuple[str, ...]).decode
 
 
 def if_present(row: ItemRow | None) -> ItemRow | None:
@@ -43,37 +39,24 @@ def updated(old: ItemRow | None, change: ItemChange, revision: int) -> ItemRow:
     by staff are summed in ``operator_changes``.
     """
     base = if_present(old) or _BLANK
-    track_stock = _updated_flag(change.track_stock, base.track_stock)
+    details = _updated_details(change, base)
+    track_stock = details.get("track_stock", base.track_stock)
     stock = _updated_stock(change.stock, base) if track_stock else STOCK_MAX
     assert 0 <= stock <= STOCK_MAX, "the leader validates the stock"
     initial, operator_changes = stock, 0
     if old is not None:
         initial = old.initial_stock
         operator_changes = old.operator_changes + stock - old.stock
-    picture, pictures = _updated_pictures(change, base)
-    option, options = _updated_options(change, base)
-    return ItemRow(
-        change.item,
-        base.name if change.name is None else change.name,
-        base.price if change.price is None else change.price,
-        stock,
-        0,
-        revision,
-        initial,
-        operator_changes,
-        _updated(change.category, base.category),
-        picture,
-        _updated_flag(change.hidden, base.hidden),
-        _updated_tax_rate(change.tax, base.tax),
-        _updated(change.group, base.item_group),
-        option,
-        _updated_tax_class(change.tax_class, base.tax_class),
-        _updated(change.weight_grams, base.weight_grams),
-        _updated_flag(change.requires_shipping, base.requires_shipping),
-        _updated(change.compare_at_price, base.compare_at_price),
-        track_stock,
-        options,
-        pictures,
+    return msgspec.structs.replace(
+        base,
+        item=change.item,
+        name=base.name if change.name is None else change.name,
+        price=base.price if change.price is None else change.price,
+        stock=stock,
+        revision=revision,
+        initial_stock=initial,
+        operator_changes=operator_changes,
+        **details,
     )
 
 
@@ -100,13 +83,26 @@ def removed(old: ItemRow, revision: int) -> ItemRow:
     )
 
 
-def _updated(value: T | None, before: T | None) -> T | None:
-    """Return a field's new value. None keeps it; an empty string or 0 clears it."""
-    return before if value is None else value or None
+def _updated_details(change: ItemChange, before: ItemRow) -> dict[str, Any]:
+    """Return the new values of the columns for an item's details, by column name."""
+    columns: dict[str, Any] = {}
+    for name, column in _COLUMNS:
+        if (value := getattr(change, name)) is not None:
+            columns[column] = int(value) if type(value) is bool else value or None
+    if change.tax:
+        columns["tax"] = format_tax_rate(parse_tax_rate(change.tax))
+    if change.tax_class == STANDARD_CLASS:
+        columns["tax_class"] = None
+    if "picture" in columns or "pictures" in columns:
+        columns["picture"], columns["pictures"] = _updated_pictures(change, before)
+    if "option" in columns or "options" in columns:
+        columns["option"], columns["options"] = _updated_options(change, before)
+    return columns
 
 
-def _updated_flag(flag: bool | None, before: int) -> int:
-    return before if flag is None else int(flag)
+def _updated(text: str | None, before: str | None) -> str | None:
+    """Return a field's new text. None keeps it, and an empty string clears it."""
+    return before if text is None else text or None
 
 
 def _updated_stock(stock: int | None, before: ItemRow) -> int:
@@ -115,25 +111,15 @@ def _updated_stock(stock: int | None, before: ItemRow) -> int:
     return before.stock if before.track_stock else 0
 
 
-def _updated_tax_class(label: str | None, before: str | None) -> str | None:
-    return None if label == STANDARD_CLASS else _updated(label, before)
-
-
-def _updated_tax_rate(text: str | None, before: str | None) -> str | None:
-    return format_tax_rate(parse_tax_rate(text)) if text else _updated(text, before)
-
-
 def _updated_pictures(
     change: ItemChange, before: ItemRow
 ) -> tuple[str | None, str | None]:
     """Return the columns ``picture`` and ``pictures``. The first picture is in both."""
     pictures = change.pictures
     if pictures is None:
-        if change.picture is None:
-            return before.picture, before.pictures
         if not change.picture or before.pictures is None:
             return change.picture or None, None
-        pictures = (change.picture, *decode_pictures(before.pictures)[1:])
+        pictures = (change.picture, *_decode_pictures(before.pictures)[1:])
     if not pictures:
         return change.picture or None, None
     return pictures[0], _encode(pictures).decode()

@@ -19,13 +19,13 @@ from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.catalogue import calls, import_jobs, size, stock_ledger
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import (
-    ITEM_DETAIL_FIELDS,
+    AddImportItems,
     ChangeItem,
     PutItem,
     SetStock,
     StageItems,
-    needs_version_7,
 )
+from cartnet.shop.catalogue.details import DETAILS, ItemChange, required_version
 from cartnet.shop.catalogue.feed import CatalogueFeed, too_large_to_watch
 from cartnet.shop.catalogue.machine import ITEM_UNKNOWN
 from cartnet.shop.catalogue.merger import ImportMerger
@@ -33,7 +33,7 @@ from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from cartnet.shop.sessions.users import FORBIDDEN
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
+    from collections.abc import Callable, Sequence
 
     from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.tables import Tables
@@ -247,25 +247,28 @@ def require_initialised(query: Callable[[Tables], T]) -> Callable[[Tables], T]:
 
 def _reject_newer_fields(command: Command, version: int) -> None:
     """Reject item fields that a follower on an older release could not apply."""
-    if (
-        not versions.ITEM_DETAILS.is_available(version)
-        and isinstance(command, PutItem | ChangeItem)
-        and _sets_any(command, (*ITEM_DETAIL_FIELDS, "by"))
-    ):
-        raise still_upgrading(
-            "the inventory", "items can only have a name, price and stock until then"
-        )
-    if versions.SALES_FIELDS.is_available(version) or not isinstance(
-        command, PutItem | ChangeItem | StageItems
-    ):
+    changes: Sequence[ItemChange]
+    if isinstance(command, StageItems | AddImportItems):
+        changes = command.items
+    elif isinstance(command, PutItem | ChangeItem):
+        changes = (command,)
+        if not versions.ITEM_DETAILS.is_available(version) and _sets_v5_field(command):
+            raise still_upgrading(
+                "the inventory",
+                "items can only have a name, price and stock until then",
+            )
+    else:
         return
-    changes = command.items if isinstance(command, StageItems) else (command,)
-    if any(map(needs_version_7, changes)):
+    # The version of the command itself is checked when it is proposed.
+    if required_version(changes, above=max(version, command.since)):
+        release = versions.RELEASES.get(version, "0.5.0")
         raise still_upgrading(
             "the inventory",
-            "items can only have the fields and limits of release 0.5.0 until then",
+            f"items can only have the fields and limits of release {release} until"
+            " then",
         )
 
 
-def _sets_any(item: object, fields: Iterable[str]) -> bool:
-    return any(getattr(item, name, None) is not None for name in fields)
+def _sets_v5_field(command: PutItem | ChangeItem) -> bool:
+    details = [getattr(command, d.name) for d in DETAILS if d.since == versions.V5]
+    return any(each is not None for each in (command.description, command.by, *details))

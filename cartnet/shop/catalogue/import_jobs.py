@@ -26,7 +26,8 @@ from cartnet.shop.catalogue.commands import (
     CommitImport,
     StagedItem,
 )
-from cartnet.shop.catalogue.results import ImportStatus
+from cartnet.shop.catalogue.details import DETAILS
+from cartnet.shop.catalogue.results import ImportStatus, Item
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
     DescriptionRow,
@@ -288,36 +289,27 @@ def reset(tables: Tables, index: int, now: int) -> CommandRejected | None:
         _cancel(tables, latest, "the inventory was reset")
     # A client's batch id cannot contain a colon.
     job = _create(tables, now, f"reset:{index}", True, len(catalogue.INITIAL_ITEMS))
-    samples = [
-        replace(
-            _CLEARED, item=each.id, name=each.name, price=each.price, stock=each.stock
-        )
-        for each in catalogue.INITIAL_ITEMS
-    ]
+    samples = [_restoring(tables, each) for each in catalogue.INITIAL_ITEMS]
     staged = _add(tables, job, 0, samples)
     assert isinstance(staged, ImportJobRow), "the demo items are valid"
     _commit(tables, index, staged)
     return None
 
 
-_CLEARED: Final = StagedItem(
-    "",
-    description="",
-    category="",
-    picture="",
-    hidden=False,
-    tax="",
-    group="",
-    option="",
-    tax_class="",
-    weight_grams=0,
-    requires_shipping=True,
-    compare_at_price=0,
-    track_stock=True,
-    options={},
-    pictures=(),
-)
-"""The change that sets all of an item's optional fields to their defaults."""
+def _restoring(tables: Tables, sample: Item) -> StagedItem:
+    """Return the change that restores a demo item, and clears its optional fields."""
+    current = catalogue.find(tables, sample.id) or sample
+    # The change is stored, and older processes cannot read newer fields. If the item
+    # has such a field, those processes have been shut out.
+    cleared = {
+        each.name: each.empty
+        for each in DETAILS
+        if each.since <= BeginImport.since
+        or getattr(current, each.name) != each.default
+    }
+    return StagedItem(
+        sample.id, sample.name, sample.price, sample.stock, description="", **cleared
+    )
 
 
 # --- Background work -----------------------------------------------------------------

@@ -2,12 +2,42 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 import msgspec
 
+from cartnet.shop.catalogue.details import DETAILS, ItemDetails
 from cartnet.shop.catalogue.tables import ImportState
 
 
-class Item(msgspec.Struct, frozen=True, omit_defaults=True):
+class _BasicItem(msgspec.Struct, frozen=True):
+    id: str
+    name: str
+    price: int
+    stock: int
+
+
+if TYPE_CHECKING:
+
+    class _DetailedItem(ItemDetails, _BasicItem, frozen=True, kw_only=True):
+        # Narrow a flag here if code needs it as a bool, rather than a truth value.
+        hidden: bool = False
+        requires_shipping: bool = True
+        track_stock: bool = True
+
+else:
+    # A response has the details without their limits, and its flags are never null.
+    _DetailedItem = msgspec.defstruct(
+        "_DetailedItem",
+        [
+            (each.name, bool if each.type is bool else each.type | None, each.default)
+            for each in DETAILS
+        ],
+        bases=(_BasicItem,),
+    )
+
+
+class Item(_DetailedItem, frozen=True, omit_defaults=True):
     """A catalogue item, without its description.
 
     :ivar picture: The name of an uploaded picture, or a URL.
@@ -24,24 +54,6 @@ class Item(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar pictures: All its pictures, starting with ``picture``. It is absent if only
         ``picture`` has been set.
     """
-
-    id: str
-    name: str
-    price: int
-    stock: int
-    category: str | None = None
-    picture: str | None = None
-    hidden: bool = False
-    tax: str | None = None
-    group: str | None = None
-    option: str | None = None
-    tax_class: str | None = None
-    weight_grams: int | None = None
-    requires_shipping: bool = True
-    compare_at_price: int | None = None
-    track_stock: bool = True
-    options: dict[str, str] | None = None
-    pictures: tuple[str, ...] | None = None
 
 
 class DescribedItem(Item, frozen=True, omit_defaults=True):

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from operator import attrgetter
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from msgspec.structs import asdict, replace
@@ -15,6 +16,7 @@ from cartnet.base.limits import (
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import fields, size, view
 from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.details import DETAILS, ItemChange
 from cartnet.shop.catalogue.results import (
     CatalogueChanges,
     DescribedItem,
@@ -26,10 +28,9 @@ from cartnet.shop.catalogue.tables import DescriptionRow, ImportedItemRow, ItemR
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Callable, Iterable, Sequence
 
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.commands import ItemChange
 
 INITIAL_ITEMS: Final = (
     Item("A", "Item A", 100, 100),
@@ -53,6 +54,14 @@ TOO_LARGE_TO_LIST: Final = CommandRejected(
 LIST_ITEMS_MAX: Final = 1_000
 """The most items in one page of ``list_items``, if the catalogue is large."""
 
+_CONVERSIONS: Final[tuple[tuple[int, Callable[[Any], object]], ...]] = tuple(
+    (at, bool if each.type is bool else msgspec.json.Decoder(each.type).decode)
+    for at, each in enumerate(DETAILS)
+    if each.type not in (str, int)
+)
+"""The position and decoder of each detail that is stored as 0 or 1, or as JSON."""
+
+_details_of = attrgetter(*(each.column for each in DETAILS))
 _encode = msgspec.json.Encoder().encode
 
 
@@ -61,25 +70,11 @@ _encode = msgspec.json.Encoder().encode
 
 def to_response(item: ItemRow) -> Item:
     """Convert an item row to a response."""
-    return Item(
-        item.item,
-        item.name,
-        item.price,
-        item.stock,
-        item.category,
-        item.picture,
-        bool(item.hidden),
-        item.tax,
-        item.item_group,
-        item.option,
-        item.tax_class,
-        item.weight_grams,
-        bool(item.requires_shipping),
-        item.compare_at_price,
-        bool(item.track_stock),
-        None if item.options is None else fields.decode_options(item.options),
-        None if item.pictures is None else fields.decode_pictures(item.pictures),
-    )
+    details = list(_details_of(item))
+    for at, convert in _CONVERSIONS:
+        if details[at] is not None:
+            details[at] = convert(details[at])
+    return Item(item.item, item.name, item.price, item.stock, *details)
 
 
 def items(tables: Tables, *, hidden: bool = True) -> Inventory:

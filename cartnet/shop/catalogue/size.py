@@ -7,6 +7,7 @@ out those releases; until then it is counted and cached.
 
 from __future__ import annotations
 
+from operator import attrgetter
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
@@ -20,6 +21,7 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.objects.group import minimum_version, version
 from cartnet.shop.catalogue import fields, view
+from cartnet.shop.catalogue.details import SALES_DETAILS
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
     ImportedItemRow,
@@ -48,10 +50,17 @@ _FULL_BEFORE_V5: Final = stored_rejection(
 )
 
 _ITEM_BYTES: Final = 150
-"""An upper bound on an item's encoded size in bytes, without its strings and the fields
-of format version 7.
+"""An upper bound on an item's encoded size in bytes, without its strings and its
+``SALES_DETAILS``.
 """
 
+_COUNTED_WHEN_SET: Final = tuple(
+    (each.column, each.default, each.type, len(f',"{each.name}":'))
+    for each in SALES_DETAILS
+)
+_NONE_SET: Final = tuple(each.default for each in SALES_DETAILS)
+
+_sales_details_of = attrgetter(*(each.column for each in SALES_DETAILS))
 _encode = msgspec.json.Encoder().encode
 
 
@@ -87,20 +96,16 @@ def length_of(item: ItemRow) -> int:
     length = _ITEM_BYTES + len(_encode((*texts, item.option)))
     # Newer fields count only when set, so that every release computes the same size
     # for an item without them.
-    if item.tax_class is not None:
-        length += len(f',"tax_class":"{item.tax_class}"')
-    if item.weight_grams is not None:
-        length += len(f',"weight_grams":{item.weight_grams}')
-    if not item.requires_shipping:
-        length += len(',"requires_shipping":false')
-    if item.compare_at_price is not None:
-        length += len(f',"compare_at_price":{item.compare_at_price}')
-    if not item.track_stock:
-        length += len(',"track_stock":false')
-    if item.options is not None:
-        length += len(f',"options":{item.options}'.encode())
-    if item.pictures is not None:
-        length += len(f',"pictures":{item.pictures}')
+    if _sales_details_of(item) == _NONE_SET:
+        return length
+    for column, default, value_type, key_length in _COUNTED_WHEN_SET:
+        value = getattr(item, column)
+        if value == default:
+            continue
+        if value_type in (int, bool, str):
+            length += key_length + len(_encode(value_type(value)))
+        else:  # The column holds JSON.
+            length += key_length + len(value.encode())
     return length
 
 

@@ -34,7 +34,8 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     """A catalogue item. Removed items keep their row.
 
     ``initial_stock + operator_changes - stock`` is the number of units sold (guarantee
-    S7).
+    S7). The columns with a ``Since`` mark store the fields of
+    :class:`~cartnet.shop.catalogue.details.ItemDetails`.
 
     :ivar removed: 1 if the item has been removed from the catalogue.
     :ivar revision: The log index of its last change, or :data:`MERGED_REVISION`.

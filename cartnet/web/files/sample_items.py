@@ -31,9 +31,8 @@ def sample_items() -> Iterator[DescribedItem]:
         **fields: Any,
     ) -> DescribedItem:
         fields = {"picture": f"{key}.webp", "weight_grams": grams, **fields}
-        return DescribedItem(
-            f"sample-{key}", name, price, stock, category, description=text, **fields
-        )
+        fields |= {"category": category, "description": text}
+        return DescribedItem(f"sample-{key}", name, price, stock, **fields)
 
     def variant(group: str, name: str, value: str) -> dict[str, Any]:
         return {"group": group, "option": value, "options": {name: value}}

@@ -16,7 +16,8 @@ from cartnet.base.limits import (
     SMALL_CATALOGUE_ITEMS_MAX,
     STOCK_MAX,
 )
-from cartnet.shop.catalogue.commands import ITEM_V7_FIELDS, StagedItem, needs_version_7
+from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.details import SALES_DETAILS, exceeds_v6_limits
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Imported
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
 from cartnet.shop.catalogue.spreadsheets.changes import changed_fields, is_stock_ignored
@@ -48,6 +49,8 @@ _LOOKUPS_AT_ONCE: Final = 32
 _ITEMS_PER_STEP: Final = 10_000
 _URL_SEPARATOR: Final = re.compile("[/?#]")
 _DEMO_ITEMS: Final = {(item.id, item.name, item.price) for item in INITIAL_ITEMS}
+
+_SALES_FIELDS: Final = frozenset(each.name for each in SALES_DETAILS)
 
 _encode = msgspec.json.Encoder().encode
 
@@ -244,12 +247,10 @@ class Comparison:
             return
         self._added += old is None
         self._changed += old is not None
-        self._has_v7_fields |= not changes.keys().isdisjoint(ITEM_V7_FIELDS)
+        self._has_v7_fields |= not changes.keys().isdisjoint(_SALES_FIELDS)
         if self.outcomes.has_room_for(row):
             self.outcomes.add(row, _outcome(item, old, changes, self._decimals))
-        self._has_large_values = self._has_large_values or needs_version_7(
-            StagedItem(item, change.name, change.price, category=change.category)
-        )
+        self._has_large_values = self._has_large_values or exceeds_v6_limits(change)
         for picture in changes.get("pictures") or (changes.get("picture", ""),):
             if "//" in picture and len(self._picture_hosts) < IMPORT_SHOWN_ITEMS_MAX:
                 self._picture_hosts.add(_URL_SEPARATOR.split(picture, 3)[2])

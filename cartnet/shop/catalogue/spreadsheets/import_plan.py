@@ -14,7 +14,8 @@ from cartnet.base.limits import (
     JSON_DELIMITERS_MAX,
     STAGED_ITEMS_MAX,
 )
-from cartnet.shop.catalogue.commands import ITEM_V7_FIELDS, StagedItem
+from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.details import SALES_DETAILS
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
 from cartnet.shop.catalogue.spreadsheets.comparison import Comparison, Query, Summary
 from cartnet.shop.catalogue.spreadsheets.parsed_file import (
@@ -133,7 +134,7 @@ class ImportPlan:
 
     def drop_v7_fields(self) -> None:
         """Leave out the fields that a shop cannot store until it has been upgraded."""
-        self._dropped_fields = dict.fromkeys(ITEM_V7_FIELDS)
+        self._dropped_fields = dict.fromkeys(each.name for each in SALES_DETAILS)
         self._notices = [
             Notice(
                 "Weights, tax classes, compare-at prices, named options, further"

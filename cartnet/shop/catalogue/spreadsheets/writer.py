@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base.currencies import format_amount
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
+from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.catalogue.spreadsheets.columns.column_names import (
     EXTRA_FIELDS,
     FIELDS,
@@ -16,7 +17,7 @@ from cartnet.shop.catalogue.spreadsheets.text import escape_cell
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
+    from cartnet.shop.catalogue.results import DescribedItems
 
 SEPARATORS: Final = (",", ";", "\t")
 DECIMALS: Final = (".", ",")
@@ -47,7 +48,7 @@ class CsvExport:
         items, self._held = [*self._held, *page.items], []
         text = ""
         if not self._columns:
-            if len(items) > SMALL_CATALOGUE_ITEMS_MAX or any(map(_has_extras, items)):
+            if len(items) > SMALL_CATALOGUE_ITEMS_MAX or self._has_extras(items):
                 self._columns = len(FIELDS)
             elif page.next is None:
                 self._columns = len(FIELDS) - len(EXTRA_FIELDS)
@@ -57,6 +58,12 @@ class CsvExport:
             text = _BYTE_ORDER_MARK + self._open_row(FIELDS)
         text += "".join(f'"\r\n{self._open_row(self._cells(item))}' for item in items)
         return (f'{text}"\r\n' if page.next is None else text).encode()
+
+    def _has_extras(self, items: Sequence[DescribedItem]) -> bool:
+        """Return whether any item differs from a blank one in ``EXTRA_FIELDS``."""
+        extras = slice(-len(EXTRA_FIELDS), None)
+        blank = self._cells(DescribedItem("", "", 0, 0))[extras]
+        return any(self._cells(item)[extras] != blank for item in items)
 
     def _open_row(self, cells: Sequence[str]) -> str:
         """Return a row without its closing quotation mark."""
@@ -89,18 +96,6 @@ class CsvExport:
 
     def _amount(self, amount: int) -> str:
         return format_amount(amount, self._decimals, self._decimal)
-
-
-def _has_extras(item: DescribedItem) -> bool:
-    return bool(
-        item.tax_class
-        or item.weight_grams
-        or not item.requires_shipping
-        or item.compare_at_price
-        or not item.track_stock
-        or item.options
-        or len(item.pictures or ()) > 1
-    )
 
 
 def _text(text: str | None) -> str:

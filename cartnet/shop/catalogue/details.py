@@ -1,0 +1,147 @@
+"""The fields of an item, from which its calls, commands and responses are built.
+
+An optional field is declared in :class:`ItemDetails`, with its limits, and has a column
+in :class:`~cartnet.shop.catalogue.tables.ItemRow`, with its format version. A text, an
+integer or a flag needs no other code.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any, Final, NamedTuple, get_args, get_type_hints
+
+import msgspec
+
+from cartnet.base import versions
+from cartnet.replication.objects.layout import LAYOUTS
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.field_types import (
+    Category,
+    Description,
+    Flag,
+    ItemId,
+    ItemName,
+    Label,
+    Options,
+    Picture,
+    Pictures,
+    Price,
+    Stock,
+    Tax,
+    TaxClassOrEmpty,
+    Weight,
+)
+from cartnet.shop.api.marks import Logged
+from cartnet.shop.catalogue.tables import ItemRow
+
+_V6_CHARACTERS_MAX: Final = 100
+_V6_PRICE_MAX: Final = 90_000_000
+
+
+class ItemDetails(Arguments, frozen=True, kw_only=True):
+    """The optional fields that are stored in an item's row.
+
+    Add new fields at the end. Stored idempotency keys depend on the order.
+    """
+
+    category: Category | None = None
+    picture: Picture | None = None
+    hidden: Flag | None = None
+    tax: Logged[Tax] | None = None
+    group: Logged[Label] | None = None
+    option: Label | None = None
+    tax_class: TaxClassOrEmpty | None = None
+    weight_grams: Weight | None = None
+    requires_shipping: Flag | None = None
+    compare_at_price: Price | None = None
+    track_stock: Flag | None = None
+    options: Options | None = None
+    pictures: Pictures | None = None
+
+
+class ItemChange(ItemDetails, frozen=True):
+    """A change to one item. The details follow these fields.
+
+    A field that is null keeps its value. An empty string, list or object clears an
+    optional field, and so does 0.
+    """
+
+    item: Logged[ItemId]
+    name: Logged[ItemName] | None = None
+    price: Price | None = None
+    stock: Stock | None = None
+    description: Description | None = None
+
+
+def plain_fields() -> list[tuple[str, Any, Any]]:
+    """Return the name, type and default of each field of a change, without its limits.
+
+    Commands are built from these, so that old logs stay readable if a limit changes.
+    """
+    types = get_type_hints(ItemChange)
+    fields = msgspec.structs.fields(ItemChange)
+    return [(each.name, types[each.name], each.default) for each in fields]
+
+
+class Detail(NamedTuple):
+    """A field of :class:`ItemDetails`, together with its column.
+
+    :ivar type: The type of its values, without limits and without None.
+    :ivar default: Its value in the response for an item that does not set it.
+    :ivar since: The format version that added it.
+    """
+
+    name: str
+    column: str
+    type: Any
+    default: bool | None
+    since: int
+
+    @property
+    def empty(self) -> Any:
+        """The value with which a change restores the default."""
+        return self.type() if self.default is None else self.default
+
+
+def _describe(name: str, hint: Any) -> Detail:
+    columns = {each.name: each for each in LAYOUTS[ItemRow].table.columns}
+    # GROUP is a keyword in SQL.
+    column = columns.get("item_group" if name == "group" else name)
+    assert column is not None, f"{name} needs a column in ItemRow"
+    assert column.since > versions.FIRST, f"the column {name} needs a Since mark"
+    value_type = get_args(hint)[0]
+    is_flag = value_type is bool
+    assert column.required == is_flag, f"the column {name} is nullable unless a flag"
+    default = bool(column.default) if is_flag else None
+    return Detail(name, column.name, value_type, default, column.since)
+
+
+DETAILS: Final = tuple(_describe(*each) for each in get_type_hints(ItemDetails).items())
+
+SALES_DETAILS: Final = tuple(each for each in DETAILS if each.since > versions.V6)
+"""The details that release 0.5.0 lacks."""
+
+
+def required_version(changes: Sequence[ItemChange], *, above: int) -> int:
+    """Return the format version that the details and values of some changes need.
+
+    Return 0 if they need none that is higher than ``above``.
+    """
+    needed = [
+        detail.since
+        for detail in DETAILS
+        if detail.since > above
+        and any(getattr(change, detail.name) is not None for change in changes)
+    ]
+    if above < versions.SALES_FIELDS.since and any(map(exceeds_v6_limits, changes)):
+        needed.append(versions.SALES_FIELDS.since)
+    return max(needed, default=0)
+
+
+def exceeds_v6_limits(change: ItemChange) -> bool:
+    """Return whether a change has a text or a price too large for release 0.5.0."""
+    return (
+        len(change.name or "") > _V6_CHARACTERS_MAX
+        or len(change.category or "") > _V6_CHARACTERS_MAX
+        or (change.price or 0) > _V6_PRICE_MAX
+    )
