@@ -9,21 +9,25 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
+DECIMALS_MAX: Final = 4
+"""The most decimal places that a shop's prices can have."""
+
 _DECIMALS_BEFORE_V7: Final = {
     **dict.fromkeys(("CLP", "ISK", "JPY", "KRW", "PYG", "UGX", "VND", "VUV"), 0),
     **dict.fromkeys(("XAF", "XOF", "XPF"), 0),
     **dict.fromkeys(("BHD", "IQD", "JOD", "KWD", "LYD", "OMR", "TND"), 3),
 }
-_ISO_DECIMALS: Final = {
+ISO_DECIMALS: Final = {
     **_DECIMALS_BEFORE_V7,
     **dict.fromkeys(("BIF", "DJF", "GNF", "KMF", "RWF", "UYI"), 0),
     **dict.fromkeys(("CLF", "UYW"), 4),
 }
+"""The currencies to which ISO 4217 does not give two decimal places."""
 
 
 def iso_decimals(code: str | None) -> int:
     """Return the number of decimal places that ISO 4217 gives a currency."""
-    return _ISO_DECIMALS.get(code or "", 2)
+    return ISO_DECIMALS.get(code or "", 2)
 
 
 def decimals_before_v7(code: str | None) -> int:

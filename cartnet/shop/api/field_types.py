@@ -39,6 +39,9 @@ ORDER_ID_CHARACTERS_MAX: Final = 128
 TAX_CLASS_CHARACTERS_MAX: Final = 32
 """The longest name of a tax class."""
 
+TAX_CLASS_CHARACTER: Final = "[a-z0-9_-]"
+"""The pattern of one character in the name of a tax class."""
+
 WEIGHT_GRAMS_MAX: Final = 100_000_000
 """The greatest weight of an item, in grams."""
 
@@ -53,6 +56,9 @@ ADDRESS_CHARACTERS_MAX: Final = 500
 
 NOTE_CHARACTERS_MAX: Final = 500
 """The longest note on an order."""
+
+TOKEN_NAME_CHARACTERS_MAX: Final = 64
+"""The longest name of an API token."""
 
 TOKEN_DAYS_MAX: Final = 3_650
 """The longest lifetime of an API token."""
@@ -152,7 +158,7 @@ Tax = Annotated[
 TaxClassOrEmpty = Annotated[
     str,
     Meta(
-        pattern=rf"\A[a-z0-9_-]{{0,{TAX_CLASS_CHARACTERS_MAX}}}\Z",
+        pattern=rf"\A{TAX_CLASS_CHARACTER}{{0,{TAX_CLASS_CHARACTERS_MAX}}}\Z",
         description=f"at most {TAX_CLASS_CHARACTERS_MAX} characters of a-z 0-9 _ -",
     ),
 ]
@@ -324,8 +330,9 @@ Note = Annotated[
 TokenName = Annotated[
     str,
     Meta(
-        pattern=r"\A(?!operator$)[A-Za-z0-9._-]{1,64}\Z",
-        description="1 to 64 characters of A-Z a-z 0-9 . _ -, other than 'operator'",
+        pattern=rf"\A(?!operator$)[A-Za-z0-9._-]{{1,{TOKEN_NAME_CHARACTERS_MAX}}}\Z",
+        description=f"1 to {TOKEN_NAME_CHARACTERS_MAX} characters of A-Z a-z 0-9 . _ -,"
+        " other than 'operator'",
     ),
 ]
 Rights = Annotated[

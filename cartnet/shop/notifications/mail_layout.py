@@ -11,14 +11,13 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import jinja2
 
 from cartnet.base.resources import resource
-from cartnet.shop.settings.accent import palettes
+from cartnet.shop.settings.accent import DEFAULT_ACCENT, palettes
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from cartnet.shop.notifications.mail_logo import Logo
 
-_DEFAULT_ACCENT: Final = "#2a50d3"
 
 _ISOLATED: Final = "\u2068{}\u2069"
 """Wraps text in Unicode bidirectional isolates, so that right-to-left text cannot
@@ -102,7 +101,7 @@ class MailMessage:
         return "\n\n".join(filter(None, parts))
 
     def html(self, logo: Logo | None = None, logo_url: str | None = None) -> str:
-        light, dark = palettes(self.shop.accent or _DEFAULT_ACCENT)
+        light, dark = palettes(self.shop.accent or DEFAULT_ACCENT)
         return _template().render(
             mail=self,
             shop=self.shop,

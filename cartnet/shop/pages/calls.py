@@ -18,14 +18,18 @@ from cartnet.shop.pages.results import ContentPage, PageList, PagePreview
 PAGE_CHARACTERS_MAX: Final = 50_000
 """The longest text of one of the shop's own pages. It must also fit in one request."""
 
-SLUG: Final = "[a-z0-9][a-z0-9-]{0,63}"
+SLUG_CHARACTERS_MAX: Final = 64
+"""The longest last segment of a page's address."""
+
+SLUG: Final = f"[a-z0-9][a-z0-9-]{{0,{SLUG_CHARACTERS_MAX - 1}}}"
 """The pattern of the last segment of a page's address."""
 
 Slug = Annotated[
     str,
     Meta(
         pattern=rf"\A{SLUG}\Z",
-        description="1 to 64 characters of a-z 0-9 -, such as terms, and no - first",
+        description=f"1 to {SLUG_CHARACTERS_MAX} characters of a-z 0-9 -, such as"
+        " terms, and no - first",
     ),
 ]
 Markdown = Annotated[

@@ -12,6 +12,9 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+DEFAULT_ACCENT: Final = "#2a50d3"
+"""The accent of a shop that has chosen none, as in ``css/base.css``."""
+
 _BLACK: Final = "#000000"
 _WHITE: Final = "#ffffff"
 _TEXT_CONTRAST: Final = 4.5

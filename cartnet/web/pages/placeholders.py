@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Final
 
-_SHAPES: Final = (
+SHAPES: Final = (
     "M0 0h20a20 20 0 0 1-20 20z",
     "M20 0v20a20 20 0 0 1-20-20z",
     "M20 20h-20a20 20 0 0 1 20-20z",
@@ -17,6 +17,7 @@ _SHAPES: Final = (
     "M0 0h10v20h-10z",
     "M0 0h20v20h-20z",
 )
+"""The SVG paths that a cell can have, each on a 20 by 20 grid."""
 
 
 def placeholder(name: str) -> str:
@@ -27,7 +28,7 @@ def placeholder(name: str) -> str:
     bits = (bits ^ bits >> 15) * 2246822507 & 0xFFFFFFFF
     bits ^= bits >> 13
     cells = "".join(
-        f'<path d="{_SHAPES[bits >> 7 * cell & 7]}"'
+        f'<path d="{SHAPES[bits >> 7 * cell & 7]}"'
         f' class="tone-{bits >> 7 * cell + 3 & 3}"'
         f' transform="translate({cell % 2 * 22} {cell // 2 * 22})"/>'
         for cell in range(4)

@@ -4,6 +4,8 @@ The server turns them into a JavaScript module, which is not a file in the check
 
     import { STOCK_MAX } from "../../generated/constants.js";
 
+The templates have the same names as global variables.
+
 Browsers cache the module like any other asset, and anyone can read it. A value must
 therefore be public, and the same in every process of a release.
 """
@@ -16,20 +18,103 @@ import msgspec
 
 from cartnet.base import limits
 from cartnet.base.contact import CONTACT_FIELDS
+from cartnet.base.currencies import DECIMALS_MAX, ISO_DECIMALS
+from cartnet.config.shop import PAYMENT_MINUTES_MAX
+from cartnet.shop.accounts.calls import TOKEN_DAYS_DEFAULT
+from cartnet.shop.addresses.calls import ADDRESS_FIELD_CHARACTERS_MAX
+from cartnet.shop.addresses.mail_addresses import ADDRESS_BYTES_MAX
 from cartnet.shop.api import field_types
+from cartnet.shop.catalogue.rules import INITIAL_ITEMS
+from cartnet.shop.discounts.calls import DISCOUNT_CODE_CHARACTERS_MAX
+from cartnet.shop.notifications.handlers import MAILS_LISTED_MAX
+from cartnet.shop.overview.queries import ORDERS_COUNTED_MAX
+from cartnet.shop.pages.calls import PAGE_CHARACTERS_MAX, SLUG, SLUG_CHARACTERS_MAX
+from cartnet.shop.pictures.names import THUMBNAIL_WIDTHS
+from cartnet.shop.refunds.failures import KEY_SECONDS
+from cartnet.shop.search.calls import SEARCH_CHARACTERS_MAX
+from cartnet.shop.search.text import CATEGORY_SEPARATOR
+from cartnet.shop.search.updates import SEARCHED_DESCRIPTION_CHARACTERS_MAX
+from cartnet.shop.sessions.users import GUEST_PREFIX, OPERATOR
+from cartnet.shop.settings.accent import DEFAULT_ACCENT
+from cartnet.shop.settings.field_types import PAYMENT_DAYS_MAX
+from cartnet.shop.settings.model import OTHER_COUNTRIES, STANDARD_CLASS
+from cartnet.shop.settings.validation import BANK_TRANSFER_DAYS_DEFAULT
+from cartnet.web.definitions import HISTORY_SECONDS_MAX
+from cartnet.web.monitoring.history import HISTORY_EVENTS_MAX
+from cartnet.web.pages import placeholders
 from cartnet.web.websocket.server import WEBSOCKETS_PER_SESSION_MAX
+
+LOW_STOCK_MAX: Final = 5
+"""The shop's pages say "Only 5 left" for this many units or fewer."""
 
 CONSTANTS: Final[dict[str, object]] = {
     # Connections
+    "HTTP_BODY_BYTES_MAX": limits.HTTP_BODY_BYTES_MAX,
+    "KEY_SECONDS_MAX": limits.KEY_SECONDS_MAX,
     "WEBSOCKETS_PER_SESSION_MAX": WEBSOCKETS_PER_SESSION_MAX,
     # Accounts
+    "GUEST_PREFIX": GUEST_PREFIX,
+    "MAIL_ADDRESS_BYTES_MAX": ADDRESS_BYTES_MAX,
+    "OPERATOR": OPERATOR,
     "PASSWORD_CHARACTERS_MAX": limits.PASSWORD_CHARACTERS_MAX,
     "PASSWORD_CHARACTERS_MIN": limits.PASSWORD_CHARACTERS_MIN,
+    "TOKEN_DAYS_DEFAULT": TOKEN_DAYS_DEFAULT,
+    "TOKEN_DAYS_MAX": field_types.TOKEN_DAYS_MAX,
+    "TOKEN_NAME_CHARACTERS_MAX": field_types.TOKEN_NAME_CHARACTERS_MAX,
     "USERNAME_CHARACTERS_MAX": limits.USERNAME_CHARACTERS_MAX,
     # Contact details
+    "ADDRESS_FIELD_CHARACTERS_MAX": ADDRESS_FIELD_CHARACTERS_MAX,
     "CONTACT_CHARACTERS_MAX": field_types.CONTACT_CHARACTERS_MAX,
     "CONTACT_FIELDS": CONTACT_FIELDS,
     "NOTE_CHARACTERS_MAX": field_types.NOTE_CHARACTERS_MAX,
+    # Items
+    "CATEGORY_CHARACTERS_MAX": limits.CATEGORY_CHARACTERS_MAX,
+    "CATEGORY_SEPARATOR": CATEGORY_SEPARATOR,
+    "DEMO_ITEMS": INITIAL_ITEMS,
+    "DESCRIPTION_CHARACTERS_MAX": limits.DESCRIPTION_CHARACTERS_MAX,
+    "ITEM_IDS_MAX": limits.ITEM_IDS_MAX,
+    "ITEM_ID_CHARACTERS_MAX": limits.ITEM_ID_CHARACTERS_MAX,
+    "ITEM_NAME_CHARACTERS_MAX": limits.ITEM_NAME_CHARACTERS_MAX,
+    "ITEM_OPTIONS_MAX": limits.ITEM_OPTIONS_MAX,
+    "LABEL_CHARACTERS_MAX": limits.LABEL_CHARACTERS_MAX,
+    "LOW_STOCK_MAX": LOW_STOCK_MAX,
+    "PRICE_MAX": limits.PRICE_MAX,
+    "SEARCHED_DESCRIPTION_CHARACTERS_MAX": SEARCHED_DESCRIPTION_CHARACTERS_MAX,
+    "SEARCH_CHARACTERS_MAX": SEARCH_CHARACTERS_MAX,
+    "STOCK_MAX": limits.STOCK_MAX,
+    "UNTRACKED_STOCK": limits.STOCK_MAX,
+    "WEIGHT_GRAMS_MAX": field_types.WEIGHT_GRAMS_MAX,
+    # Pictures
+    "ITEM_PICTURES_MAX": limits.ITEM_PICTURES_MAX,
+    "PICTURE_CHARACTERS_MAX": limits.PICTURE_CHARACTERS_MAX,
+    "PLACEHOLDER_SHAPES": placeholders.SHAPES,
+    "THUMBNAIL_WIDTHS": dict(
+        zip(("small", "medium", "large"), THUMBNAIL_WIDTHS, strict=True)
+    ),
+    "UPLOADED_PICTURE_BYTES_MAX": limits.UPLOADED_PICTURE_BYTES_MAX,
+    # Carts and orders
+    "DISCOUNT_CODE_CHARACTERS_MAX": DISCOUNT_CODE_CHARACTERS_MAX,
+    "MAILS_LISTED_MAX": MAILS_LISTED_MAX,
+    "ORDERS_COUNTED_MAX": ORDERS_COUNTED_MAX,
+    "QUANTITY_MAX": limits.QUANTITY_MAX,
+    "REFUND_KEY_SECONDS": KEY_SECONDS,
+    # Settings and the shop's own pages
+    "BANK_TRANSFER_DAYS_DEFAULT": BANK_TRANSFER_DAYS_DEFAULT,
+    "DECIMALS_MAX": DECIMALS_MAX,
+    "DEFAULT_ACCENT": DEFAULT_ACCENT,
+    "ISO_DECIMALS": ISO_DECIMALS,
+    "OTHER_COUNTRIES": OTHER_COUNTRIES,
+    "PAGE_CHARACTERS_MAX": PAGE_CHARACTERS_MAX,
+    "PAYMENT_DAYS_MAX": PAYMENT_DAYS_MAX,
+    "PAYMENT_MINUTES_MAX": PAYMENT_MINUTES_MAX,
+    "SLUG": SLUG,
+    "SLUG_CHARACTERS_MAX": SLUG_CHARACTERS_MAX,
+    "STANDARD_CLASS": STANDARD_CLASS,
+    "TAX_CLASS_CHARACTER": field_types.TAX_CLASS_CHARACTER,
+    "TAX_CLASS_CHARACTERS_MAX": field_types.TAX_CLASS_CHARACTERS_MAX,
+    # Monitoring
+    "HISTORY_EVENTS_MAX": HISTORY_EVENTS_MAX,
+    "HISTORY_SECONDS_MAX": HISTORY_SECONDS_MAX,
 }
 """The module's exports. A value is anything that msgspec can encode as JSON."""
 

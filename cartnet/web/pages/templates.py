@@ -11,11 +11,10 @@ import msgspec
 
 from cartnet.base import i18n
 from cartnet.base.currencies import Currency
-from cartnet.base.limits import STOCK_MAX
 from cartnet.base.translations import catalogue_for
-from cartnet.shop.search.calls import SEARCH_CHARACTERS_MAX
 from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.placeholders import placeholder
+from cartnet.web.pages.script_constants import CONSTANTS
 from cartnet.web.pages.static_files import STATIC
 from cartnet.web.pages.urls import is_uploaded, item_url, picture_url
 
@@ -75,11 +74,7 @@ class Templates:
         )
         i18n.install_in_templates(environment)
         environment.policies["json.dumps_kwargs"] = {"separators": (",", ":")}
-        environment.globals |= {
-            "static": f"{STATIC}{files.version}",
-            "SEARCH_CHARACTERS_MAX": SEARCH_CHARACTERS_MAX,
-            "UNTRACKED_STOCK": STOCK_MAX,
-        }
+        environment.globals |= {**CONSTANTS, "static": f"{STATIC}{files.version}"}
         environment.filters |= {
             "integer": i18n.format_number,
             "item_url": item_url,

@@ -3,16 +3,24 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, get_args
+
+import pytest
 
 from cartnet.base.resources import resource
+from cartnet.shop.api.field_types import Delivery
+from cartnet.shop.catalogue.spreadsheets.columns import column_names
+from cartnet.shop.sessions.users import RIGHTS
+from cartnet.shop.settings.model import PaymentMethodId
+from cartnet.shop.shards.tables import State
+from cartnet.web.files.order_export import SEPARATORS
+from cartnet.web.monitoring.report import EventKind
 from cartnet.web.pages.script_constants import CONSTANTS
 from cartnet.web.pages.static_files import StaticFiles
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
     from pathlib import Path
-
-    import pytest
 
 SCRIPTS = [
     path.read_text("utf-8") for path in resource("web_console").glob("js/*/*.js")
@@ -43,3 +51,25 @@ def test_changed_value_gets_a_new_address(
     assert after.version != before.version
     assert module is not None
     assert b'export const LETTERS = ["a","b","c","d","e"];\n' in module.body
+
+
+@pytest.mark.parametrize(
+    ("script", "table", "values"),
+    [
+        ("icons.js", "EVENT_KINDS", get_args(EventKind)),
+        ("import_report.js", "FIELDS", column_names.FIELDS),
+        ("order_export.js", "SEPARATORS", SEPARATORS),
+        ("order_labels.js", "DELIVERY_LABELS", get_args(get_args(Delivery)[0])),
+        ("permissions.js", "PERMISSIONS", RIGHTS),
+        ("settings_payment.js", "METHODS", get_args(PaymentMethodId)),
+        ("shards.js", "TONES", get_args(State)),
+    ],
+)
+def test_every_value_has_a_label(
+    script: str, table: str, values: Iterable[str]
+) -> None:
+    """The operator's page has its own words for the values in the server's lists."""
+    source = (resource("web_console") / "js/operator" / script).read_text("utf-8")
+    [entries] = re.findall(rf"(?s)const {table} = \{{(.*?)\}};", source)
+    keys = re.findall(r'(?m)(?:^|,) +(\w+|"[^"]+"): ', entries)
+    assert {key.strip('"').replace(r"\t", "\t") for key in keys} == set(values)

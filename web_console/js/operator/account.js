@@ -1,10 +1,10 @@
 // The logged-in account and its permissions.
 
+import { OPERATOR } from "../../generated/constants.js";
 import { ApiError, api } from "../lib/api.js";
 import { sleep } from "../lib/store.js";
 import { isGuest } from "./order_labels.js";
 
-export const OPERATOR = "operator";
 const RETRY_MS = 2_000;
 
 /** A logged-in user of the operator's page. */

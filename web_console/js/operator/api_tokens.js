@@ -1,5 +1,10 @@
 // The API tokens view: tokens for API clients, and the status of webhooks and order emails.
 
+import {
+  TOKEN_DAYS_DEFAULT,
+  TOKEN_DAYS_MAX,
+  TOKEN_NAME_CHARACTERS_MAX,
+} from "../../generated/constants.js";
 import { ApiError, api, newIdempotencyKey } from "../lib/api.js";
 import { copyButton } from "../lib/clipboard.js";
 import { openDialog } from "../lib/dialog.js";
@@ -19,7 +24,6 @@ import { section, table } from "./sections.js";
 import { UndeliveredMail } from "./undelivered_mail.js";
 
 const REFRESH_MS = 10_000;
-const DAYS_MAX = 3650;
 
 /** The API tokens view. */
 export class ApiTokens {
@@ -129,7 +133,7 @@ export class ApiTokens {
 
   #create() {
     const days = new TextField("days", "Expires after (days)", {
-      value: "365",
+      value: String(TOKEN_DAYS_DEFAULT),
       inputmode: "numeric",
       missing: "Enter a whole number of days.",
     });
@@ -140,7 +144,7 @@ export class ApiTokens {
           hint: "Use letters, digits and . _ - (for example, accounting).",
           spellcheck: "false",
           missing: "Enter a name. It appears in the history of the orders that the token changes.",
-          maxlength: 64,
+          maxlength: TOKEN_NAME_CHARACTERS_MAX,
         }),
         ...permissionFields(Object.keys(PERMISSIONS), ["orders"]),
         days,
@@ -150,10 +154,10 @@ export class ApiTokens {
         const rights = selectedPermissions(ticked);
         const count = parseInteger(text);
         if (!rights.length) throw new ApiError("bad_request", "Select at least one permission.");
-        if (count === null || count < 1 || count > DAYS_MAX) {
+        if (count === null || count < 1 || count > TOKEN_DAYS_MAX) {
           throw new ApiError(
             "bad_request",
-            `Enter a whole number of days from 1 to ${formatInteger(DAYS_MAX)}.`,
+            `Enter a whole number of days from 1 to ${formatInteger(TOKEN_DAYS_MAX)}.`,
           );
         }
         return api("POST", "/tokens", { body: { name, rights, days: count }, key });

@@ -1,5 +1,6 @@
 // A miniature of the home page in both themes, made with the shop's own styles.
 
+import { THUMBNAIL_WIDTHS } from "../../generated/constants.js";
 import { h, icon, setChildren } from "../lib/dom.js";
 import { watchLogo } from "../lib/logo.js";
 import { pictureUrl } from "./item_api.js";
@@ -46,7 +47,8 @@ export class BrandPreview {
 }
 
 function homePage(name, logo, headline, picture, footer) {
-  const image = (kind, file) => h("img", { class: kind, src: pictureUrl(file, 480), alt: "" });
+  const image = (kind, file) =>
+    h("img", { class: kind, src: pictureUrl(file, THUMBNAIL_WIDTHS.medium), alt: "" });
   return [
     h(
       "div",

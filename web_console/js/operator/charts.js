@@ -1,14 +1,15 @@
 // The Charts view: operations, latency, replication lag and stock over minutes or days.
 
+import { HISTORY_SECONDS_MAX } from "../../generated/constants.js";
 import { h, setText } from "../lib/dom.js";
 import { formatInteger } from "../lib/format.js";
 import { Chart } from "./chart.js";
-import { History, RETENTION_SECONDS } from "./history.js";
+import { History } from "./history.js";
 import { HISTORY_SECONDS } from "./model.js";
 import { formatMilliseconds, formatRate } from "./numbers.js";
 import { StockHistory } from "./stock_history.js";
 
-const RANGES = [60, 300, HISTORY_SECONDS, 6 * 3600, 86400, RETENTION_SECONDS];
+const RANGES = [60, 300, HISTORY_SECONDS, 6 * 3600, 86400, HISTORY_SECONDS_MAX];
 const LINES_MAX = 6;
 const REDRAW_MS = 900;
 

@@ -1,12 +1,12 @@
 // The dialogs that create, edit and remove a discount code.
 
+import { DISCOUNT_CODE_CHARACTERS_MAX } from "../../generated/constants.js";
 import { api } from "../lib/api.js";
 import { h } from "../lib/dom.js";
 import { decimals } from "../lib/format.js";
 import { fieldRow, integerField, moneyField, percentField, SelectField } from "./fields.js";
 import { openFormDialog, TextField } from "./form_dialog.js";
 
-const CODE_MAX = 40;
 const USES_MAX = 1_000_000_000;
 const KINDS = [
   ["percent", "Percentage off"],
@@ -30,7 +30,7 @@ export function editDiscount(shop, discount, existing, done) {
     hint: "Customers enter it at checkout, in upper or lower case.",
     missing: "Enter a code, such as WELCOME10.",
     check: (text) => codeError(text, existing),
-    maxlength: CODE_MAX,
+    maxlength: DISCOUNT_CODE_CHARACTERS_MAX,
     autocapitalize: "characters",
     spellcheck: "false",
   });
@@ -87,12 +87,18 @@ export function editDiscount(shop, discount, existing, done) {
 }
 
 function codeError(text, existing) {
-  const stored = text.toUpperCase().normalize("NFKC");
+  const stored = normaliseCode(text);
   if (/\s/.test(stored)) return "A code cannot contain spaces.";
   if (/^\.+$/.test(stored)) return "Add a letter or a digit."; // A URL cannot hold such a code.
-  if ([...stored].length > CODE_MAX)
-    return `In capitals, this code has more than ${CODE_MAX} characters. Shorten it.`;
+  if ([...stored].length > DISCOUNT_CODE_CHARACTERS_MAX)
+    return `In capitals, this code has more than ${DISCOUNT_CODE_CHARACTERS_MAX} characters. Shorten it.`;
   return existing.some(({ code }) => code === stored) && "This code already exists.";
+}
+
+/** Return the form in which the server stores a code. */
+export function normaliseCode(code) {
+  // Lower case comes first, because the server turns the capital ẞ into SS too.
+  return code.toLowerCase().toUpperCase().normalize("NFKC").trim();
 }
 
 /** A field for a day, whose value is a time in Unix seconds. */

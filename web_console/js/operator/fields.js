@@ -8,12 +8,11 @@
 //
 // A simple field has `showError(text)`. A field made of others has `find(path)`.
 
+import { PRICE_MAX } from "../../generated/constants.js";
 import { h, icon, setChildren } from "../lib/dom.js";
 import { formatInteger, formatMoney } from "../lib/format.js";
 import { parseAmount, parseInteger, parsePercent } from "../lib/input.js";
 import { TextField } from "./form_dialog.js";
-
-export const AMOUNT_MAX = 10 ** 15;
 
 /** A field for a number, with its unit inside the input's border. */
 export class NumberField extends TextField {
@@ -65,9 +64,9 @@ export function integerField(name, label, { min, max, ...options }) {
 export function moneyField(name, label, money, { min = 0, ...options } = {}) {
   const format = (amount) => formatMoney(amount, { decimals: money.decimals });
   const field = new NumberField(name, label, {
-    parse: (text) => within(parseAmount(text, money.decimals), min, AMOUNT_MAX),
+    parse: (text) => within(parseAmount(text, money.decimals), min, PRICE_MAX),
     format,
-    expected: () => `an amount from ${format(min)} to ${format(AMOUNT_MAX)}`,
+    expected: () => `an amount from ${format(min)} to ${format(PRICE_MAX)}`,
     unit: money.currency ?? "",
     ...options,
   });

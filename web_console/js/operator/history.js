@@ -1,6 +1,5 @@
 // The metrics and timeline that the console recorded before this page was opened.
 
-export const RETENTION_SECONDS = 7 * 86400;
 const REFRESH_MS = 60000;
 const RETRY_MS = 3000;
 

@@ -1,5 +1,6 @@
 // The parts of the import preview: errors, notices, the product table and the column mapping.
 
+import { UNTRACKED_STOCK } from "../../generated/constants.js";
 import { h } from "../lib/dom.js";
 import { decimals, formatInteger, formatMoney, plural } from "../lib/format.js";
 import { parseAmount } from "../lib/input.js";
@@ -26,8 +27,6 @@ const FIELDS = {
   requires_shipping: "Needs shipping",
   hidden: "Hidden",
 };
-
-const UNTRACKED_STOCK = 1_000_000_000;
 
 const OPEN_ROWS_MAX = 20;
 

@@ -1,20 +1,23 @@
 // The fields of the product form, and their validation.
 
+import {
+  CATEGORY_CHARACTERS_MAX,
+  CATEGORY_SEPARATOR,
+  DESCRIPTION_CHARACTERS_MAX,
+  ITEM_ID_CHARACTERS_MAX,
+  ITEM_NAME_CHARACTERS_MAX,
+  LABEL_CHARACTERS_MAX,
+  PRICE_MAX,
+  STOCK_MAX,
+  WEIGHT_GRAMS_MAX,
+} from "../../generated/constants.js";
 import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { decimals, formatAmount, formatInteger, formatMoney } from "../lib/format.js";
 import { parseAmount, parseInteger, parseRate } from "../lib/input.js";
-import { AMOUNT_MAX, SelectField } from "./fields.js";
+import { SelectField } from "./fields.js";
 import { CheckboxField } from "./form_dialog.js";
 import { capitalise } from "./quorum.js";
 import { USUAL_TAX_CLASSES } from "./settings_tax.js";
-
-const STOCK_MAX = 1_000_000_000;
-const WEIGHT_GRAMS_MAX = 100_000_000;
-const ID_MAX = 64;
-const NAME_MAX = 255;
-const CATEGORY_MAX = 255;
-const TEXT_MAX = 100;
-const DESCRIPTION_MAX = 5_000;
 
 /**
  * Parsers for each kind of field. Each returns `[value]`, or `[null, description of a valid
@@ -22,26 +25,33 @@ const DESCRIPTION_MAX = 5_000;
  */
 const PARSERS = {
   id: (text) =>
-    text !== "" && isValidText(text, ID_MAX) ? [text] : [null, `1 to ${ID_MAX} characters`],
+    text !== "" && isValidText(text, ITEM_ID_CHARACTERS_MAX)
+      ? [text]
+      : [null, `1 to ${ITEM_ID_CHARACTERS_MAX} characters`],
   name: (text) =>
-    text !== "" && isValidText(text, NAME_MAX) ? [text] : [null, `1 to ${NAME_MAX} characters`],
+    text !== "" && isValidText(text, ITEM_NAME_CHARACTERS_MAX)
+      ? [text]
+      : [null, `1 to ${ITEM_NAME_CHARACTERS_MAX} characters`],
   group: (text) => PARSERS.label(text),
   category: (text) => {
-    const levels = text.split(/\s+>\s*|\s*>\s+/).filter(Boolean);
-    const path = levels.join(" > ");
-    return isValidText(path, CATEGORY_MAX) ? [path] : [null, `at most ${CATEGORY_MAX} characters`];
+    const path = categoryPath(text);
+    return isValidText(path, CATEGORY_CHARACTERS_MAX)
+      ? [path]
+      : [null, `at most ${CATEGORY_CHARACTERS_MAX} characters`];
   },
   label: (text) =>
-    isValidText(text, TEXT_MAX) ? [text] : [null, `at most ${TEXT_MAX} characters`],
+    isValidText(text, LABEL_CHARACTERS_MAX)
+      ? [text]
+      : [null, `at most ${LABEL_CHARACTERS_MAX} characters`],
   description: (text) =>
-    [...text].length <= DESCRIPTION_MAX
+    [...text].length <= DESCRIPTION_CHARACTERS_MAX
       ? [text.replace(/\r\n?/g, "\n").replace(/\t/g, " ")]
-      : [null, `at most ${DESCRIPTION_MAX} characters`],
+      : [null, `at most ${DESCRIPTION_CHARACTERS_MAX} characters`],
   price: (text) => {
     const amount = parseAmount(text, decimals);
-    return amount !== null && amount <= AMOUNT_MAX
+    return amount !== null && amount <= PRICE_MAX
       ? [amount]
-      : [null, `an amount such as ${formatAmount(1250)}, at most ${formatMoney(AMOUNT_MAX)}`];
+      : [null, `an amount such as ${formatAmount(1250)}, at most ${formatMoney(PRICE_MAX)}`];
   },
   compare_at_price: (text) => (text ? PARSERS.price(text) : [0]),
   stock: (text) => {
@@ -61,6 +71,12 @@ const PARSERS = {
     "a percentage from 0 to 99.99. Below 1, type the % too, as in 0.5 %",
   ],
 };
+
+/** Return a category without empty levels. Unlike the server, this accepts "A >B" for "A > B". */
+export function categoryPath(text) {
+  const levels = text.split(/\s+>\s*|\s*>\s+/).filter(Boolean);
+  return levels.join(CATEGORY_SEPARATOR);
+}
 
 function isValidText(text, maxLength) {
   return [...text].length <= maxLength && !/\p{Cc}/u.test(text);

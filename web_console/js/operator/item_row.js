@@ -1,5 +1,6 @@
 // The rows of the product list. An item's stock can be edited in its row.
 
+import { THUMBNAIL_WIDTHS } from "../../generated/constants.js";
 import { announceError } from "../lib/announce.js";
 import { newIdempotencyKey } from "../lib/api.js";
 import { h, setAttribute, setText } from "../lib/dom.js";
@@ -122,7 +123,7 @@ export class ItemRow {
     this.untracked.hidden = isTracked(item);
     if (this.#stockAtEdit === null) this.#showStock();
     if (before.stock !== item.stock) this.#flash();
-    const source = item.picture ? pictureUrl(item.picture, 160) : null;
+    const source = item.picture ? pictureUrl(item.picture, THUMBNAIL_WIDTHS.small) : null;
     if (source !== this.image.getAttribute("src")) {
       setAttribute(this.image, "src", source);
       this.image.hidden = source === null;

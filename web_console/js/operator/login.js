@@ -1,10 +1,10 @@
 // The login form, and the page for users who have no staff permissions.
 
+import { OPERATOR } from "../../generated/constants.js";
 import { ApiError, api, logIn } from "../lib/api.js";
 import { h, setText } from "../lib/dom.js";
 import { normaliseText } from "../lib/input.js";
 import { writeStored } from "../lib/storage.js";
-import { OPERATOR } from "./account.js";
 import { icon } from "./icons.js";
 
 /** End the session, and notify the browser's other tabs. */

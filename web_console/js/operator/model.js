@@ -1,10 +1,10 @@
 // The page's data: the inventory's status, the latest cluster report, the timeline and 15 minutes
 // of metrics.
 
+import { HISTORY_EVENTS_MAX } from "../../generated/constants.js";
 import { isDemoItem } from "./demo_items.js";
 
 export const HISTORY_SECONDS = 15 * 60;
-const TIMELINE_MAX = 2000;
 const FRESH_SECONDS = 3;
 const STOCK_FRESH_SECONDS = 12; // The inventory watch sends an event every 5 seconds.
 
@@ -156,7 +156,7 @@ export class Model {
     if (!entries.length) return;
     const entriesById = new Map(this.timeline.map((entry) => [entry.id, entry]));
     for (const entry of entries) entriesById.set(entry.id, entry);
-    this.timeline = [...entriesById.values()].slice(-TIMELINE_MAX);
+    this.timeline = [...entriesById.values()].slice(-HISTORY_EVENTS_MAX);
   }
 
   #schedule() {

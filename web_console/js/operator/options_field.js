@@ -1,10 +1,10 @@
 // The options that tell a product's variants apart, such as "Size: M" and "Colour: Blue".
 
+import { ITEM_OPTIONS_MAX } from "../../generated/constants.js";
 import { h, icon, setChildren } from "../lib/dom.js";
 import { reportEdit } from "./fields.js";
 import { ItemField } from "./item_fields.js";
 
-const OPTIONS_MAX = 5;
 const USUAL_NAMES = ["Size", "Colour", "Material", "Style"];
 
 /** Return an item's options as `[name, value]` pairs. A plain `option` has no name. */
@@ -108,7 +108,7 @@ export class OptionsField {
       this.list,
       this.#rows.map(({ element }) => element),
     );
-    this.addButton.hidden = entries.length >= OPTIONS_MAX;
+    this.addButton.hidden = entries.length >= ITEM_OPTIONS_MAX;
   }
 
   #entries() {

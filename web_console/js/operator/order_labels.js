@@ -1,5 +1,6 @@
 // The labels for order statuses, and the filters of the order list.
 
+import { GUEST_PREFIX } from "../../generated/constants.js";
 import { h } from "../lib/dom.js";
 import { warningNotice } from "./error_notice.js";
 
@@ -125,15 +126,13 @@ const REFUND_LABELS = {
   done: ["Refunded", "ok"],
 };
 
-/** The prefix of guests' usernames. On its own, it stands for a deleted account. */
-const GUEST_PREFIX = "~";
-
 export function isGuest(user) {
   return user?.startsWith(GUEST_PREFIX) ?? false;
 }
 
 /** Return the display name for an order that has no contact name. */
 export function displayName(user) {
+  // On its own, the prefix stands for a deleted account.
   if (!user || user === GUEST_PREFIX) return "Account deleted";
   return isGuest(user) ? "Guest" : user;
 }

@@ -1,5 +1,10 @@
 // The steps that staff can take on an order, such as packing, shipping and refunding it.
 
+import {
+  CONTACT_CHARACTERS_MAX,
+  NOTE_CHARACTERS_MAX,
+  REFUND_KEY_SECONDS,
+} from "../../generated/constants.js";
 import { setText } from "../lib/dom.js";
 import { formatMoney, isolateText } from "../lib/format.js";
 import { inLanguage } from "../lib/i18n.js";
@@ -82,7 +87,7 @@ export function refundSteps(order, refund, account) {
 
 /** Return whether the shop has stopped sending a refund, a day after a server error at Stripe. */
 function isAbandoned(refund) {
-  return hadServerError(refund) && Date.now() / 1000 - refund.at >= 24 * 3600;
+  return hadServerError(refund) && Date.now() / 1000 - refund.at >= REFUND_KEY_SECONDS;
 }
 
 /** Print the document that `create` makes from `values` and the settings, in the shop's language. */
@@ -211,7 +216,7 @@ function ship(order, done, { title, confirmLabel, outcome }) {
       new TextField("tracking", "Tracking number", {
         hint: "Optional. Visible to the customer.",
         value: order.tracking ?? "",
-        maxlength: 200,
+        maxlength: CONTACT_CHARACTERS_MAX,
         spellcheck: "false",
       }),
       ...noteFields("Shown on the order's page, and in the shipping email."),
@@ -232,7 +237,10 @@ function cancel(order, done, { title, confirmLabel, outcome }) {
         checked: true,
         hint: "Untick this if the items cannot be sold again.",
       }),
-      new TextField("reason", "Reason", { hint: "Visible to the customer.", maxlength: 500 }),
+      new TextField("reason", "Reason", {
+        hint: "Visible to the customer.",
+        maxlength: NOTE_CHARACTERS_MAX,
+      }),
     ],
     confirmLabel,
     danger: true,
@@ -294,7 +302,7 @@ function confirmPayment(order, done) {
         hint: "Required. For example, the bank's transaction number or “cash”. Visible to the customer.",
         required: true,
         missing: "Enter a payment reference.",
-        maxlength: 200,
+        maxlength: CONTACT_CHARACTERS_MAX,
         spellcheck: "false",
       }),
     ],
@@ -361,10 +369,10 @@ function settleStep(refund) {
 
 function noteFields(hint) {
   return [
-    new TextField("note", "Message to the customer", { hint, maxlength: 500 }),
+    new TextField("note", "Message to the customer", { hint, maxlength: NOTE_CHARACTERS_MAX }),
     new TextField("internal_note", "Internal note", {
       hint: "Visible only to staff.",
-      maxlength: 500,
+      maxlength: NOTE_CHARACTERS_MAX,
     }),
   ];
 }

@@ -1,5 +1,11 @@
 // The images of the product form: uploaded photos or URLs, in the shop's order.
 
+import {
+  ITEM_PICTURES_MAX,
+  PICTURE_CHARACTERS_MAX,
+  THUMBNAIL_WIDTHS,
+  UPLOADED_PICTURE_BYTES_MAX,
+} from "../../generated/constants.js";
 import { announce } from "../lib/announce.js";
 import { ApiError } from "../lib/api.js";
 import { h, KeyedList, setAttribute, setText, icon as sharedIcon } from "../lib/dom.js";
@@ -11,10 +17,8 @@ import { pictureUrl } from "./item_api.js";
 import { capitalise } from "./quorum.js";
 import { upload } from "./upload.js";
 
-const PICTURES_MAX = 12;
-const PHOTO_MIB_MAX = 25;
-const URL_MAX = 500;
-const TOO_MANY = `A product can have at most ${PICTURES_MAX} images.`;
+const PHOTO_MIB_MAX = UPLOADED_PICTURE_BYTES_MAX / 2 ** 20;
+const TOO_MANY = `A product can have at most ${ITEM_PICTURES_MAX} images.`;
 
 /** Return an item's pictures. An item that has only ever had one has no `pictures` field. */
 export function picturesOf({ picture, pictures }) {
@@ -57,7 +61,7 @@ export class PicturesField {
       autocomplete: "off",
       placeholder: "https://…",
       "aria-describedby": "item-picture-error",
-      maxlength: URL_MAX,
+      maxlength: PICTURE_CHARACTERS_MAX,
       onkeydown: (event) => {
         if (event.key !== "Enter") return;
         event.preventDefault(); // Add the image instead of submitting the form.
@@ -112,13 +116,13 @@ export class PicturesField {
   }
 
   get #isFull() {
-    return this.#pictures.length + this.#queue.length >= PICTURES_MAX;
+    return this.#pictures.length + this.#queue.length >= ITEM_PICTURES_MAX;
   }
 
   #enqueue(file) {
     if (this.#isFull) {
       this.#report(file, new ApiError("too_large", TOO_MANY));
-    } else if (file.size > PHOTO_MIB_MAX * 2 ** 20) {
+    } else if (file.size > UPLOADED_PICTURE_BYTES_MAX) {
       this.#report(file, new ApiError("too_large", `A photo can be at most ${PHOTO_MIB_MAX} MiB.`));
     } else {
       this.touched = true;
@@ -249,7 +253,7 @@ class PictureTile {
       "Cannot be loaded",
     );
     this.image = h("img", {
-      src: pictureUrl(picture, 480),
+      src: pictureUrl(picture, THUMBNAIL_WIDTHS.medium),
       draggable: "false",
       onerror: () => {
         this.image.hidden = true;

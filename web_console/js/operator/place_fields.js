@@ -1,14 +1,12 @@
 // Form fields that choose countries and regions by name. Their values are codes.
 
+import { OTHER_COUNTRIES } from "../../generated/constants.js";
 import { ApiError, api } from "../lib/api.js";
 import { namedCountries } from "../lib/country_names.js";
 import { h, icon, setChildren } from "../lib/dom.js";
 import { normaliseText } from "../lib/input.js";
 import { reportEdit, SelectField } from "./fields.js";
 import { TextField } from "./form_dialog.js";
-
-/** The code for every country that no shipping method names. */
-export const OTHER_COUNTRIES = "*";
 
 const collator = new Intl.Collator("en", { sensitivity: "base" });
 const addressForms = new Map();

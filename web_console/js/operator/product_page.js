@@ -1,5 +1,9 @@
 // The page that edits a product or adds a new one.
 
+import {
+  ITEM_ID_CHARACTERS_MAX,
+  SEARCHED_DESCRIPTION_CHARACTERS_MAX,
+} from "../../generated/constants.js";
 import { ApiError } from "../lib/api.js";
 import { confirmDialog } from "../lib/dialog.js";
 import { h, setChildren, setText } from "../lib/dom.js";
@@ -114,7 +118,7 @@ export class ProductPage {
         ? text("id", "SKU", {
             hint: "Your unique code for this product. It cannot be changed later.",
             spellcheck: "false",
-            maxlength: 64,
+            maxlength: ITEM_ID_CHARACTERS_MAX,
           })
         : null;
     this.name = text("name", "Name");
@@ -129,7 +133,7 @@ export class ProductPage {
     this.stock = text("stock", "In stock");
     this.description = text("description", "Description", {
       lines: 5,
-      hint: "Shown on the product page. Search covers the first 200 characters.",
+      hint: `Shown on the product page. Search covers the first ${SEARCHED_DESCRIPTION_CHARACTERS_MAX} characters.`,
     });
     this.category = text("category", "Category", {
       options: [],

@@ -1,6 +1,7 @@
 // The Products view: a live, searchable list of items, one page at a time, whose stock can be
 // edited in place.
 
+import { DEMO_ITEMS } from "../../generated/constants.js";
 import { ApiError, api, BASE, newIdempotencyKey } from "../lib/api.js";
 import { confirmDialog } from "../lib/dialog.js";
 import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
@@ -16,6 +17,7 @@ import { Poller } from "./poller.js";
 import { ProductFilters } from "./product_filters.js";
 import { ProductTable } from "./product_table.js";
 import { SampleCatalogue } from "./sample_catalogue.js";
+import { formatList } from "./words.js";
 
 /**
  * The Products view. It repeats its query to learn which items are on the page, and its table
@@ -193,12 +195,13 @@ export class Products {
   }
 
   async #reset() {
+    const ids = formatList(DEMO_ITEMS.map(({ id }) => id));
+    const prices = formatList(DEMO_ITEMS.map(({ price }) => formatMoney(price)));
     const confirmed = await confirmDialog({
       title: "Reset the inventory?",
       text:
-        "The demo products A, B and C will be restored with 100 units each, " +
-        `at ${formatMoney(100)}, ${formatMoney(250)} and ${formatMoney(999)}. All other ` +
-        "products will be removed.",
+        `The demo products ${ids} will be restored with ${DEMO_ITEMS[0].stock} units each, ` +
+        `at ${prices}. All other products will be removed.`,
       confirmLabel: "Reset",
       danger: true,
       requiredText: "reset",

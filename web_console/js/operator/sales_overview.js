@@ -1,5 +1,6 @@
 // The owner's overview: orders that need attention, paid sales by day, and low stock.
 
+import { ORDERS_COUNTED_MAX } from "../../generated/constants.js";
 import { ApiError, api } from "../lib/api.js";
 import { h, setAttribute, setChildren, svg } from "../lib/dom.js";
 import { formatInteger, formatMoney, plural } from "../lib/format.js";
@@ -10,7 +11,6 @@ import { listUnmatchedPayments } from "./unmatched_payments.js";
 const REFRESH_MS = 30_000;
 const PERIODS = [7, 30, 90];
 const DEFAULT_PERIOD = 30;
-const COUNT_MAX = 1000; // The server stops counting orders here.
 const LOW_STOCK_URL = "#items?show=low";
 
 // A date without a time is parsed as midnight UTC.
@@ -120,7 +120,9 @@ export class SalesOverview {
 }
 
 function formatCount(count) {
-  return count < COUNT_MAX ? formatInteger(count) : `${formatInteger(COUNT_MAX)}+`;
+  return count < ORDERS_COUNTED_MAX
+    ? formatInteger(count)
+    : `${formatInteger(ORDERS_COUNTED_MAX)}+`;
 }
 
 function tile(label, value, href, isUrgent = false) {

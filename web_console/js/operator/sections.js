@@ -1,5 +1,6 @@
 // Building blocks that several views share: search fields, cards and responsive tables.
 
+import { CONTACT_CHARACTERS_MAX, SEARCH_CHARACTERS_MAX } from "../../generated/constants.js";
 import { h } from "../lib/dom.js";
 
 /** Create the search field of a list. */
@@ -9,7 +10,7 @@ export function searchField(placeholder, oninput) {
     type: "search",
     "aria-label": "Search",
     autocomplete: "off",
-    maxlength: 200,
+    maxlength: Math.min(SEARCH_CHARACTERS_MAX, CONTACT_CHARACTERS_MAX),
     placeholder,
     oninput,
   });

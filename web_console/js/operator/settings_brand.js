@@ -1,5 +1,6 @@
 // The sections of the Settings view for the shop's brand and its language.
 
+import { DEFAULT_ACCENT, THUMBNAIL_WIDTHS } from "../../generated/constants.js";
 import { announce } from "../lib/announce.js";
 import { ApiError, api } from "../lib/api.js";
 import { h, setChildren, setText } from "../lib/dom.js";
@@ -10,8 +11,6 @@ import { TextField } from "./form_dialog.js";
 import { pictureUrl } from "./item_api.js";
 import { capitalise } from "./quorum.js";
 import { upload } from "./upload.js";
-
-const DEFAULT_ACCENT = "#2a50d3";
 
 export function brandSection({ draft }) {
   const logo = new PictureField("logo", "Logo", "A wide logo replaces the name in the header.");
@@ -119,7 +118,8 @@ class PictureField {
 
   showValue(picture) {
     this.value = picture ?? undefined;
-    const image = picture && h("img", { src: pictureUrl(picture, 480), alt: this.label });
+    const image =
+      picture && h("img", { src: pictureUrl(picture, THUMBNAIL_WIDTHS.medium), alt: this.label });
     setChildren(this.content, image ?? "Drop a picture here.");
     this.remove.hidden = !picture;
     this.showError(null);

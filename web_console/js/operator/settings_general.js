@@ -1,18 +1,12 @@
 // The sections of the Settings view for the shop's details, its currency and its stock.
 
+import { DECIMALS_MAX, ISO_DECIMALS, QUANTITY_MAX, STOCK_MAX } from "../../generated/constants.js";
 import { h, setChildren } from "../lib/dom.js";
 import { changesPrices, conversionWarning } from "./currency_notice.js";
 import { warningNotice } from "./error_notice.js";
 import { fieldRow, integerField, reportEdit, SelectField } from "./fields.js";
 import { TextField } from "./form_dialog.js";
 import { placeFields } from "./place_fields.js";
-
-/** The currencies to which ISO 4217 does not give two decimals. Browsers use other numbers. */
-const CURRENCIES_BY_DECIMALS = {
-  0: "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF",
-  3: "BHD IQD JOD KWD LYD OMR TND",
-  4: "CLF UYW",
-};
 
 /** The current names of time zones that some browsers list by a name which servers may lack. */
 const RENAMED_ZONES = {
@@ -79,7 +73,10 @@ export function currencySection({ draft }) {
   const decimals = new SelectField(
     "decimals",
     "Decimal places",
-    [0, 1, 2, 3, 4].map((count) => [count, `${count} (${(12).toFixed(count)})`]),
+    Array.from({ length: DECIMALS_MAX + 1 }, (_, count) => [
+      count,
+      `${count} (${(12).toFixed(count)})`,
+    ]),
   );
   const warning = h("div", { role: "status" });
   let saved = null;
@@ -104,23 +101,23 @@ export function currencySection({ draft }) {
   };
 }
 
+/** Return a currency's decimal places in ISO 4217. Browsers use other numbers. */
 function isoDecimals(code) {
-  const entry = Object.entries(CURRENCIES_BY_DECIMALS).find(([, codes]) => codes.includes(code));
-  return entry ? Number(entry[0]) : 2;
+  return ISO_DECIMALS[code] ?? 2;
 }
 
 export function stockSection() {
   const fields = [
     integerField("low_stock", "Low stock at", {
       min: 0,
-      max: 1_000_000,
+      max: STOCK_MAX,
       unit: "units",
       hint: "Products with this many units or fewer are listed as low on stock.",
       missing: "Enter a whole number.",
     }),
     integerField("unpaid_pieces", "Limit for unpaid orders", {
       min: 1,
-      max: 1_000_000,
+      max: QUANTITY_MAX,
       unit: "units",
       placeholder: "No limit",
       hint: "The most units of a product that one customer can reserve without paying.",

@@ -1,5 +1,11 @@
 // The section of the Settings view for the footer's pages: the shop's own, and links to others.
 
+import {
+  HTTP_BODY_BYTES_MAX,
+  PAGE_CHARACTERS_MAX,
+  SLUG,
+  SLUG_CHARACTERS_MAX,
+} from "../../generated/constants.js";
 import { ApiError, api } from "../lib/api.js";
 import { openDialog } from "../lib/dialog.js";
 import { h, icon, setChildren } from "../lib/dom.js";
@@ -11,8 +17,7 @@ import { linkField } from "./settings_checkout.js";
 
 /** The start of an own page's address, which is also its path in the API. */
 const PREFIX = "/pages/";
-const TEXT_CHARACTERS_MAX = 50_000;
-const TEXT_BYTES_MAX = 63 * 1024; // A request also needs room for the title.
+const TEXT_BYTES_MAX = HTTP_BODY_BYTES_MAX - 1024; // A request also needs room for the title.
 const NOT_LOADED = "The text could not be loaded. Reload the page to edit it.";
 
 export function legalSection({ draft }) {
@@ -202,7 +207,7 @@ class PageRow extends FieldGroup {
   }
 
   #checkAddress(url) {
-    if (!/^\/pages\/[a-z0-9][a-z0-9-]{0,63}$/.test(url))
+    if (!new RegExp(`^${PREFIX}${SLUG}$`).test(url))
       return "Enter an address such as /pages/terms, with only a-z, 0-9 and hyphens in its name.";
     if (!this.isNew && url === this.#source.url) return null;
     const others = this.list.rows.filter((row) => row !== this).map(({ value }) => value);
@@ -215,7 +220,7 @@ class PageRow extends FieldGroup {
     if (this.#source.text === undefined) return NOT_LOADED;
     if (text === "") return "Write the page's text.";
     const isLong =
-      [...this.#markdown].length > TEXT_CHARACTERS_MAX ||
+      [...this.#markdown].length > PAGE_CHARACTERS_MAX ||
       new Blob([JSON.stringify(this.#markdown)]).size > TEXT_BYTES_MAX;
     return isLong && "This text is too long. Split it into two pages.";
   }
@@ -260,5 +265,5 @@ function addressOf(name) {
     .normalize("NFKD")
     .replace(/([aou])\u0308/g, "$1e")
     .replace(/\p{M}/gu, "");
-  return PREFIX + (letters.match(/[a-z0-9]+/g) ?? []).join("-").slice(0, 64);
+  return PREFIX + (letters.match(/[a-z0-9]+/g) ?? []).join("-").slice(0, SLUG_CHARACTERS_MAX);
 }

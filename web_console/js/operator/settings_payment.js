@@ -1,12 +1,14 @@
 // The section of the Settings view for payment methods.
 
+import {
+  BANK_TRANSFER_DAYS_DEFAULT,
+  PAYMENT_DAYS_MAX,
+  PAYMENT_MINUTES_MAX,
+} from "../../generated/constants.js";
 import { h } from "../lib/dom.js";
 import { areValid, FieldGroup, fieldRow, integerField, moneyField } from "./fields.js";
 import { CheckboxField, TextField } from "./form_dialog.js";
 import { linkField } from "./settings_checkout.js";
-
-const DAYS_MAX = 366;
-const USUAL_DAYS = 14;
 
 /** Each method's `[label, description]`. */
 const METHODS = {
@@ -23,7 +25,7 @@ export function paymentSection({ draft, shop }) {
   const text = new TextField("payment_text", "Instructions", { lines: 2 });
   const minutes = integerField("payment_minutes", "Time to pay online", {
     min: 1,
-    max: DAYS_MAX * 24 * 60,
+    max: PAYMENT_MINUTES_MAX,
     expected: () => "a whole number of minutes, from 1 minute to a year",
     unit: "minutes",
     hint: "After this time, an unpaid order is cancelled and its stock is released.",
@@ -96,7 +98,9 @@ class PaymentMethods {
     for (const [id, row] of Object.entries(this.rows)) {
       const method = methods.find((each) => each.id === id);
       row.toggle.showValue(method !== undefined);
-      row.showValue(method ?? { id, days: id === "bank_transfer" ? USUAL_DAYS : undefined });
+      row.showValue(
+        method ?? { id, days: id === "bank_transfer" ? BANK_TRANSFER_DAYS_DEFAULT : undefined },
+      );
     }
   }
 
@@ -122,7 +126,7 @@ function methodRow(id, draft) {
       }),
       integerField("days", "Time to pay", {
         min: 1,
-        max: DAYS_MAX,
+        max: PAYMENT_DAYS_MAX,
         unit: "days",
         missing: "Enter a whole number of days.",
       }),

@@ -1,5 +1,11 @@
 // The section of the Settings view for tax.
 
+import {
+  OTHER_COUNTRIES,
+  STANDARD_CLASS,
+  TAX_CLASS_CHARACTER,
+  TAX_CLASS_CHARACTERS_MAX,
+} from "../../generated/constants.js";
 import { h, setChildren, setText } from "../lib/dom.js";
 import { warningNotice } from "./error_notice.js";
 import {
@@ -11,12 +17,12 @@ import {
   SelectField,
 } from "./fields.js";
 import { openFormDialog, TextField } from "./form_dialog.js";
-import { OTHER_COUNTRIES, placeFields } from "./place_fields.js";
+import { placeFields } from "./place_fields.js";
 import { capitalise } from "./quorum.js";
 import { formatList } from "./words.js";
 
 /** The tax classes that are offered before the shop has any. */
-export const USUAL_TAX_CLASSES = ["standard", "reduced"];
+export const USUAL_TAX_CLASSES = [STANDARD_CLASS, "reduced"];
 
 /** The countries in which each state or province sets its own sales tax. */
 const TAXED_BY_REGION = ["US", "CA"];
@@ -213,7 +219,8 @@ class TaxRates extends FieldList {
       const name = text.toLowerCase();
       if (this.#classes.includes(name) || Object.hasOwn(SHIPPING_RULES, name))
         return "This name is taken.";
-      return name && !/^[a-z0-9_-]+$/.test(name) && "Use only letters, digits, - and _.";
+      const isValid = new RegExp(`^${TAX_CLASS_CHARACTER}*$`).test(name);
+      return name && !isValid && "Use only letters, digits, - and _.";
     };
     openFormDialog({
       title: "Add tax class",
@@ -222,7 +229,7 @@ class TaxRates extends FieldList {
         new TextField("name", "Name", {
           hint: "For example, food or exempt.",
           missing: "Enter a name.",
-          maxlength: 32,
+          maxlength: TAX_CLASS_CHARACTERS_MAX,
           check,
         }),
       ],

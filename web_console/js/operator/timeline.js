@@ -1,9 +1,10 @@
 // The Timeline view: elections, failures and recoveries, newest first.
 
+import { HISTORY_SECONDS_MAX } from "../../generated/constants.js";
 import { h, KeyedList, setChildren, setText } from "../lib/dom.js";
 import { formatUtc, plural } from "../lib/format.js";
 import { formatDayAndTime } from "./chart.js";
-import { History, RETENTION_SECONDS } from "./history.js";
+import { History } from "./history.js";
 import { EVENT_KINDS, icon } from "./icons.js";
 import { addGroupOptions } from "./sections.js";
 
@@ -147,7 +148,7 @@ export class Timeline {
   draw() {
     const { report, timeline: live } = this.model;
     if (!report) return;
-    this.history.load(RETENTION_SECONDS);
+    this.history.load(HISTORY_SECONDS_MAX);
     const timeline = [...this.history.timeline.filter(({ id }) => id < live[0]?.id), ...live];
     addGroupOptions(this.group, report.groups);
     const newest = this.#pausedAt ?? Infinity;

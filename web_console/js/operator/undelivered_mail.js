@@ -1,5 +1,6 @@
 // The list of emails that are delayed or have failed, for one order or for all orders.
 
+import { MAILS_LISTED_MAX } from "../../generated/constants.js";
 import { ApiError, api, newIdempotencyKey } from "../lib/api.js";
 import { h, setChildren } from "../lib/dom.js";
 import { toast } from "../lib/toast.js";
@@ -30,7 +31,7 @@ export class UndeliveredMail {
       "Undelivered email",
       order
         ? "These emails about this order have not been sent."
-        : "These emails have not been sent. At most the newest 100 are listed.",
+        : `These emails have not been sent. At most the newest ${MAILS_LISTED_MAX} are listed.`,
       [this.problem, this.list],
       this.retry,
     );

@@ -4,14 +4,13 @@
 // known. Every text input therefore stays in the form, out of sight if the layout does not use it.
 // The text input for the region also receives a region that the list does not offer yet.
 
+import { ADDRESS_FIELD_CHARACTERS_MAX } from "../../generated/constants.js";
 import { namedCountries } from "../lib/country_names.js";
 import { h, KeyedList, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { gettext } from "../lib/i18n.js";
 import { addressLabel, addressProblem } from "./address_labels.js";
 import { findRegion, GENERIC_LAYOUT } from "./countries.js";
 import { field, textOf } from "./field.js";
-
-const ADDRESS_FIELD_CHARACTERS_MAX = 100;
 
 const AUTOCOMPLETE = {
   name: "name",

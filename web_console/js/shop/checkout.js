@@ -1,11 +1,12 @@
 // Places an order exactly once, even if the connection fails or the page is reloaded.
 
+import { KEY_SECONDS_MAX } from "../../generated/constants.js";
 import { api, newIdempotencyKey } from "../lib/api.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { Store } from "../lib/store.js";
 import { fieldOf } from "./error_texts.js";
 
-const KEY_MS_MAX = 23 * 3600 * 1000; // The server keeps idempotency keys for 24 hours.
+const KEY_MS_MAX = (KEY_SECONDS_MAX - 3600) * 1000; // An hour before the server forgets the key.
 const RETRY_MS_MIN = 1000;
 const RETRY_MS_MAX = 8000;
 

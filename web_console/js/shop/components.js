@@ -1,13 +1,12 @@
 // Small components that several shop views share.
 
+import { PLACEHOLDER_SHAPES, QUANTITY_MAX } from "../../generated/constants.js";
 import { announceError } from "../lib/announce.js";
 import { h, icon, setAttribute, setChildren, setText, svg } from "../lib/dom.js";
 import { formatInteger, formatTime } from "../lib/format.js";
 import { gettext, interpolate, interpolateNodes } from "../lib/i18n.js";
 import { parseInteger } from "../lib/input.js";
 import { errorText } from "./error_texts.js";
-
-const QUANTITY_MAX = 1_000_000;
 
 let stepperCount = 0;
 
@@ -263,18 +262,6 @@ export function heading(text) {
   return h("h1", { tabindex: "-1" }, text);
 }
 
-// The shapes for the 2 by 2 cells of a placeholder image, each on a 20 by 20 grid.
-const SHAPES = [
-  "M0 0h20a20 20 0 0 1-20 20z",
-  "M20 0v20a20 20 0 0 1-20-20z",
-  "M20 20h-20a20 20 0 0 1 20-20z",
-  "M0 20v-20a20 20 0 0 1 20 20z",
-  "M10 0a10 10 0 0 1 0 20a10 10 0 0 1 0-20z",
-  "M0 20l20-20v20z",
-  "M0 0h10v20h-10z",
-  "M0 0h20v20h-20z",
-];
-
 /** Generate a placeholder image for an item. The same id always gives the same pattern. */
 export function placeholderImage(id) {
   let bits = 2166136261; // The FNV-1a hash.
@@ -285,7 +272,7 @@ export function placeholderImage(id) {
   const cells = [0, 1, 2, 3].map((cell) => {
     const part = (bits >>> (cell * 7)) & 127;
     return svg("path", {
-      d: SHAPES[part & 7],
+      d: PLACEHOLDER_SHAPES[part & 7],
       class: `tone-${(part >>> 3) % 4}`,
       transform: `translate(${(cell % 2) * 22} ${cell > 1 ? 22 : 0})`,
     });

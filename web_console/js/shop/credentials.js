@@ -1,6 +1,7 @@
 // The username, password and email fields of the account forms.
 
 import {
+  MAIL_ADDRESS_BYTES_MAX,
   PASSWORD_CHARACTERS_MAX,
   PASSWORD_CHARACTERS_MIN,
   USERNAME_CHARACTERS_MAX,
@@ -13,7 +14,8 @@ import { field } from "./field.js";
 
 // Stricter than the server, which also accepts domains without a dot. The email address may be the
 // only way to reach a guest, so a typo matters.
-const EMAIL = /^[^\s@<>,;:"()[\]\\]{1,64}@(?=[^.]+(\.[^.]+)+$)[^\s@<>,;:"()[\]\\]{1,189}$/;
+const EMAIL =
+  /^[^\s\p{Cc}@<>,;:"()[\]\\]{1,64}@(?=[^.]+(\.[^.]+)+$)[^\s\p{Cc}@<>,;:"()[\]\\]{1,189}$/u;
 
 export const INVALID_EMAIL = gettext("Enter a valid email address, such as ann@example.org.");
 
@@ -122,7 +124,7 @@ export function emailField(id, hint) {
   const base = field(
     id,
     gettext("Email address (optional)"),
-    { ...EMAIL_INPUT, name: "email", autocomplete: "email", maxlength: 200 },
+    { ...EMAIL_INPUT, name: "email", autocomplete: "email", maxlength: MAIL_ADDRESS_BYTES_MAX },
     hint,
   );
   return {

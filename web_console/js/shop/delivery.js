@@ -1,5 +1,6 @@
 // The checkout's section for delivery: shipping or pickup, the address and the shipping method.
 
+import { OTHER_COUNTRIES } from "../../generated/constants.js";
 import { h, setText } from "../lib/dom.js";
 import { gettext, pgettext } from "../lib/i18n.js";
 import { addressFields } from "./address_fields.js";
@@ -7,8 +8,6 @@ import { choiceList } from "./choice_list.js";
 import { formSection } from "./components.js";
 import { declineText } from "./error_texts.js";
 import { shippingPrice } from "./totals.js";
-
-const OTHER_COUNTRIES = "*";
 
 const MODES = [
   { id: "ship", name: gettext("Ship to my address") },

@@ -1,12 +1,11 @@
 // The checkout's field for a discount code.
 
+import { DISCOUNT_CODE_CHARACTERS_MAX } from "../../generated/constants.js";
 import { announce, announceError } from "../lib/announce.js";
 import { h, icon, setAttribute, setText } from "../lib/dom.js";
 import { gettext, interpolate, pgettext } from "../lib/i18n.js";
 import { declineText } from "./error_texts.js";
 import { field, textOf } from "./field.js";
-
-const DISCOUNT_CODE_CHARACTERS_MAX = 40;
 
 /**
  * Create the field. The draft holds the typed text and, separately, the code to price.

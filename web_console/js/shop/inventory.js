@@ -1,9 +1,9 @@
 // The live values of the items that the page and the cart show.
 
+import { ITEM_IDS_MAX } from "../../generated/constants.js";
 import { api } from "../lib/api.js";
 import { Store, sleep } from "../lib/store.js";
 
-const WATCH_IDS_MAX = 200; // The server's limit for one watch.
 const FETCH_IDS_MAX = 50; // This many items always fit into one response.
 const FALLBACK_DELAY_MS = 4000;
 
@@ -39,7 +39,7 @@ export class Inventory extends Store {
     const before = this.#watches.get(watcher);
     if (JSON.stringify(ids) === JSON.stringify(before?.ids ?? [])) return;
     for (const stop of before?.stops ?? []) stop();
-    const stops = chunks(ids, WATCH_IDS_MAX).map((part) =>
+    const stops = chunks(ids, ITEM_IDS_MAX).map((part) =>
       this.socket.watch(
         "watch_items",
         () => ({ ids: part }),

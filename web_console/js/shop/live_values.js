@@ -1,11 +1,9 @@
 // Updates the price and the stock in the server's markup, in the server's words.
 
+import { LOW_STOCK_MAX, UNTRACKED_STOCK } from "../../generated/constants.js";
 import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { decimals, formatInteger, formatMoney } from "../lib/format.js";
 import { gettext, interpolate, ngettext } from "../lib/i18n.js";
-
-const LOW_STOCK_MAX = 5;
-const UNTRACKED_STOCK = 1_000_000_000;
 
 /**
  * Show the stock and price of a product in its card or on its page, and return the new text of the

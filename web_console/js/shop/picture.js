@@ -1,9 +1,8 @@
 // Thumbnails of items, with a generated placeholder for items that have no picture.
 
+import { THUMBNAIL_WIDTHS } from "../../generated/constants.js";
 import { h, setChildren } from "../lib/dom.js";
 import { placeholderImage } from "./components.js";
-
-const THUMBNAIL_WIDTH = 160;
 
 /** Create the thumbnail for a line of a cart or an order. Its item must be watched. */
 export function thumbnail(inventory, id) {
@@ -26,7 +25,9 @@ function image(picture, seed) {
   const isUploaded = !picture.includes("://");
   return h("img", {
     class: "picture",
-    src: isUploaded ? `/pictures/${encodeURIComponent(picture)}?width=${THUMBNAIL_WIDTH}` : picture,
+    src: isUploaded
+      ? `/pictures/${encodeURIComponent(picture)}?width=${THUMBNAIL_WIDTHS.small}`
+      : picture,
     alt: "",
     loading: "lazy",
     decoding: "async",

@@ -1,5 +1,6 @@
 // The login session, which is shared with the browser's other tabs.
 
+import { OPERATOR } from "../../generated/constants.js";
 import { ApiError, api, logIn, logInAsGuest } from "../lib/api.js";
 import { onStorageChange, readStored, writeStored } from "../lib/storage.js";
 import { Store, sleep } from "../lib/store.js";
@@ -7,7 +8,6 @@ import { Store, sleep } from "../lib/store.js";
 const ATTEMPTS_MAX = 4;
 const RETRY_MS = 700;
 const FALLBACK_DELAY_MS = 1500;
-const OPERATOR = "operator";
 
 /**
  * The current session.
