@@ -1,0 +1,31 @@
+"""The scripts' side of the rules that the server implements too."""
+
+from __future__ import annotations
+
+from tests.browser.browsers import Browsers
+from tests.browser.test_server_pages import IMPORT
+from tests.shared_rules import RULES
+
+
+def test_javascript(browsers: Browsers) -> None:
+    """One page runs all rules, because opening it takes far longer than they do."""
+    page = browsers.page()
+    page.goto("/operator")
+    wrong = {}
+    for name, rule in RULES.items():
+        results = page.evaluate(
+            f"""async ([script, cases]) => {{
+              const module = await ({IMPORT})(`../${{script}}`);
+              const {{ inLanguage }} = await ({IMPORT})("../lib/i18n.js");
+              const {{ setCurrency }} = await ({IMPORT})("../lib/format.js");
+              return Promise.all(cases.map(([tag, values]) => inLanguage(tag, () => {{
+                setCurrency({{ currency: "USD", decimals: 2 }});
+                return ({rule.javascript})(module, ...values);
+              }})));
+            }}""",
+            [rule.script, rule.cases()],
+        )
+        actual = rule.with_results(results)
+        if failed := [each for each in actual if each not in rule.examples]:
+            wrong[name] = failed
+    assert wrong == {}

@@ -1,0 +1,311 @@
+# ruff: noqa: RUF001 (some examples are about look-alike digits and letters)
+"""Examples for the rules that exist both in Python and in JavaScript.
+
+``tests/test_shared_rules.py`` runs them in Python, and its namesake in ``browser/``
+runs them in Chromium. Three more rules are compared on generated cases: refunds in
+``browser/test_invoices.py``, and placeholder images and the symbols of all currencies
+in ``browser/test_server_pages.py``.
+"""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+import msgspec
+
+from cartnet.base import i18n
+from cartnet.base.arithmetic import normalise_percent
+from cartnet.base.currencies import Currency
+from cartnet.base.limits import STOCK_MAX
+from cartnet.base.resources import resource
+from cartnet.shop.api.field_types import Email, is_valid
+from cartnet.shop.catalogue.spreadsheets.fields import money
+from cartnet.shop.discounts.calls import Percent, normalise_code
+from cartnet.shop.search.text import category_path
+from cartnet.shop.settings.model import Settings
+from cartnet.web.pages.catalogue import DisplayItem
+from cartnet.web.pages.prices import list_price_note
+from cartnet.web.pages.static_files import StaticFiles
+from cartnet.web.pages.templates import Templates
+from cartnet.web.pages.urls import item_url
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+
+class Rule(NamedTuple):
+    """One rule's two implementations, and what both must return.
+
+    :ivar script: a file below ``web_console/js``.
+    :ivar javascript: a function that takes that module, followed by the arguments.
+    :ivar examples: each is the arguments, followed by the result.
+    :ivar is_localised: whether each example starts with the language to run it in.
+    """
+
+    python: Callable[..., object]
+    script: str
+    javascript: str
+    examples: list[tuple[Any, ...]]
+    is_localised: bool = False
+
+    def cases(self) -> list[tuple[str, list[Any]]]:
+        """Return the language and the arguments of each example."""
+        if self.is_localised:
+            return [(tag, arguments) for tag, *arguments, _ in self.examples]
+        return [("en", arguments) for *arguments, _ in self.examples]
+
+    def with_results(self, results: list[object]) -> list[tuple[Any, ...]]:
+        """Return the examples with other results, for a readable comparison."""
+        pairs = zip(self.examples, results, strict=True)
+        return [(*example[:-1], result) for example, result in pairs]
+
+
+def parse_price(text: str, decimals: int) -> int | None:
+    """Parse a price as an import does, but refuse to round it, as a form does."""
+    try:
+        value = money.parse_number(text, decimals).value
+        amount, rounded = money.to_minor_units(text, value, decimals, is_cents=False)
+    except ValueError:
+        return None
+    return None if rounded else amount
+
+
+def display_item(**fields: object) -> DisplayItem:
+    defaults = {"id": "A", "name": "Tea", "price": 100, "stock": 1}
+    return msgspec.convert(defaults | fields, DisplayItem)
+
+
+@cache
+def templates() -> Templates:
+    return Templates(StaticFiles(resource("web_console")))
+
+
+def part_of_card(marker: str, **fields: object) -> list[str]:
+    """Return the classes and the text of the element of a card that has ``marker``."""
+    item = msgspec.json.encode(display_item(**fields))
+    card = templates()._render_card(item, Currency("USD", 2), "en", lazy=False)
+    pattern = rf'<(\w+)(?=[^>]*{marker}) class="([^"]*)"[^>]*>(.*?)</\1>'
+    element = re.search(pattern, card)
+    assert element is not None, card
+    return [element[2], re.sub("<.*?>", "", element[3])]
+
+
+def price_note(settings: dict[str, Any], items: list[dict[str, Any]]) -> str:
+    shop = msgspec.convert({"currency": "USD", **settings}, Settings)
+    return list_price_note(shop, [display_item(**item) for item in items])
+
+
+def shipping(*methods: dict[str, Any], **settings: object) -> dict[str, Any]:
+    """Return settings with these shipping methods, as ``get_shop`` sends them."""
+    return {
+        **dict.fromkeys(("tax", "shipping", "shipping_free_from")),
+        "prices_include_tax": True,
+        "tax_rates": [],
+        "shipping_methods": [{"id": "a", "name": "Post", **each} for each in methods],
+        **settings,
+    }
+
+
+LIVE_CARD: Final = """(module, selector, variants) => {
+  const card = document.createElement("li");
+  card.innerHTML = '<p class="item-price num"></p><span data-stock></span>';
+  module.showLiveValues(card, variants);
+  const element = card.querySelector(selector);
+  element.classList.remove("changed");
+  return [element.className, element.textContent];
+}"""
+"""A script that draws a card's values, and returns an element's classes and text."""
+
+GERMAN_RATES: Final = [{"country": "DE", "class": "standard", "rate": "19"}]
+
+RULES: Final = {
+    "money": Rule(
+        lambda amount, *currency: i18n.format_money(amount, Currency(*currency)),
+        "lib/format.js",
+        "(m, sum, currency, decimals) => m.formatMoney(sum, { currency, decimals })",
+        [
+            ("en", 123_450, "USD", 2, "$1,234.50"),
+            ("en", -5, "CHF", 2, "−CHF\xa00.05"),
+            ("en", 1234, "JPY", 0, "¥1,234"),
+            ("en", 10**15 - 1, None, 4, "99,999,999,999.9999"),
+            ("en-IN", 10**9, "INR", 2, "₹1,00,00,000.00"),
+            ("de", 123_450, "EUR", 2, "1.234,50\xa0€"),
+            ("es", 123_450, "EUR", 2, "1.234,50\xa0€"),
+            ("fr", 123_450, "EUR", 2, "1\u202f234,50\xa0€"),
+        ],
+        is_localised=True,
+    ),
+    "percentage": Rule(
+        i18n.format_percent,
+        "lib/format.js",
+        "(m, rate) => m.formatPercent(rate)",
+        [("en", "0.0001", "0.0001\xa0%"), ("de", "8.875", "8,875\xa0%")],
+        is_localised=True,
+    ),
+    "integer": Rule(
+        i18n.format_number,
+        "lib/format.js",
+        "(m, number) => m.formatInteger(number)",
+        [("en", 1000, "1,000"), ("es", 1000, "1.000"), ("ar-EG", 12, "12")],
+        is_localised=True,
+    ),
+    "plural form": Rule(
+        lambda n: i18n.ngettext("%(count)s day left", "%(count)s days left", n),
+        "lib/i18n.js",
+        '(m, n) => m.ngettext("%(count)s day left", "%(count)s days left", n)',
+        [
+            ("en", 0, "%(count)s days left"),
+            ("en", 1, "%(count)s day left"),
+            ("de", 0, "noch %(count)s Tage"),
+            ("de", 1, "noch %(count)s Tag"),
+            ("fr", 0, "il reste %(count)s jour"),
+            ("fr", 2, "il reste %(count)s jours"),
+        ],
+        is_localised=True,
+    ),
+    "typed price": Rule(
+        parse_price,
+        "lib/input.js",
+        "(m, text, decimals) => m.parseAmount(text, decimals)",
+        [
+            *[(text, 2, 859) for text in ("8.59", "8,59 €", "Fr. 8.59", "٨٫٥٩")],
+            *[(text, 2, 127_900) for text in ("1.279", "1,279.00", "1'279.-")],
+            *[(text, 2, 10_000_000) for text in ("1,00,000", "100 000")],
+            *[(text, 2, 50) for text in ("0.500", ".5", "０．５")],
+            *[(text, 2, None) for text in ("", "free", "1,2,3", "0,125", "-5", "5k")],
+            ("1.279", 3, 1279),
+            ("1.279", 0, 1279),
+            ("1.5", 0, None),
+        ],
+    ),
+    "typed percentage": Rule(
+        lambda text: normalise_percent(text) if is_valid(text, Percent) else None,
+        "lib/input.js",
+        "(m, text) => m.parsePercent(text)",
+        [
+            ("8,10", "8.1"),
+            ("08.875", "8.875"),
+            ("100.00", "100"),
+            ("0", "0"),
+            *[(text, None) for text in ("", "8.12345", "-8", "8.", "1e1")],
+        ],
+    ),
+    # The scripts also refuse a domain without a dot, which is usually a typo.
+    "e-mail address": Rule(
+        lambda text: is_valid(text, Email),
+        "shop/credentials.js",
+        '(m, text) => m.emailError(text) === ""',
+        [
+            ("ann+shop@example.org", True),
+            ("zoë@straße.example", True),
+            (f"{'a' * 64}@{'b' * 185}.org", True),
+            (f"{'a' * 65}@example.org", False),
+            (f"a@{'b' * 186}.org", False),
+            *[(f"a{sign}n@example.org", False) for sign in ' \xa0\x7f@<>,;:"()[]\\'],
+        ],
+    ),
+    "discount code": Rule(
+        normalise_code,
+        "operator/discount_dialogs.js",
+        "(m, code) => m.normaliseCode(code)",
+        [
+            (" welcome10 ", "WELCOME10"),
+            ("ｓａｌｅ", "SALE"),
+            ("cafe\u0301", "CAFÉ"),
+            ("spaß", "SPASS"),
+            ("SPAẞ", "SPASS"),
+            ("İndirim", "İNDIRIM"),
+        ],
+    ),
+    "category": Rule(
+        category_path,
+        "operator/item_fields.js",
+        "(m, text) => m.categoryPath(text)",
+        [
+            ("Garden  >  Chairs", "Garden > Chairs"),
+            ("Garden > > Chairs >", "Garden > Chairs"),
+            ("> Garden", "Garden"),
+            ("USB->HDMI", "USB->HDMI"),
+        ],
+    ),
+    "address of an item": Rule(
+        item_url,
+        "shop/router.js",
+        "(m, id) => m.itemUrl(id)",
+        [
+            ("CH 1042/b", "/items/CH%201042%2Fb"),
+            ("é?#%+", "/items/%C3%A9%3F%23%25%2B"),
+            (".", "/items/.%20"),
+            ("..", "/items/..%20"),
+            ("...", "/items/..."),
+        ],
+    ),
+    "price on a card": Rule(
+        lambda price, highest, regular: part_of_card(
+            "item-price", price=price, price_max=highest, compare_at_price=regular
+        ),
+        "shop/live_values.js",
+        f"""(m, price, highest, regular) => ({LIVE_CARD})(m, ".item-price", [
+          {{ price, compare_at_price: regular, stock: 1 }},
+          {{ price: highest, stock: 1 }},
+        ])""",
+        [
+            (500, 500, None, ["item-price num", "$5.00"]),
+            (500, 500, 500, ["item-price num", "$5.00"]),
+            (500, 700, 900, ["item-price num", "from $5.00"]),
+            (
+                *(500, 500, 900),
+                ["item-price num on-sale", "Sale price $5.00 Regular price $9.00"],
+            ),
+            (10**7, 10**7, None, ["item-price num", "$100,000.00"]),
+            (10**8, 10**8, None, ["item-price num long", "$1,000,000.00"]),
+            (10**11, 10**11, None, ["item-price num long", "$1,000,000,000.00"]),
+            (10**12, 10**12, None, ["item-price num longest", "$10,000,000,000.00"]),
+        ],
+    ),
+    "stock on a card": Rule(
+        lambda stock: part_of_card("data-stock", stock=stock),
+        "shop/live_values.js",
+        f'(m, stock) => ({LIVE_CARD})(m, "[data-stock]", [{{ price: 1, stock }}])',
+        [
+            (0, ["badge dot bad", "Sold out"]),
+            (5, ["badge dot warn", "Only 5 left"]),
+            (6, ["badge dot ok", "6 in stock"]),
+            (STOCK_MAX - 1, ["badge dot ok", "999,999,999 in stock"]),
+            (STOCK_MAX, ["badge dot ok", "In stock"]),
+        ],
+    ),
+    # A cart mentions shipping only if its total does not include it yet.
+    "note on tax and shipping": Rule(
+        price_note,
+        "shop/price_notes.js",
+        "(m, settings, items) => m.cartPriceNote(settings, items)",
+        [
+            (shipping(), [{}], ""),
+            (shipping(tax="19"), [{}], "Tax included."),
+            (shipping(tax="19"), [{"tax": "0"}], ""),
+            (shipping(tax_rates=GERMAN_RATES), [{}], "Tax included."),
+            (shipping({"price": 0}), [{}], "Free shipping."),
+            (shipping({"price": 0, "pickup": True}), [{}], "Pickup only."),
+            (shipping({"price": 500}), [{"requires_shipping": False}], ""),
+            (
+                shipping({"price": 500, "free_from": 5000}),
+                [{}],
+                "Shipping $5.00, free from $50.00.",
+            ),
+            (
+                shipping(tax="19", prices_include_tax=False, shipping=500),
+                [{}],
+                "Tax is added at checkout. Shipping $5.00.",
+            ),
+            (
+                shipping({"price": 1}, {"price": 2}, prices_include_tax=False),
+                [{"tax": "7"}],
+                "Tax and shipping are calculated at checkout.",
+            ),
+        ],
+    ),
+}
+"""The rules by name. Prices are in US dollars unless an example names a currency."""
