@@ -9,7 +9,7 @@ from typing import Annotated, Final
 
 from cartnet.base import timezones
 from cartnet.base.contact import CONTACT_FIELDS
-from cartnet.base.currencies import decimals_before_v7, iso_decimals
+from cartnet.base.currencies import DECIMALS_MAX, decimals_before_v7, iso_decimals
 from cartnet.base.limits import INTEGER_MAX, QUANTITY_MAX, SESSION_SECONDS_MAX
 from cartnet.config.sections import Section, is_url
 from cartnet.config.settings import (
@@ -199,7 +199,7 @@ class ShopConfig:
     name: Annotated[str, TEXT] = "cartnet"
     url: Annotated[str | None, URL] = None
     currency: Annotated[str | None, Setting(_currency)] = None
-    decimals: Annotated[int | None, integer(0, 4)] = 2
+    decimals: Annotated[int | None, integer(0, DECIMALS_MAX)] = 2
     timezone: Annotated[str, Setting(_timezone)] = "UTC"
     address: Annotated[str | None, _ADDRESS] = None
     pages: Annotated[tuple[tuple[str, str], ...], _PAGES] = ()

@@ -7,7 +7,9 @@ from typing import Annotated, Final, Literal
 from msgspec import Meta
 
 from cartnet.base.contact import CONTACT_FIELDS
+from cartnet.base.currencies import DECIMALS_MAX
 from cartnet.config.shop import PAYMENT_MINUTES_MAX
+from cartnet.shop.api.field_types import TAX_CLASS_CHARACTER, TAX_CLASS_CHARACTERS_MAX
 from cartnet.shop.pages.calls import SLUG
 
 TAX_RATES_MAX: Final = 250
@@ -76,8 +78,9 @@ Rate = Annotated[
 TaxClass = Annotated[
     str,
     Meta(
-        pattern=r"\A[a-z0-9_-]{1,32}\Z",
-        description="1 to 32 characters of a-z 0-9 _ -, such as reduced",
+        pattern=rf"\A{TAX_CLASS_CHARACTER}{{1,{TAX_CLASS_CHARACTERS_MAX}}}\Z",
+        description=f"1 to {TAX_CLASS_CHARACTERS_MAX} characters of a-z 0-9 _ -, such"
+        " as reduced",
     ),
 ]
 ShippingMethodId = Annotated[
@@ -122,7 +125,7 @@ CheckoutField = Annotated[
     ),
 ]
 PaymentMode = Annotated[Literal["none", "outside"], Meta(description="none or outside")]
-Decimals = Annotated[int, _integer(0, 4)]
+Decimals = Annotated[int, _integer(0, DECIMALS_MAX)]
 PaymentDays = Annotated[int, _integer(1, PAYMENT_DAYS_MAX)]
 PaymentMinutes = Annotated[int, _integer(1, PAYMENT_MINUTES_MAX)]
 Destinations = Annotated[

@@ -1,7 +1,7 @@
 // Printable invoices and credit notes. They show the amounts that the order has stored, so they
 // never change with the shop's settings. The page must include css/invoice.css.
 
-import { CONTACT_FIELDS } from "../../generated/constants.js";
+import { CONTACT_FIELDS, THUMBNAIL_WIDTHS } from "../../generated/constants.js";
 import { h } from "./dom.js";
 import { dateFormat, formatInteger, formatMoney, formatPercent } from "./format.js";
 import { gettext, interpolate, locale, pgettext } from "./i18n.js";
@@ -121,7 +121,7 @@ function sheet(title, image, content) {
 /** Orders store no logo, so use today's, unless the shop had another name at the time. */
 function logo({ seller }, shop) {
   if (!shop?.logo || (seller && seller.name !== shop.name)) return null;
-  const src = `/pictures/${encodeURIComponent(shop.logo)}?width=480`;
+  const src = `/pictures/${encodeURIComponent(shop.logo)}?width=${THUMBNAIL_WIDTHS.medium}`;
   return watchLogo(h("img", { class: "logo", src, alt: "" }));
 }
 
