@@ -68,14 +68,15 @@ async def check_ask(
     They would require the field in every checkout, and accept it in none. The balancer
     cannot tell from the arguments, because a first save takes ``ask`` from the file.
 
-    :raises ApiError: ``unavailable``. The balancer then shuts them out, and retries.
+    :raises ApiError: ``conflict``. The balancer then shuts them out, and retries. It
+        would have no time left after ``unavailable``, which its client retries first.
     """
     needed = max((CONTACT_FIELDS[name].since for name in ask), default=versions.FIRST)
     if needed <= versions.SAVED_SETTINGS.since:
         return
     if needed > await dispatcher.read_linearizable(context, minimum_version):
         raise ApiError(
-            "unavailable",
+            "conflict",
             f"These contact fields need cartnet {versions.RELEASES[needed]} on every"
             " host. Finish the upgrade, and save again.",
             {NEEDS_VERSION: needed},

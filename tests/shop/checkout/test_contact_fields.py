@@ -14,6 +14,7 @@ from cartnet.base.contact import CONTACT_FIELDS, Contact
 from cartnet.base.errors import ApiError
 from cartnet.base.translations import catalogue_for
 from cartnet.config.shop import ShopConfig
+from cartnet.replication.client.outcome import RETRYABLE_CODES
 from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.checkout.calls import ContactArgs
@@ -97,6 +98,20 @@ def test_saving_a_newer_field_shuts_out_the_processes_that_would_require_it(
     assert upgraded.groups["s1"].query(minimum_version) == versions.V8
     order = upgraded.order(upgraded.log_in("s1", "ada"), contact=PHONE)
     assert order["contact"] == PHONE
+
+
+def test_inventory_refuses_a_newer_field_with_an_error_that_is_not_retried(
+    open_market, mark_phone
+):
+    """Retries would use up the time that the balancer needs for shutting out."""
+    mark_phone(since=versions.V8)
+    market = open_market()
+    change = {"expected_version": 0, "ask": ["phone"], "by": "operator"}
+
+    with pytest.raises(ApiError, match="on every host") as refused:
+        market.wait(market.clients["it"].call("change_settings", change, resend=True))
+
+    assert refused.value.code not in RETRYABLE_CODES
 
 
 def test_field_without_its_own_layout_is_listed_under_its_label(mark_phone):
