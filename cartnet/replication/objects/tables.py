@@ -64,7 +64,8 @@ class Tables:
         self.digest_delta = 0
         self.notes: dict[Any, Any] = {}
         self.keys_used: dict[str, tuple[int, bytes]] = {}
-        self._cache: _ByKind = {kind: {} for kind in LAYOUTS}
+        # The order of first use, unlike that of LAYOUTS, does not depend on imports.
+        self._cache: _ByKind = defaultdict(dict)
         self.extra_size = self.generation = 0
         self._originals: _ByKind = defaultdict(dict)
         self._widths: dict[str, int] = {}
