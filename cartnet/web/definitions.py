@@ -49,7 +49,7 @@ class GetHistory(Arguments, frozen=True):
 
 
 class GetLog(Arguments, frozen=True):
-    replica: ReplicaName
+    replica: Logged[ReplicaName]
     lines: LogLines = LOG_LINES_DEFAULT
 
 

@@ -128,7 +128,7 @@ def full_catalogue_log(version: int, name: str) -> LogFixture:
 @cache
 def logs() -> dict[str, tuple[int, LogFixture]]:
     """Return each test log by name, with its format version."""
-    old = versions.V4_FULFILMENT
+    old = versions.V4
     return {
         "carts": (VERSION, cart_log()),
         "orders": (VERSION, order_log()),

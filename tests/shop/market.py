@@ -124,7 +124,7 @@ class Market:
             )
             self._connect(name)
         balancers = self.groups["lb"].group
-        directory = DirectoryHandlers(
+        self.directory = directory = DirectoryHandlers(
             self.groups["lb"].members["lb0"],
             None,
             ("s1", "s2"),

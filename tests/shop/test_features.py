@@ -42,8 +42,9 @@ def test_every_defined_call_is_registered(module):
 
 def test_every_call_is_served_by_its_group(market):
     served = {
-        kind: market.calls[name]._dispatcher.serves
-        for kind, name in (("shard", "s1"), ("inventory", "it"), ("balancer", "lb"))
+        "shard": market.calls["s1"]._dispatcher.serves,
+        "inventory": market.calls["it"]._dispatcher.serves,
+        "balancer": market.directory._dispatcher.serves,
     }
     # The market stores no pictures.
     missing = [

@@ -15,9 +15,13 @@ if TYPE_CHECKING:
 
 
 def request(
-    cluster: ProcessCluster, path: str, body: Any = None, session: str = ""
+    cluster: ProcessCluster,
+    path: str,
+    body: Any = None,
+    session: str = "",
+    method: str | None = None,
 ) -> tuple[int, str]:
-    """Send a GET, or a POST of ``body``. The status is 0 if nothing is listening."""
+    """Send a GET, or a ``body`` by ``method`` or POST. Status 0 means no listener."""
     connection = http.client.HTTPConnection(
         "127.0.0.1", cluster.console_port, timeout=CONDITION_SECONDS_MAX
     )
@@ -28,7 +32,7 @@ def request(
         if body is None:
             connection.request("GET", path, None, headers)
         else:
-            connection.request("POST", path, json.dumps(body), headers)
+            connection.request(method or "POST", path, json.dumps(body), headers)
         response = connection.getresponse()
         return response.status, response.read().decode()
     except ConnectionRefusedError:

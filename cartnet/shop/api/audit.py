@@ -104,7 +104,7 @@ class Audit:
         )
         is_done = outcome == "ok" or (outcome in OUTCOME_UNKNOWN and user is not None)
         is_staff_action = (
-            context.call.audit == "staff" or "user" in args or user == OPERATOR
+            context.call.audit in ("staff", None) or "user" in args or user == OPERATOR
         )
         if outcome != "ok":
             # The call may have failed before the caller's rights were checked.

@@ -126,7 +126,8 @@ class Call(Generic[A_co]):
         if self.access == "staff" or self.shuts_out_older:
             assert self.right is not None, f"{self.name} must name a right"
         if self.query is not None:
-            assert self.group not in ("session", "account") and not self.direct, (
+            has_session = self.direct or self.group in ("session", "account")
+            assert not has_session, (
                 f"{self.name} needs a handler, because a query does not see the session"
             )
         if self.command is not None:

@@ -8,7 +8,7 @@ import pytest
 from twisted.internet.defer import Deferred, succeed
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.pages.calls import PAGE_CHARACTERS_MAX
+from cartnet.shop.pages.calls import GET_PAGE, PAGE_CHARACTERS_MAX
 from cartnet.shop.pages.commands import PutPage, RemovePage
 from cartnet.shop.pages.routes import PageRoutes
 from cartnet.shop.pages.rules import OWN_PAGES_MAX, TOO_MANY, UNKNOWN
@@ -41,17 +41,20 @@ def test_anyone_reads_what_staff_write(market):
 def test_visitors_share_one_rendering():
     """Otherwise a crowd would fill the thread pool, which logins need too."""
     page = b'{"slug": "terms", "title": "T", "text": "long"}'
-    forwarder = SimpleNamespace(inventory=None, forward=lambda *_: succeed(page))
+    added = {}
+    routes = SimpleNamespace(
+        add=added.__setitem__, forward_to_inventory=lambda _: succeed(page)
+    )
     threads = []
 
     def in_thread(*_):
         threads.append(Deferred())
         return threads[-1]
 
-    routes = PageRoutes(forwarder, None, SimpleNamespace(in_thread=in_thread))
-    visits = [Deferred.fromCoroutine(routes.handlers["get_page"](None)) for _ in "ab"]
+    PageRoutes(routes, SimpleNamespace(in_thread=in_thread))
+    visits = [Deferred.fromCoroutine(added[GET_PAGE](None)) for _ in "ab"]
     threads[0].callback("html")
-    visits.append(Deferred.fromCoroutine(routes.handlers["get_page"](None)))
+    visits.append(Deferred.fromCoroutine(added[GET_PAGE](None)))
 
     assert len(threads) == 1
     assert [visit.result.html for visit in visits] == ["html"] * 3

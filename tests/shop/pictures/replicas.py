@@ -15,7 +15,7 @@ from twisted.logger import Logger, formatEvent
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
-from cartnet.shop.assembly.definitions import decode_arguments
+from cartnet.shop.assembly.definitions import CALLS, decode_arguments
 from cartnet.shop.pictures.cache import DiskCache
 from cartnet.shop.pictures.folder import PictureFolder
 from cartnet.shop.pictures.legacy_folder import LegacyFolder
@@ -64,7 +64,10 @@ class PictureGroup:
             raise ApiError(self.faults[name], f"{name} is failing")
         raw = msgspec.Raw(msgspec.json.encode(args))
         context = SimpleNamespace(args=decode_arguments(call, raw, trusted=True))
-        handler = self.replicas[name].handlers[call]
+        handlers: dict[Any, Any] = {}
+        dispatcher = SimpleNamespace(serve=handlers.__setitem__, listeners=[])
+        self.replicas[name].serve(cast("Any", dispatcher))
+        handler = handlers[CALLS[call]]
         return msgspec.json.encode(await handler(cast("Any", context)))
 
     def stop(self) -> None:

@@ -9,6 +9,7 @@ from cartnet.base import versions
 from cartnet.config.shop import ShopConfig, Terms
 from cartnet.shop.carts.results import CartLine, PricedCart
 from cartnet.shop.catalogue.results import Item
+from cartnet.shop.checkout.calls import checkout_arguments
 from cartnet.shop.pricing.cart_prices import ShardCart, price_cart
 from cartnet.shop.settings.model import settings_from_file
 from tests import examples
@@ -28,7 +29,7 @@ def cart_of(
         ShardCart(1, lines, None),
         {"LAMP": LAMP},
         settings_from_file(ShopConfig(terms=terms)),
-        versions.NEWEST,
+        checkout_arguments(versions.NEWEST),
     )
 
 
@@ -71,7 +72,10 @@ class OrderedTests(ShardTestCase):
         items = {"A": Item("A", "Item A", 100, 100)}
         stored = msgspec.convert(bare, ShardCart)
         cart = price_cart(
-            stored, items, settings_from_file(ShopConfig(terms=terms)), versions.NEWEST
+            stored,
+            items,
+            settings_from_file(ShopConfig(terms=terms)),
+            checkout_arguments(versions.NEWEST),
         )
 
         expected = {"expected_total": cart.total}
