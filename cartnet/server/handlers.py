@@ -44,8 +44,8 @@ def make_handlers(
 ) -> RequestHandler:
     """Create the call handlers of the group that ``store`` belongs to.
 
-    Each kind of group is imported only when it is needed, to keep the start of a
-    single-replica process short.
+    Each kind of group is assembled by a module that is imported only when it is needed,
+    to keep the start of a single-replica process short.
 
     :param clients: a client for every group, by name.
     :param catalogue: the cache from which a balancer serves the catalogue.

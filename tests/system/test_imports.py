@@ -10,11 +10,12 @@ from twisted.trial.unittest import SynchronousTestCase
 from tests.system.clusters import temporary_cluster
 
 OWN = {
-    "lb0": {"cartnet.shop.assembly.directory_handlers", "cartnet.shop.assembly.router"},
-    "s1r0": {
-        "cartnet.shop.assembly.shard_handlers",
-        "cartnet.shop.checkout.coordinator",
+    "lb0": {
+        "cartnet.shop.assembly.directory_handlers",
+        "cartnet.shop.assembly.router",
+        "markdown_it",
     },
+    "s1r0": {"cartnet.shop.assembly.shard_handlers"},
     "it0": {"cartnet.shop.assembly.inventory_handlers"},
 }
 
@@ -38,8 +39,8 @@ OPTIONAL_MODULES = {
 
 
 class ImportTests(SynchronousTestCase):
-    def test_replica_imports_only_its_own_handlers(self) -> None:
-        """Each replica imports the handlers of its own group kind and no others."""
+    def test_replica_imports_only_its_own_role(self) -> None:
+        """A replica imports the list of features, but nothing heavy of other roles."""
         watched = OPTIONAL_MODULES.union(*OWN.values())
         with temporary_cluster(
             Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}

@@ -219,7 +219,7 @@ class AccountRoutes:
         if user is None:
             _require_no_rights(staff.rights)
             return await self._delete_own_account(context, staff.user)
-        if "customers" not in staff.rights:
+        if context.call.right not in staff.rights:
             FORBIDDEN.raise_()
         args = {**msgspec.to_builtins(context.args), "by": staff.user}
         if is_guest(user):

@@ -51,6 +51,7 @@ class CatalogueRoutes:
         self._logger = logger
         self._forwarder = routes.forwarder
         self._rights = routes.rights
+        self._require_right = routes.require_right
         self._tracker = tracker
         self._catalogue = catalogue = tracker.cache
         self._clock = clock
@@ -224,10 +225,12 @@ class CatalogueRoutes:
             # The inventory checks the rights of its own sessions and API tokens.
             return await self._forwarder.forward(context, inventory, write=True)
         try:
-            by = await self._rights.confirm(session, "catalogue", context.deadline)
+            by = (await self._require_right(context)).user
         except ApiError as error:
             if error.code == "forbidden":
-                message = "changing items requires the staff right 'catalogue'"
+                message = (
+                    f"changing items requires the staff right '{context.call.right}'"
+                )
                 raise ApiError("forbidden", message) from None
             raise
         return await self._forwarder.forward_as_staff(context, inventory, by)

@@ -108,7 +108,7 @@ class CheckoutHandlers:
             if error.message != CONFLICT.message or context.args.address is None:
                 raise
         # The key may have been used with the address label of format version 7.
-        return await self._place_order(context, versions.V7)
+        return await self._place_order(context, versions.REGION_LABELS.since - 1)
 
     async def _build_command(
         self, context: RequestContext[calls.CheckoutArgs], label_version: int

@@ -9,7 +9,6 @@ import msgspec
 
 from cartnet.base.timeouts import observe
 from cartnet.shop.pages import calls
-from cartnet.shop.pages.markdown import render
 from cartnet.shop.pages.results import ContentPage, PagePreview
 from cartnet.shop.pages.rules import OWN_PAGES_MAX
 
@@ -23,6 +22,9 @@ class PageRoutes:
     """Renders pages in a thread, because a long text would stall the reactor."""
 
     def __init__(self, routes: Routes, environment: Environment) -> None:
+        # Every process imports this module, but only routers need the parser.
+        from cartnet.shop.pages.markdown import render
+
         self._routes = routes
         self._render = partial(environment.in_thread, render)
         # This caches Deferreds, so visitors also share a rendering that is under way.

@@ -20,6 +20,7 @@ MethodId = Annotated[
     str,
     Meta(pattern=r"\A[A-Za-z0-9_-]{1,32}\Z", description="the id of a method"),
 ]
+_Line = Annotated[tuple[ItemId, Quantity], Meta(description="an item and a quantity")]
 
 
 class QuoteArgs(Arguments, frozen=True):
@@ -35,7 +36,7 @@ class PriceLinesArgs(Arguments, frozen=True):
     """
 
     version: Index
-    lines: tuple[tuple[ItemId, Quantity], ...]
+    lines: tuple[_Line, ...]
     choice: Choice
     shipping: Total | None = None
     shipping_free_from: Total | None = None

@@ -24,7 +24,7 @@ FILE_REMEMBERED_SECONDS: Final = 5 * FILE_REPORT_SECONDS
 
 
 class FileRegistry:
-    """Serves ``compare_file_settings`` in any Raft role."""
+    """Serves ``compare_file_settings`` on any balancer, whether it leads or not."""
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._clock = dispatcher.environment.clock
