@@ -9,8 +9,13 @@ import msgspec
 from msgspec.structs import replace
 from typing_extensions import override
 
+from cartnet.base import versions
+from cartnet.base.contact import CONTACT_FIELDS
+from cartnet.base.errors import ApiError
+from cartnet.replication.objects.group import minimum_version
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.settings import calls, rules, upgrade
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.feed import SettingsFeed
@@ -18,6 +23,8 @@ from cartnet.shop.settings.model import Settings, settings_from_file
 from cartnet.shop.settings.validation import apply_changes
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from cartnet.config.shop import ShopConfig
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
@@ -92,7 +99,7 @@ class SettingsHandlers(Listener):
         # it may be a retry whose idempotency key has a stored outcome.
         if expected == settings.version:
             settings = apply_changes(settings, changes, has_stripe=self._has_stripe)
-            await upgrade.check_ask(settings.ask, self._dispatcher, context)
+            await _check_ask(settings.ask, self._dispatcher, context)
         values = upgrade.to_json_values(replace(settings, version=expected + 1))
         command = SaveSettings(
             None,
@@ -108,3 +115,26 @@ class SettingsHandlers(Listener):
         saved = await self._dispatcher.propose(command, context.deadline)
         assert isinstance(saved, Settings)
         return upgrade.to_json_values(saved)
+
+
+async def _check_ask(
+    ask: Iterable[str], dispatcher: Dispatcher, context: RequestContext
+) -> None:
+    """Refuse to save a contact field while processes that lack it may still run.
+
+    They would require the field in every checkout, and accept it in none. The balancer
+    cannot tell from the arguments, because a first save takes ``ask`` from the file.
+
+    :raises ApiError: ``conflict``. The balancer then shuts them out, and retries. It
+        would have no time left after ``unavailable``, which its client retries first.
+    """
+    needed = max((CONTACT_FIELDS[name].since for name in ask), default=versions.FIRST)
+    if needed <= versions.SAVED_SETTINGS.since:
+        return
+    if needed > await dispatcher.read_linearizable(context, minimum_version):
+        raise ApiError(
+            "conflict",
+            f"These contact fields need cartnet {versions.RELEASES[needed]} on every"
+            " host. Finish the upgrade, and save again.",
+            {NEEDS_VERSION: needed},
+        )

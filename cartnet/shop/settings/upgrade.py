@@ -13,19 +13,13 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from cartnet.base import versions
-from cartnet.base.contact import CONTACT_FIELDS
-from cartnet.base.errors import ApiError
-from cartnet.replication.objects.group import minimum_version
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.api.marks import marked_fields
-from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.settings.model import Settings
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
+    from collections.abc import Mapping
 
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 NEWER_SETTINGS: Final = {
     name: mark.version for name, mark in marked_fields(Settings, Since).items()
@@ -58,26 +52,3 @@ def version_for(changes: Mapping[str, Any]) -> int:
     return max(
         (NEWER_SETTINGS[name] for name in names), default=versions.SAVED_SETTINGS.since
     )
-
-
-async def check_ask(
-    ask: Iterable[str], dispatcher: Dispatcher, context: RequestContext
-) -> None:
-    """Refuse to save a contact field while processes that lack it may still run.
-
-    They would require the field in every checkout, and accept it in none. The balancer
-    cannot tell from the arguments, because a first save takes ``ask`` from the file.
-
-    :raises ApiError: ``conflict``. The balancer then shuts them out, and retries. It
-        would have no time left after ``unavailable``, which its client retries first.
-    """
-    needed = max((CONTACT_FIELDS[name].since for name in ask), default=versions.FIRST)
-    if needed <= versions.SAVED_SETTINGS.since:
-        return
-    if needed > await dispatcher.read_linearizable(context, minimum_version):
-        raise ApiError(
-            "conflict",
-            f"These contact fields need cartnet {versions.RELEASES[needed]} on every"
-            " host. Finish the upgrade, and save again.",
-            {NEEDS_VERSION: needed},
-        )
