@@ -197,12 +197,14 @@ def test_followers_restarts_and_snapshots(tmp_path: Path) -> None:
         wait_until_refused(cluster, "it2")
         eventually(lambda: "installed a snapshot" in cluster.logs(), "it2 logs it")
 
-        # Without it0, an election needs the vote of it2's new file.
+        # Without it0, an election needs it2, which votes once it has stored that its
+        # new file is registered.
+        own_log = cluster.folder / "logs" / "it2.log"
         eventually(
-            lambda: cluster.logs().count("registered the new file of it2") >= 3,
-            "every member knows that it2 can vote",
+            lambda: "so that replica can vote" in own_log.read_text(), "it2 can vote"
         )
-        cluster.kill("main", "other")
+        cluster.stop("other")
+        cluster.kill("main")
         start_replicas(cluster, "main", "lb0", "s1r0", "it1", "it2")
         cluster.wait_until_serving()
         wait_until_refused(cluster, "lb0", "s1r0", "it1", "it2")

@@ -83,7 +83,14 @@ class Server:
             assert active, journal
             return "serving" in journal
 
-        eventually(serves, "the service is serving", pause=0.2)
+        try:
+            eventually(serves, "the service is serving", pause=0.2)
+        except AssertionError as error:
+            # The server's files vanish with it.
+            for log in sorted(self.path("/var/log/cartnet").glob("*.log")):
+                lines = log.read_text().splitlines()[-20:]
+                error.add_note("\n".join([f"--- {log.name}", *lines]))
+            raise
 
 
 @contextlib.contextmanager
