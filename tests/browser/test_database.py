@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -134,7 +135,10 @@ def test_overview_shows_database_health(
 
     server.control("stop", "-m", "immediate")
     try:
-        expect(health).to_contain_text(outage_text)
+        # Once a balancer reports that it is not ready, the page shows its reason.
+        expect(health).to_contain_text(
+            re.compile("The database (is not responding|does not answer)")
+        )
         expect(notice).to_contain_text(outage_text)
     finally:
         server.control("start")
