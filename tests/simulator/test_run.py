@@ -73,6 +73,14 @@ class RunTests(SynchronousTestCase):
         for seed in (2, 3):
             assert_clean(seed, 0.1)
 
+    def test_waits_for_a_standing_clock(self) -> None:
+        """An import is abandoned just before all clocks are set back."""
+        assert_clean(905303, 0.25)
+
+    def test_ends_sessions_after_a_failed_debit(self) -> None:
+        """A shopper pays again, for an order whose deadline is now days away."""
+        assert_clean(905302, 0.25)
+
     def test_upgrades(self) -> None:
         """Every guarantee holds during an upgrade from each older release."""
         for release in RELEASES:

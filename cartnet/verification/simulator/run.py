@@ -12,7 +12,12 @@ from twisted.python.failure import Failure
 from twisted.python.monkey import MonkeyPatcher
 
 from cartnet.base import versions
-from cartnet.base.limits import LOGIN_DELAY_SECONDS_MAX, UNACKNOWLEDGED_SECONDS_MAX
+from cartnet.base.limits import (
+    CLOCK_SKEW_SECONDS_MIN,
+    LOGIN_DELAY_SECONDS_MAX,
+    UNACKNOWLEDGED_SECONDS_MAX,
+)
+from cartnet.shop.api.leader_tasks import CLOCK_SKEW_CHECK_SECONDS
 from cartnet.shop.payments.stripe.job import STRIPE_RETRY_SECONDS_MAX
 from cartnet.verification.simulator.checks import catalogue, convergence
 from cartnet.verification.simulator.checks.cluster_checks import ClusterChecks
@@ -47,6 +52,13 @@ SERVING_SECONDS_MAX: Final = 5.0
 CONVERGENCE_SECONDS_MAX: Final = 30.0
 """Time allowed after healing for all replicas to rejoin and converge, and for all
 pending orders to finish.
+"""
+
+IMPORT_SECONDS_MAX: Final = (
+    CLOCK_SKEW_CHECK_SECONDS + CLOCK_SKEW_SECONDS_MIN + CONVERGENCE_SECONDS_MAX
+)
+"""Time allowed for import jobs to end. An abandoned job expires by the replicated
+clock, which stands still for a while after the wall clocks have been set back.
 """
 
 OPENING_SECONDS_MAX: Final = 15.0
@@ -320,7 +332,7 @@ class Simulation:
         )
         self._wait_until(
             "L1 import jobs are merged or discarded",
-            CONVERGENCE_SECONDS_MAX,
+            IMPORT_SECONDS_MAX,
             partial(catalogue.unfinished_import, self.cluster),
         )
         if self.cluster.stripe is not None:

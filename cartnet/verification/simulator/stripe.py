@@ -68,6 +68,11 @@ DEBIT_PROBABILITY: Final = 0.5
 DEBIT_FAILURE_PROBABILITY: Final = 0.4
 """The probability that a direct debit fails, even after faults are healed."""
 
+RETRY_SESSION_SECONDS: Final = 10.0
+"""After a failed debit, an order's deadline is days away, which is longer than a
+simulation waits. So its further sessions expire after this long, and lose no webhook.
+"""
+
 
 class SimulatedStripe:
     """Stripe's own books, against which the shop's payments are checked.
@@ -94,6 +99,7 @@ class SimulatedStripe:
         self._has_faults = True
         self._outage_end = 0.0
         self._with_debits: set[str] = set()
+        self._retries: set[str] = set()
         self._responses: dict[str, tuple[object, Any]] = {}
 
     def connect(self, environment: Environment) -> Environment:
@@ -214,7 +220,15 @@ class SimulatedStripe:
         self.sessions[name] = session
         if new.has_dashboard_methods and self._random.random() < DEBIT_PROBABILITY:
             self._with_debits.add(name)
+        earlier = (each for each in self.sessions.values() if each.label == new.label)
+        if any(each.unpaid in self.failed for each in earlier):
+            self._retries.add(name)
+            self._later(partial(self._expire_if_open, name), RETRY_SESSION_SECONDS)
         return session
+
+    def _expire_if_open(self, session_id: str) -> None:
+        with suppress(StripeRefusedError):
+            self.expire_session(session_id)
 
     def expire_session(self, session_id: str) -> Session:
         session = self.sessions[session_id]
@@ -254,7 +268,10 @@ class SimulatedStripe:
     def _announce(self, event: Event) -> None:
         self.events.append((EPOCH + int(self._clock.seconds()), event))
         # Without its webhook, a failed refund or a dispute takes minutes to notice.
-        if isinstance(event, SessionEvent) and self._strikes("Stripe webhook lost"):
+        may_lose = (
+            isinstance(event, SessionEvent) and event.session not in self._retries
+        )
+        if may_lose and self._strikes("Stripe webhook lost"):
             return
         for _ in range(1 + self._strikes("Stripe webhook repeated")):
             self._later(partial(self._deliver, event))
