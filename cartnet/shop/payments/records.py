@@ -116,12 +116,8 @@ class PaymentRecords:
         return tasks
 
     async def list_disputed(self, shard: Client) -> tuple[DisputedOrder, ...]:
-        """Return a shard's disputed orders, or none if it cannot list them now."""
-        try:
-            listed = await self.call(shard, "list_disputed_orders")
-        except ApiError:
-            return ()
-        return _DISPUTED.decode(listed).orders
+        """Return a shard's orders whose disputes need attention."""
+        return _DISPUTED.decode(await self.call(shard, "list_disputed_orders")).orders
 
     # --- Payments that arrive --------------------------------------------------------
 

@@ -17,7 +17,7 @@ from cartnet.shop.api.errors import timed_out
 from cartnet.shop.orders import calls as order_calls
 from cartnet.shop.payments import calls
 from cartnet.shop.payments.records import Payment
-from cartnet.shop.payments.results import StripeStatus, StuckRefund
+from cartnet.shop.payments.results import DisputedOrder, StripeStatus, StuckRefund
 from cartnet.shop.payments.stripe.service import not_payable
 from cartnet.shop.refunds.failures import is_dispute
 from cartnet.shop.settings.file_warning import STRIPE_KEYS_MISSING
@@ -167,7 +167,7 @@ class PaymentRoutes:
             check = api.check_key(for_dashboard=settings.stripe_methods == "dashboard")
             await with_timeout(self._clock, _KEY_CHECK_SECONDS_MAX, check, timed_out)
         listing_stuck = self._ask_shards(self._list_stuck_refunds)
-        disputed = await self._ask_shards(self._records.list_disputed)
+        disputed = await self._ask_shards(self._list_disputed)
         disputed.sort(key=lambda each: each.due_by or math.inf)
         # Disputes last for months, and must not crowd out the errors.
         stuck = sorted(await listing_stuck, key=lambda each: is_dispute(each.failure))
@@ -192,6 +192,12 @@ class PaymentRoutes:
         except ApiError:
             return []  # A shard that is down must not hide the other warnings.
         return [StuckRefund(t.order, t.number, t.failure) for t in tasks if t.failure]
+
+    async def _list_disputed(self, shard: Client) -> Sequence[DisputedOrder]:
+        try:
+            return await self._records.list_disputed(shard)
+        except ApiError:
+            return ()
 
     async def _list_unmatched(self, context: RequestContext) -> object:
         session = context.request.session

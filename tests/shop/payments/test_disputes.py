@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from unittest import mock
+
 import pytest
 import stripe as library
 
@@ -257,6 +259,22 @@ def test_a_result_whose_event_is_gone_is_found(shop, paid):
     shop.account.win_dispute(payment)
     shop.account.events.clear()
     shop.skip(DAY)
+
+    assert statuses(shop, order) == ["won"]
+
+
+def test_a_shard_that_is_down_at_the_election_is_checked_soon(shop, paid):
+    order, payment = paid
+    bank(shop, "dispute", payment)
+    shop.job.on_step_down()
+    shop.account.win_dispute(payment)
+    shop.account.events.clear()
+
+    down = ApiError("unavailable", "The shard has no leader.")
+    with mock.patch.object(shop.clients["s1"], "call", side_effect=down):
+        shop.job.on_elected()
+        shop.run(3)
+    shop.skip(60)
 
     assert statuses(shop, order) == ["won"]
 

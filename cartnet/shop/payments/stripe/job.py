@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -134,12 +135,19 @@ class StripeJob(ShardJob):
 
     async def _recheck_disputes(self) -> None:
         """Follow the known disputes, whose events may be too old to be replayed."""
+        due_at: dict[str, float] = {}
         while True:
-            for shard in list(self._shards.values()):
-                for each in await self._records.list_disputed(shard):
-                    checking = self._service.disputes.check(each.order)
-                    await self._attempt(f"check the disputes of {each.order}", checking)
-            await pause(self._clock, STRIPE_RECHECK_SECONDS)
+            for name, shard in list(self._shards.items()):
+                if self._clock.seconds() >= due_at.get(name, 0.0):
+                    with suppress(ApiError):  # The shard is asked again soon.
+                        await self._check_disputes(shard)
+                        due_at[name] = self._clock.seconds() + STRIPE_RECHECK_SECONDS
+            await pause(self._clock, STRIPE_RETRY_SECONDS_MAX)
+
+    async def _check_disputes(self, shard: Client) -> None:
+        for each in await self._records.list_disputed(shard):
+            checking = self._service.disputes.check(each.order)
+            await self._attempt(f"check the disputes of {each.order}", checking)
 
     # --- Events ----------------------------------------------------------------------
 
