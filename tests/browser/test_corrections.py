@@ -139,7 +139,7 @@ def test_correct_note_and_ship_in_two_parcels(browsers, shop, smtp):
     modal.get_by_role("group", name="Invoice").get_by_label("Company").fill("Lumen AG")
     address.get_by_label("Postcode").fill("1")
     modal.get_by_role("button", name="Save").click()
-    expect(address).to_contain_text("This must be a postcode of DE")
+    expect(address).to_contain_text("This must be a postcode such as")
     assert violations(page) == []
     address.get_by_label("Postcode").fill("10117")
     confirm(modal, "Save")

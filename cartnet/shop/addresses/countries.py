@@ -182,8 +182,8 @@ def _normalise_postcode(country: _Country, given: str, path: str) -> str:
         raise _field_error(
             path,
             "invalid",
-            f"must be a postcode of {country.form.country}, such as"
-            f" {country.form.postcode_example}, not {quote_value(given)}",
+            f"must be a postcode such as {country.form.postcode_example},"
+            f" not {quote_value(given)}",
         )
     return postcode
 

@@ -23,10 +23,10 @@ if TYPE_CHECKING:
     from cartnet.shop.payments.commands import UpdateClearing
 
 CLEARING_DAYS: Final = 21
-"""How long an order keeps its stock while its payment is clearing."""
+"""An order keeps its stock for this many days while its payment is clearing."""
 
 PAY_AGAIN_DAYS: Final = 3
-"""How long a customer has to pay again after a payment has failed."""
+"""The number of days in which a customer can pay again after a payment has failed."""
 
 PAYMENT_FAILURES_MAX: Final = 3
 """An order is cancelled when this many of its payments have failed while clearing."""

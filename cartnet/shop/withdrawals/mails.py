@@ -51,7 +51,7 @@ def acknowledgement(shop: SettingsCache, withdrawal: Withdrawal) -> MailMessage:
 
 
 def owner_mail(shop: SettingsCache, owner: str, withdrawal: Withdrawal) -> MailMessage:
-    """Return the mail that tells the shop's owner of a statement."""
+    """Return the mail that reports a withdrawal to the shop's owner."""
     with use_language("en"):
         date = format_time(shop, withdrawal.received_at)
         blocks: list[Block] = [
