@@ -6,7 +6,8 @@ Read in this order::
     ctl.py              cartnet ctl: sends one command to the admin line
     certificate_pin.py  connects to an ssl: port and checks its certificate
     errors.py           the error that ends a command with a message
+    output.py           helpers for the lines that commands print
     replica_files.py    finds the replicas' files
     admin/              the admin line
-    backups/            scheduled backups
+    backups/            backup files, scheduled backups and off-site backups
 """

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from cartnet.ops.output import count
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.size import CatalogueSize
 from cartnet.shop.catalogue.tables import CatalogueRow, ImportJobRow
-from cartnet.verification.report import count
 
 if TYPE_CHECKING:
     from cartnet.verification.report import ReportSection

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from cartnet.ops.output import count
 from cartnet.shop.refunds.failures import DISPUTE_LOST, is_dispute
-from cartnet.verification.report import count
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence

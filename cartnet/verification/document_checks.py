@@ -9,7 +9,7 @@ import json
 from collections import Counter
 from typing import TYPE_CHECKING, Any
 
-from cartnet.verification.report import count
+from cartnet.ops.output import count
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence

@@ -10,8 +10,8 @@ import json
 from collections import defaultdict
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from cartnet.ops.output import count
 from cartnet.shop.documents.results import LEGACY_SERIES, TEST_SERIES
-from cartnet.verification.report import count
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence

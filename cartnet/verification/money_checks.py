@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING
 
+from cartnet.ops.output import count
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.pricing.sale import decode_breakdown
 from cartnet.shop.refunds import history
-from cartnet.verification.report import count
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

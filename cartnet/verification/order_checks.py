@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.limits import ENTRIES_LOST_MAX
+from cartnet.ops.output import count
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import Tables
-from cartnet.verification.report import ReportSection, count
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.verification.report import ReportSection
     from cartnet.verification.shop_checks import ReplayedGroup
 
 _ORDER_CHECKS: Final = (

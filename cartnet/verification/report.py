@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from cartnet.base.escapes import one_line
 from cartnet.base.limits import CHECK_FINDINGS_SHOWN_MAX
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping
 
 SAFETY: Final = {
     "S1": "durable",
@@ -112,11 +114,3 @@ def _finding_lines(findings: list[str], label: str) -> Iterator[str]:
         yield f"      {label}{one_line(finding, FINDING_CHARACTERS_MAX)}"
     if len(findings) > CHECK_FINDINGS_SHOWN_MAX:
         yield f"      {label}and {len(findings) - CHECK_FINDINGS_SHOWN_MAX} more"
-
-
-def count(number: int, noun: str, plural: str | None = None) -> str:
-    """Format a number with its noun, such as ``1 entry`` or ``2,000 entries``."""
-    return f"{number:,} {noun if number == 1 else plural or noun + 's'}"
-
-
-Progress = Callable[[str], object]

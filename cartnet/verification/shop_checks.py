@@ -5,21 +5,25 @@ It compares the shards, the inventory group and the username-to-shard directory.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby, pairwise
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from msgspec import structs
 
 from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX
+from cartnet.ops.output import count
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.pricing.sale import decode_breakdown, encode_breakdown
 from cartnet.shop.sessions.users import OPERATOR, is_guest
 from cartnet.shop.shards.rules import all_shards
-from cartnet.verification.report import ReportSection, count
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping, Sequence
+
+    from cartnet.verification.report import ReportSection
 
 
 @dataclass(frozen=True)

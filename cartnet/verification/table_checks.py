@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from cartnet.ops.output import count
 from cartnet.verification import (
     catalogue_checks,
     dispute_checks,
@@ -19,12 +20,12 @@ from cartnet.verification import (
     shop_checks,
     withdrawal_checks,
 )
-from cartnet.verification.report import CheckReport, count
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from cartnet.replication.cluster.topology import Topology
+    from cartnet.verification.report import CheckReport
     from cartnet.verification.shop_checks import ReplayedGroup
 
 GUARANTEES: Final = ("S6", "S7", "S8", "S9", "B1", "B2", "B3", "B4", "P7", "W1")

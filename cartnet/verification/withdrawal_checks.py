@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.verification.report import count
+from cartnet.ops.output import count
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

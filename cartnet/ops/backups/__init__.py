@@ -1,10 +1,11 @@
-"""Scheduled backups.
+"""Backup files, and the backups that a server makes by itself.
 
-The cartnet backup command writes each file.
+The commands are in :mod:`cartnet.tools.backup`. Read in this order::
 
-Read in this order::
-
-    format.py    the layout of a backup file
-    schedule.py  makes backups when they are due
-    folder.py    lists and prunes scheduled backups
+    format.py        the layout of a backup file
+    archive.py       reads and writes a backup file
+    completeness.py  decides which shards a backup needs
+    running_shop.py  copies the groups' tables from their leaders
+    schedule.py      runs cartnet backup when a backup is due
+    folder.py        lists and prunes scheduled backups
 """

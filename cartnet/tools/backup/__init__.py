@@ -4,7 +4,6 @@ The shared steps, in reading order::
 
     pipeline.py        read, reconcile, verify, write
     working_copy.py    working copies of the groups' tables, and their checks
-    archive.py         reads and writes a backup file
     file_reader.py     reads a group's tables from replica files
     file_writer.py     writes replica files for a new cluster
     picture_sources.py reads all pictures from folders or PostgreSQL
@@ -18,7 +17,6 @@ The shared steps, in reading order::
 The commands and their own checks::
 
     backup.py          cartnet backup
-    completeness.py    decides which shards a backup needs
     picture_references.py  finds the pictures that a backup lacks
     verification.py    cartnet backup --verify
     restore.py         cartnet restore

@@ -1,93 +1,65 @@
-"""``cartnet backup``: saves the tables of all groups while the shop is running.
-
-Each group is copied at a different moment: first the shards, then the inventory group,
-and last the username-to-shard directory. The inventory's copy may therefore refer to
-orders that the shards' copies lack. A restore reconciles such differences.
-
-The shard map says which shards to copy. If a shard opens meanwhile, it is copied too,
-and then the inventory group and the directory are copied again.
-"""
+"""``cartnet backup``: saves the tables of all groups while the shop is running."""
 
 from __future__ import annotations
 
-from contextlib import closing
+from contextlib import closing, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Final
 
-import msgspec
 from twisted.internet.defer import Deferred, DeferredList
 from twisted.internet.task import deferLater
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.ops.backups.format import Rows
-from cartnet.ops.errors import ToolError
-from cartnet.ops.replica_files import find_replica_files
-from cartnet.replication.client.discovery import Discovery
-from cartnet.replication.cluster.membership_view import MembershipView
-from cartnet.replication.replica.backup_source import CopyInfo, CopyStatus
-from cartnet.replication.replica.status import Status
-from cartnet.replication.storage import owner
-from cartnet.server import command_reactor
-from cartnet.server.clients import group_clients
-from cartnet.server.pictures import connect_to_replicas
-from cartnet.shop.pictures.names import BUCKETS
-from cartnet.shop.shards.calls import ShardList
-from cartnet.tools.backup.archive import (
+from cartnet.ops.backups.archive import (
     BackupWriter,
     create_archive,
     open_backup,
     shared_folder,
 )
-from cartnet.tools.backup.completeness import require_configured, shards_to_copy
+from cartnet.ops.backups.completeness import (
+    groups_in_copy_order,
+    require_configured,
+)
+from cartnet.ops.backups.running_shop import (
+    POLL_SECONDS,
+    RETRY_SECONDS_MAX,
+    RunningShop,
+    copy_groups,
+)
+from cartnet.ops.errors import ToolError
+from cartnet.ops.output import count
+from cartnet.ops.replica_files import find_replica_files
+from cartnet.replication.client.discovery import Discovery
+from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.storage import owner
+from cartnet.server import command_reactor
+from cartnet.server.clients import group_clients
+from cartnet.server.pictures import connect_to_replicas
+from cartnet.shop.pictures.names import BUCKETS
 from cartnet.tools.backup.file_reader import find_shards, open_group
 from cartnet.tools.backup.file_writer import writing_to
 from cartnet.tools.backup.picture_references import describe_missing_from_backup
 from cartnet.tools.backup.picture_sources import read_pictures, replica_folders
 from cartnet.tools.backup.restore import load_group
-from cartnet.tools.backup.working_copy import (
-    ShopCopy,
-    TableStore,
-    groups_in_copy_order,
-    tables_of,
-)
-from cartnet.verification.offline.shard_map import with_shards
-from cartnet.verification.report import count
+from cartnet.tools.backup.working_copy import ShopCopy, TableStore, tables_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
+    from collections.abc import Iterable, Iterator
     from typing import Any
 
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.output import Progress
+    from cartnet.postgres.bulk import BulkDatabase
     from cartnet.replication.client.group import GroupClient
     from cartnet.replication.cluster.topology import Group, Topology
     from cartnet.replication.objects.layout import Table
     from cartnet.shop.pictures.replicated_store import ReplicatedStore
-    from cartnet.shop.shards.tables import ShardRow
     from cartnet.tools.backup.picture_sources import PictureSource
-    from cartnet.verification.report import Progress
-
-POLL_SECONDS: Final = 0.1
-"""The interval between polls of a leader that is still preparing its backup data."""
-
-RETRY_SECONDS_MAX: Final = 60.0
-"""A backup fails if copying a group makes no progress for this long."""
-
-STATUS_SECONDS_MAX: Final = 1.0
-"""The time for which a replica is asked why its group cannot be copied."""
 
 BATCH_ROWS: Final = 5_000
-
-_COPY = msgspec.json.Decoder(CopyStatus)
-
-
-class _Part(msgspec.Struct):
-    rows: Rows
-
-
-_PART = msgspec.json.Decoder(_Part)
 
 
 def run(
@@ -124,9 +96,7 @@ def run(
                     reactor, configuration, writer, progress, warn
                 )
             )
-        coverage = writer.coverage
-        require_configured(coverage.missing - coverage.shard_map.keys(), configuration)
-        for warning in coverage.check():
+        for warning in writer.coverage.check_against(configuration):
             warn(warning)
         contents = writer.finish(topology.cluster, made_at)
     if contents.missing_pictures:
@@ -168,6 +138,25 @@ async def _copy_cluster(
     progress: Progress,
     warn: Progress,
 ) -> int:
+    with connect(configuration, reactor) as shop:
+        if not await _is_any_replica_up(shop.clients.values()):
+            raise ToolError(
+                f"no replica listed in {configuration.source} responds: is the "
+                "cluster running, and does it use the same [cluster] secret? "
+                "To back up a stopped cluster's files, use --data DIR"
+            )
+        await copy_groups(shop, writer, progress, warn)
+        # Pictures come last, so that every picture of the saved items exists by now.
+        made_at = int(shop.environment.wall())
+        writer.reuse_shared_pictures(made_at)
+        await _fetch_pictures(shop.environment, shop.pictures, writer, progress)
+        _copy_pictures(configuration, (), writer)
+    return made_at
+
+
+@contextmanager
+def connect(configuration: Configuration, reactor: Any) -> Iterator[RunningShop]:
+    """Yield clients of all groups, which follow changes of the members."""
     membership = MembershipView(configuration.topology)
     environment = command_reactor.client_environment(configuration, reactor, membership)
     clients = group_clients(configuration, environment, "backup", membership=membership)
@@ -175,41 +164,11 @@ async def _copy_cluster(
     pictures = connect_to_replicas("backup", configuration, environment, membership)
     discovery.start()
     try:
-        if not await _is_any_replica_up(clients.values()):
-            raise ToolError(
-                f"no replica listed in {configuration.source} responds: is the "
-                "cluster running, and does it use the same [cluster] secret? "
-                "To back up a stopped cluster's files, use --data DIR"
-            )
-        directory = clients[configuration.topology.balancers.name]
-        rows = await _fetch_shard_map(environment, directory, warn)
-        shards = shards_to_copy(configuration, rows)
-        while shards:
-            topology = with_shards(configuration, rows).topology
-            for group in groups_in_copy_order(topology, shards):
-                if group.kind == "shard":
-                    membership.add_shard(group)
-                await _copy_group(
-                    environment, clients[group.name], group, writer, progress, warn
-                )
-            rows = [*writer.coverage.shard_map.values()]
-            known = with_shards(configuration, rows).topology.shards
-            locatable = {*writer.coverage.shard_map, *(shard.name for shard in known)}
-            shards = writer.coverage.missing & locatable
-        # Pictures come last, so that every picture of the saved items exists by now.
-        made_at = int(environment.wall())
-        writer.reuse_shared_pictures(made_at)
-        await _fetch_pictures(environment, pictures, writer, progress)
-        _copy_pictures(configuration, (), writer)
-        reports = (
-            membership.latest_report(group.name) for group in membership.topology.groups
-        )
-        writer.epoch = max((report.epoch for report in reports if report), default=0)
+        yield RunningShop(configuration, environment, membership, clients, pictures)
     finally:
         discovery.stop()
         pictures.stop()
         clients.stop()
-    return made_at
 
 
 async def _is_any_replica_up(clients: Iterable[GroupClient]) -> bool:
@@ -220,99 +179,6 @@ async def _is_any_replica_up(clients: Iterable[GroupClient]) -> bool:
     ]
     first = await DeferredList(requests, fireOnOneCallback=True, consumeErrors=True)
     return isinstance(first, tuple)  # DeferredList gives a list if all failed.
-
-
-class _RetryBudget:
-    """Paces the retries of calls to a group, and gives up if they make no progress."""
-
-    def __init__(
-        self, environment: Environment, client: GroupClient, warn: Progress
-    ) -> None:
-        self._clock, self._client, self._warn = environment.clock, client, warn
-        self._group = client.group.name
-        self._has_warned = False
-        self.record_progress()
-
-    def record_progress(self) -> None:
-        self._deadline = self._clock.seconds() + RETRY_SECONDS_MAX
-
-    async def wait_after(self, error: ApiError) -> None:
-        """Wait until the next attempt is due, or raise ToolError."""
-        if reason := await self._stopped_reason():
-            raise ToolError(
-                f"group {self._group} has stopped, and cannot be copied: {reason}"
-            )
-        if self._clock.seconds() > self._deadline:
-            raise ToolError(f"{self._group} cannot be copied: {error.message}")
-        if not self._has_warned:
-            self._has_warned = True
-            self._warn(
-                f"waiting for {self._group}, {RETRY_SECONDS_MAX:.0f} s at most:"
-                f" {error.message}"
-            )
-        await deferLater(self._clock, POLL_SECONDS)
-
-    async def _stopped_reason(self) -> str | None:
-        """Return why the group needs repair, unless it has a working leader."""
-        outcomes = await self._client.call_members("status", timeout=STATUS_SECONDS_MAX)
-        statuses = [
-            msgspec.json.decode(each, type=Status)
-            for each in outcomes
-            if not isinstance(each, ApiError)
-        ]
-        leaders = [each for each in statuses if each.role == "leader"]
-        return next(
-            (each.stopped for each in leaders or statuses if each.stopped), None
-        )
-
-
-async def _fetch_shard_map(
-    environment: Environment, directory: GroupClient, warn: Progress
-) -> Sequence[ShardRow]:
-    retries = _RetryBudget(environment, directory, warn)
-    while True:
-        try:
-            response = await directory.call("get_shard_map", {}, resend=True)
-        except ApiError as error:
-            if error.code == "bad_request":
-                return ()  # An older release has no shard map.
-            await retries.wait_after(error)
-        else:
-            return msgspec.json.decode(response, type=ShardList).shards
-
-
-async def _copy_group(
-    environment: Environment,
-    client: GroupClient,
-    group: Group,
-    writer: BackupWriter,
-    progress: Progress,
-    warn: Progress,
-) -> None:
-    """Copy a group's tables from its leader, and start again if the leader changes."""
-    copy = environment.token_bytes(32).hex()
-    retries = _RetryBudget(environment, client, warn)
-    while True:
-        progress(f"copying {group.name}")
-        try:
-            info = await _wait_for_copy(environment, client, copy)
-            writer.begin()
-            for part in range(info.parts):
-                progress(f"copying {group.name}, {part + 1} of {info.parts}")
-                args = {"copy": copy, "part": part}
-                response = await client.call("read_copy", args, resend=True)
-                writer.write(_PART.decode(response).rows, group.kind)
-                retries.record_progress()
-        except ApiError as error:
-            if error.code == "bad_request":
-                raise ToolError(
-                    f"{group.name} runs an older release, which does not "
-                    "support backups"
-                ) from None
-            await retries.wait_after(error)
-            continue
-        writer.end(group, info.index, info.version, info.digest)
-        return
 
 
 async def _fetch_pictures(
@@ -341,17 +207,6 @@ async def _fetch_pictures(
             deadline = clock.seconds() + RETRY_SECONDS_MAX
 
 
-async def _wait_for_copy(
-    environment: Environment, client: GroupClient, copy: str
-) -> CopyInfo:
-    while True:
-        response = await client.call("take_copy", {"copy": copy}, resend=True)
-        taken = _COPY.decode(response).taken
-        if taken is not None:
-            return taken
-        await deferLater(environment.clock, POLL_SECONDS)
-
-
 # --- From PostgreSQL or from replica files -------------------------------------------
 
 
@@ -360,15 +215,20 @@ def _copy_database(url: str, configuration: Configuration, writer: BackupWriter)
     # Imported late: the driver is installed only where PostgreSQL is used.
     from cartnet.tools.backup.database import open_shop
 
-    topology = configuration.topology
-    with open_shop(url, topology) as database:
-        require_configured(database.shards(), configuration)
-        for group in groups_in_copy_order(topology):
-            _write(database.group(group.name), group, writer)
+    with open_shop(url, configuration.topology) as database:
+        copy_database_groups(database, configuration, writer)
         made_at = database.now()
         writer.reuse_shared_pictures(made_at)
         _copy_pictures(configuration, [database.pictures], writer)
         return made_at
+
+
+def copy_database_groups(
+    database: BulkDatabase, configuration: Configuration, writer: BackupWriter
+) -> None:
+    require_configured(database.shards(), configuration)
+    for group in groups_in_copy_order(configuration.topology):
+        _write(database.group(group.name), group, writer)
 
 
 def _copy_files(

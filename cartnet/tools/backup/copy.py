@@ -9,10 +9,10 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
+from cartnet.ops.backups.completeness import require_configured
 from cartnet.ops.errors import ToolError
 from cartnet.ops.replica_files import find_replica_files
 from cartnet.replication.storage.lock import LockHeldError, shared_lock
-from cartnet.tools.backup.completeness import require_configured
 from cartnet.tools.backup.database import (
     database_destination,
     open_shop,
@@ -34,9 +34,9 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.output import Progress
     from cartnet.replication.cluster.topology import Topology
     from cartnet.tools.backup.working_copy import ShopCopy
-    from cartnet.verification.report import Progress
 
 _STILL_RUNNING: Final = (
     "The source shop is still running: its later changes are not in the copy."

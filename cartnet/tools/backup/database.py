@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base.limits import CLOCK_SKEW_SECONDS_MIN
 from cartnet.ops.errors import ToolError
+from cartnet.ops.output import count
 from cartnet.postgres import bulk
 from cartnet.replication.objects import group as groups
 from cartnet.replication.storage import digest
@@ -21,15 +22,14 @@ from cartnet.shop.orders.tables import InventoryCountersRow
 from cartnet.tools.backup.file_writer import add_empty_group, writing_to
 from cartnet.tools.backup.pipeline import Destination
 from cartnet.tools.backup.working_copy import tables_of
-from cartnet.verification.report import count
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
 
+    from cartnet.ops.output import Progress
     from cartnet.replication.cluster.topology import Group, Topology
     from cartnet.replication.objects.layout import Row, Table
     from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy, TableStore
-    from cartnet.verification.report import Progress
 
 PROGRESS_INTERVAL_ROWS: Final = 50_000
 

@@ -12,14 +12,18 @@ from contextlib import closing, contextmanager
 from typing import TYPE_CHECKING
 
 from cartnet.base import versions
+from cartnet.ops.backups.completeness import (
+    groups_in_copy_order,
+    shards_to_copy,
+    with_shards,
+)
 from cartnet.ops.errors import ToolError
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import apply
 from cartnet.replication.storage.database import choose_library
 from cartnet.shop.accounts.directory import shards_in_use
 from cartnet.shop.orders.feed_offsets import shards_with_orders
-from cartnet.tools.backup.completeness import shards_to_copy
-from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy, groups_in_copy_order
+from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 from cartnet.verification.offline.digests import find_intact_file, latest_state
 from cartnet.verification.offline.files import (
     admitted_files,
@@ -28,11 +32,7 @@ from cartnet.verification.offline.files import (
     open_copies,
     voters,
 )
-from cartnet.verification.offline.shard_map import (
-    query_files,
-    read_shard_map,
-    with_shards,
-)
+from cartnet.verification.offline.shard_map import query_files, read_shard_map
 from cartnet.verification.report import ReportSection
 
 if TYPE_CHECKING:
@@ -40,8 +40,8 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.output import Progress
     from cartnet.replication.cluster.topology import Group
-    from cartnet.verification.report import Progress
 
 
 def find_shards(configuration: Configuration) -> tuple[Configuration, set[str]]:

@@ -41,8 +41,8 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
 
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.output import Progress
     from cartnet.replication.cluster.topology import Group
-    from cartnet.verification.report import Progress
 
 FIRST_TERM: Final = 1
 """The Raft term of a new file's log. The first election moves to a higher term."""

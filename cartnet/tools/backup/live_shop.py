@@ -10,10 +10,10 @@ import socket
 from concurrent.futures import ThreadPoolExecutor
 from typing import TYPE_CHECKING, Final
 
+from cartnet.ops.backups.archive import open_backup
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import split
 from cartnet.replication.raft.quorum import majority
-from cartnet.tools.backup.archive import open_backup
 
 if TYPE_CHECKING:
     from pathlib import Path

@@ -17,6 +17,7 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
 from cartnet.ops.admin.format import columns
+from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.errors import ToolError
 from cartnet.replication.client.discovery import Discovery
 from cartnet.replication.cluster.membership_view import MembershipView
@@ -34,15 +35,15 @@ from cartnet.tools.backup.reconcile import INVOICED_TWICE, after_recovery
 from cartnet.tools.backup.recover_files import SurvivingFile, lock_surviving_files
 from cartnet.tools.backup.working_copy import GroupCopy
 from cartnet.verification.offline.files import PARTS, copy_database
-from cartnet.verification.offline.shard_map import read_shard_map, with_shards
+from cartnet.verification.offline.shard_map import read_shard_map
 from cartnet.verification.report import FINDING_CHARACTERS_MAX
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
 
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.output import Progress
     from cartnet.replication.cluster.topology import Group
-    from cartnet.verification.report import Progress
 
 
 def with_added_shard(configuration: Configuration, name: str) -> Configuration:

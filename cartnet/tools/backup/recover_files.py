@@ -26,9 +26,9 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.output import Progress
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.raft.messages import ClusterConfiguration
-    from cartnet.verification.report import Progress
 
 
 @dataclass

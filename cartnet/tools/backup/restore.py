@@ -8,18 +8,17 @@ files get a new epoch (generation number), which shuts out the old cluster's rep
 
 from __future__ import annotations
 
-from contextlib import AbstractContextManager
 from functools import partial
-from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
 from cartnet.config.listeners import check_address_conflicts
+from cartnet.ops.backups.archive import open_backup
+from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.errors import ToolError
 from cartnet.replication.objects import group as groups
 from cartnet.replication.storage import apply, digest
 from cartnet.shop.shards.missing_shards import describe_missing
-from cartnet.tools.backup.archive import open_backup
 from cartnet.tools.backup.file_writer import (
     add_empty_group,
     file_destination,
@@ -35,18 +34,19 @@ from cartnet.tools.backup.target_shards import (
     update_shard_map,
 )
 from cartnet.tools.backup.working_copy import tables_of
-from cartnet.verification.offline.shard_map import with_shards
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
+    from contextlib import AbstractContextManager
+    from pathlib import Path
 
     from cartnet.base.environment import Cursor
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.backups.archive import BackupReader
     from cartnet.ops.backups.format import GroupPart
+    from cartnet.ops.output import Progress
     from cartnet.replication.cluster.topology import Group
-    from cartnet.tools.backup.archive import BackupReader
     from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
-    from cartnet.verification.report import Progress
 
 LOGGED_OUT_NOTE: Final = """
 Everybody is logged out. Guests cannot log in, so they see their orders only through the

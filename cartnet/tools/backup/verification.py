@@ -8,18 +8,18 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
 from cartnet.config.configuration import Configuration
+from cartnet.ops.backups.archive import open_backup
 from cartnet.ops.backups.format import MISSING_PICTURES
 from cartnet.ops.errors import ToolError
+from cartnet.ops.output import count
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
-from cartnet.tools.backup.archive import open_backup
 from cartnet.tools.backup.restore import restore
-from cartnet.verification.report import count
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from cartnet.ops.backups.format import Contents
-    from cartnet.verification.report import Progress
+    from cartnet.ops.output import Progress
 
 
 def verify(

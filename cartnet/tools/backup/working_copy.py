@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING, Any, Final, Protocol
 
 import msgspec
 
+from cartnet.ops.backups.completeness import needed_shards
 from cartnet.ops.errors import ToolError
+from cartnet.ops.output import count
 from cartnet.replication.objects.commands import TimestampedCommand
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.layout import LAYOUTS
@@ -17,12 +19,11 @@ from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.catalogue import size
 from cartnet.shop.orders.feed_offsets import shards_with_orders
 from cartnet.shop.shards.rules import all_shards
-from cartnet.tools.backup.completeness import needed_shards
-from cartnet.verification.report import ReportSection, count
+from cartnet.verification.report import ReportSection
 from cartnet.verification.shop_checks import ReplayedGroup, check_stock
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Generator, Iterable, Iterator
+    from collections.abc import Generator, Iterable, Iterator
     from pathlib import Path
 
     from cartnet.replication.cluster.topology import Group, Topology
@@ -31,20 +32,6 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
 
 BATCH_ROWS: Final = 512
-
-
-def groups_in_copy_order(
-    topology: Topology, shards: Collection[str] | None = None
-) -> tuple[Group, ...]:
-    """Return the groups in the order in which a running shop must be copied.
-
-    With this order, whatever a group's copy has recorded about earlier groups is at
-    least as recent as their copies.
-
-    :param shards: the names of the shards to include, if not all.
-    """
-    chosen = (each for each in topology.shards if shards is None or each.name in shards)
-    return (*chosen, topology.inventory, topology.balancers)
 
 
 def tables_of(group: Group) -> Iterator[Table]:

@@ -16,9 +16,9 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.output import Progress
     from cartnet.verification.live.observations import Observations
     from cartnet.verification.live.options import LiveOptions
-    from cartnet.verification.report import Progress
 
 
 def run(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from cartnet.ops.output import count
 from cartnet.verification.live import end_state
 from cartnet.verification.live.final_checks import (
     CAUGHT_UP,
@@ -15,7 +16,7 @@ from cartnet.verification.live.final_checks import (
     SERVING,
 )
 from cartnet.verification.live.outages import Outages
-from cartnet.verification.report import SAFETY, CheckReport, count
+from cartnet.verification.report import SAFETY, CheckReport
 from cartnet.verification.workload import models, orders, stale_reads
 
 if TYPE_CHECKING:

@@ -9,8 +9,8 @@ from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.task import deferLater
 
 from cartnet.base.errors import ApiError
+from cartnet.ops.output import count
 from cartnet.verification.live.findings import describe
-from cartnet.verification.report import count
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Mapping

@@ -13,6 +13,7 @@ from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.task import deferLater
 
 from cartnet.base.errors import ApiError
+from cartnet.ops.output import count
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.server.command_reactor import STOP_SIGNALS, client_environment
 from cartnet.verification.live.chaos import Chaos
@@ -22,7 +23,6 @@ from cartnet.verification.live.observations import Observations
 from cartnet.verification.live.observer import ReplicaObserver
 from cartnet.verification.live.recipient import checkout_arguments
 from cartnet.verification.offline.files import CannotCheck
-from cartnet.verification.report import count
 from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING
 
+from cartnet.ops.backups.completeness import with_shards
+from cartnet.ops.output import Progress, count
 from cartnet.ops.replica_files import no_files_error
 from cartnet.replication.cluster.address import split
 from cartnet.replication.raft.quorum import majority
@@ -20,11 +21,13 @@ from cartnet.verification.offline.files import (
     open_copies,
     voters,
 )
-from cartnet.verification.offline.shard_map import read_shard_map, with_shards
-from cartnet.verification.report import CheckReport, Progress, ReportSection, count
+from cartnet.verification.offline.shard_map import read_shard_map
+from cartnet.verification.report import CheckReport, ReportSection
 from cartnet.verification.shop_checks import ReplayedGroup
 
 if TYPE_CHECKING:
+    from collections.abc import Collection, Iterator
+
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group
 

@@ -8,7 +8,7 @@ database files, and the digests (hashes) of the states are then compared.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from cartnet.base import versions
 from cartnet.base.limits import APPLY_BYTES_MAX, APPLY_ENTRIES_MAX
@@ -19,7 +19,12 @@ from cartnet.replication.storage import digest, journal
 from cartnet.replication.storage.apply import apply, migrate
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.verification.offline.files import ReplicaFile, voters
-from cartnet.verification.report import Progress, ReportSection
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.ops.output import Progress
+    from cartnet.verification.report import ReportSection
 
 Digests = dict[int, dict[str, list[str]]]
 """Maps a log index, then a state digest, to the replicas that have that digest there.

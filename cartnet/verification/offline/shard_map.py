@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, TypeVar
@@ -20,7 +19,7 @@ from cartnet.verification.offline.files import (
 from cartnet.verification.report import ReportSection
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
+    from collections.abc import Callable
 
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group
@@ -66,15 +65,3 @@ def query_files(
                 with ignored.reading("its tables"):
                     return query(Tables(latest_state(files, ignored)[0].cursor))
     return []
-
-
-def with_shards(
-    configuration: Configuration, rows: Iterable[ShardRow]
-) -> Configuration:
-    """Add the shards that the configuration lacks, at their addresses in the map."""
-    topology = configuration.topology
-    configured = {shard.name for shard in topology.shards}
-    for row in rows:
-        if row.name not in configured:
-            topology = topology.with_group(row.group)
-    return replace(configuration, topology=topology)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any, cast
+from typing import TYPE_CHECKING, Any, cast
 from unittest.mock import patch
 
 import msgspec
@@ -18,12 +18,14 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base import versions
 from cartnet.config.configuration import Backups, Configuration
 from cartnet.ops.backups import schedule
+from cartnet.ops.backups.archive import BackupWriter, create_archive
 from cartnet.ops.backups.format import MISSING_PICTURES
 from cartnet.replication.cluster.topology import Group
-from cartnet.replication.replica.status import BackupStatus
-from cartnet.tools.backup.archive import BackupWriter, create_archive
 from tests.shop.memory import counting_bytes, memory_seams
 from tests.verification.offline.cluster_files import topology
+
+if TYPE_CHECKING:
+    from cartnet.replication.replica.status import BackupStatus
 
 HOUR = 3600
 DAY = 24 * HOUR

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import os
 import shutil
-from pathlib import Path
+from typing import TYPE_CHECKING
 
 import pytest
 
 from cartnet.config.configuration import Configuration
+from cartnet.ops.backups import archive
 from cartnet.ops.errors import ToolError
 from cartnet.shop.catalogue.commands import ImportItems, StagedItem, StageItems
 from cartnet.shop.settings.commands import SaveSettings
-from cartnet.tools.backup import archive, backup
+from cartnet.tools.backup import backup
 from cartnet.tools.backup.picture_sources import replica_folders
 from cartnet.tools.backup.restore import restore
 from cartnet.tools.backup.verification import verify
@@ -20,6 +21,9 @@ from tests.shop.pictures.photos import name_of, small
 from tests.tools.backup.small_disk import quiet
 from tests.tools.backup.test_restore import NOW
 from tests.verification.offline.cluster_files import ClusterFiles, topology
+
+if TYPE_CHECKING:
+    from pathlib import Path
 
 
 def test_shared_pictures(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

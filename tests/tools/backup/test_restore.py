@@ -15,6 +15,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.config.configuration import Configuration
+from cartnet.ops.backups.archive import BackupWriter, create_archive
+from cartnet.ops.backups.completeness import groups_in_copy_order
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.topology import Group, Topology, group_of_addresses
 from cartnet.replication.replica.backup_source import (
@@ -26,10 +28,8 @@ from cartnet.replication.storage import join_marker
 from cartnet.shop.checkout.commands import Restock
 from cartnet.shop.orders.commands import AssignOffsets
 from cartnet.shop.pictures.names import stem_of
-from cartnet.tools.backup.archive import BackupWriter, create_archive
 from cartnet.tools.backup.picture_sources import replica_folders
 from cartnet.tools.backup.restore import restore
-from cartnet.tools.backup.working_copy import groups_in_copy_order
 from cartnet.verification.offline import check
 from tests.replication.storage.doubles import sqlite
 from tests.verification.offline.cluster_files import ClusterFiles, topology

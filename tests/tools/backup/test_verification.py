@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 import zipfile
-from collections.abc import Iterator
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import msgspec
 import pytest
 from twisted.internet.task import Clock
 
+from cartnet.ops.backups.archive import BackupWriter, create_archive
+from cartnet.ops.backups.completeness import groups_in_copy_order
 from cartnet.replication.replica.backup_source import BackupSource
-from cartnet.tools.backup.archive import BackupWriter, create_archive
-from cartnet.tools.backup.working_copy import groups_in_copy_order
 from cartnet.tools.main import main
 from tests.verification.offline.cluster_files import ClusterFiles, topology
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
 
 Output = pytest.CaptureFixture[str]
 BACKUP = Path("shop.backup")

@@ -9,7 +9,6 @@ from __future__ import annotations
 import os
 import re
 import zipfile
-from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, Final
 
@@ -17,6 +16,7 @@ import msgspec
 
 from cartnet import __version__
 from cartnet.base import versions
+from cartnet.ops.backups.completeness import Coverage
 from cartnet.ops.backups.format import (
     CONTENTS,
     FORMAT,
@@ -28,15 +28,15 @@ from cartnet.ops.backups.format import (
     Rows,
 )
 from cartnet.ops.errors import ToolError
+from cartnet.ops.output import count
 from cartnet.replication.storage import digest
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.shop.assembly.machines import TABLES
 from cartnet.shop.pictures.folder import PictureFolder
 from cartnet.shop.pictures.names import NAME, is_intact
-from cartnet.tools.backup.completeness import Coverage
-from cartnet.verification.report import count
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
     from pathlib import Path
 
     from cartnet.replication.cluster.topology import Group, Kind

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from cartnet.ops.backups.format import OMISSION, column
@@ -13,6 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Collection, Iterable
 
     from cartnet.config.configuration import Configuration
+    from cartnet.replication.cluster.topology import Group, Topology
 
 
 def needed_shards(rows: Collection[ShardRow], in_use: Iterable[str] = ()) -> set[str]:
@@ -53,6 +55,32 @@ def require_configured(shards: set[str], configuration: Configuration) -> None:
         )
 
 
+def with_shards(
+    configuration: Configuration, rows: Iterable[ShardRow]
+) -> Configuration:
+    """Add the shards that the configuration lacks, at their addresses in the map."""
+    topology = configuration.topology
+    configured = {shard.name for shard in topology.shards}
+    for row in rows:
+        if row.name not in configured:
+            topology = topology.with_group(row.group)
+    return replace(configuration, topology=topology)
+
+
+def groups_in_copy_order(
+    topology: Topology, shards: Collection[str] | None = None
+) -> tuple[Group, ...]:
+    """Return the groups in the order in which a running shop must be copied.
+
+    With this order, whatever a group's copy has recorded about earlier groups is at
+    least as recent as their copies.
+
+    :param shards: the names of the shards to include, if not all.
+    """
+    chosen = (each for each in topology.shards if shards is None or each.name in shards)
+    return (*chosen, topology.inventory, topology.balancers)
+
+
 class Coverage:
     """Records which shards a backup's rows refer to, while it is written or read.
 
@@ -87,6 +115,11 @@ class Coverage:
         """The needed shards that the backup lacks so far."""
         needed = needed_shards(self.shard_map.values(), self._in_use)
         return needed - self._group_ids.keys()
+
+    def check_against(self, configuration: Configuration) -> list[str]:
+        """Like :meth:`check`, but say if the cause is a missing shard's section."""
+        require_configured(self.missing - self.shard_map.keys(), configuration)
+        return self.check()
 
     def check(self) -> list[str]:
         """Check that the backup can be restored, and return any warnings.
