@@ -31,8 +31,10 @@ CLEAR_MARKS: Final = """() => document.querySelectorAll("[data-walked]")
     .forEach((each) => delete each.dataset.walked)"""
 MARK_FOCUSED: Final = """() => {
   const here = document.activeElement;
-  if (here === document.body || "walked" in here.dataset) return false;
-  here.dataset.walked = "";
+  // A date field has four tab stops: its three parts, and the calendar's button.
+  const stops = here.type === "date" ? 4 : 1;
+  if (here === document.body || here.dataset.walked >= stops) return false;
+  here.dataset.walked = Number(here.dataset.walked ?? 0) + 1;
   return true;
 }"""
 """A script that marks the focused element, and returns whether it was unmarked."""

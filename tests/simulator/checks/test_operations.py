@@ -18,7 +18,7 @@ class LostReplyTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.shard = ShardModel()
         bought = Purchase(200, [("A", 2, 100)])
-        order = OrderModel("ann", "k", [("A", 2)], bought)
+        order = OrderModel("ann", "k", [("A", 2)], purchase=bought)
         self.shard.orders.begin("g-6", order)
         self.shard.keys["ann", "k"] = "checkout"
         self.history = OperationHistory()
