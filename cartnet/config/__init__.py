@@ -14,6 +14,7 @@ Read in this order::
     shop.py            the [shop] section
     notifications.py   the [mail] and [webhook:NAME] sections
     stripe.py          the [stripe] section
+    backups.py         the [backup] section
     bind_addresses.py  the [cluster] listen setting, for containers and NAT
     printer.py         prints the effective configuration
     cli_options.py     the command-line options

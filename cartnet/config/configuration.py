@@ -21,6 +21,13 @@ from cartnet.base.limits import (
     TICK_SECONDS,
 )
 from cartnet.base.resources import resource
+from cartnet.config.backups import (
+    BACKUP_KEYS,
+    Backups,
+    Offsite,
+    parse_backups,
+    parse_offsite,
+)
 from cartnet.config.bind_addresses import Binding, parse_binding
 from cartnet.config.demo_defaults import (
     FILE_NAME,
@@ -192,15 +199,6 @@ class Timing:
 
 
 @dataclass(frozen=True)
-class Backups:
-    """The ``[backup]`` section: the folder, interval and number of backups kept."""
-
-    folder: Annotated[Path, PATH]
-    hours: Annotated[int, integer(1, 8_760)] = 24
-    keep: Annotated[int, integer(1, 999)] = 7
-
-
-@dataclass(frozen=True)
 class Configuration:
     """The parsed configuration file, with defaults filled in.
 
@@ -229,6 +227,7 @@ class Configuration:
     :ivar stripe: the Stripe account that takes card payments, or None.
     :ivar fonts: further font files for the PDF files of invoices.
     :ivar backups: the settings for scheduled backups, or None.
+    :ivar offsite: the settings for off-site backups, or None.
     :ivar listen: the replicas' bind addresses, or None to bind the advertised ones.
     :ivar source: the file's name, for messages.
     :ivar warnings: one line for each setting that is valid but probably a mistake.
@@ -280,6 +279,7 @@ class Configuration:
     mail: Mail | None = None
     stripe: StripeConfig | None = None
     backups: Backups | None = None
+    offsite: Offsite | None = None
     source: str = FILE_NAME
     warnings: tuple[str, ...] = field(default=(), compare=False)
 
@@ -327,7 +327,7 @@ KEYS: Final = {
     "operator": list_keys(Configuration, "operator"),
     "shop": list_keys(ShopConfig, "shop"),
     "invoices": list_keys(Configuration, "invoices"),
-    "backup": list_keys(Backups, "backup"),
+    "backup": BACKUP_KEYS,
     "mail": list_keys(Mail, "mail"),
 }
 """The valid keys of each section that is always present, if only with defaults."""
@@ -384,7 +384,7 @@ def parse(
 ) -> Configuration:
     """Parse the text of an ini file. ``source`` names the file in errors.
 
-    :param variables: the environment variables, which may supply Stripe's secrets.
+    :param variables: the environment variables, which may supply secrets.
     :raises ConfigurationError: if the text is not a valid configuration.
     """
     values = read_ini(with_line_feeds(text), source)
@@ -397,7 +397,6 @@ def parse(
     timing = _timing(sections["timing"])
     groups = (parse_postgres_groups if fields.get("engine") else parse_groups)(sections)
     fields["topology"] = Topology(fields.get("topology", "demo"), groups)
-    backups = parse_fields(Backups, sections["backup"])
     configuration = Configuration(
         **fields,
         timing=timing,
@@ -405,7 +404,8 @@ def parse(
         webhooks=parse_webhooks(sections),
         mail=parse_mail(sections["mail"]),
         stripe=_stripe(sections, variables or {}),
-        backups=Backups(**backups) if "folder" in backups else None,
+        backups=parse_backups(sections["backup"]),
+        offsite=parse_offsite(sections["backup"], variables or {}),
         source=source,
     )
     check_address_conflicts(configuration)

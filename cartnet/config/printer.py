@@ -30,8 +30,11 @@ def to_ini(configuration: Configuration) -> str:
     ]
     if configuration.fonts:
         sections.append(_settings("invoices", configuration))
-    if configuration.backups is not None:
-        sections.append(_settings("backup", configuration.backups))
+    backup: dict[str, str | None] = {}
+    for values in filter(None, (configuration.backups, configuration.offsite)):
+        backup |= format_fields(values, "backup")
+    if backup:
+        sections.append(_section("backup", backup))
     if configuration.mail is not None:
         sections.append(_settings("mail", configuration.mail))
     if configuration.stripe is not None:

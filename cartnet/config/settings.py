@@ -10,7 +10,7 @@ The list of valid keys, the parser and ``cartnet config`` are all derived from i
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from functools import cache
 from operator import attrgetter
@@ -154,6 +154,24 @@ def parse_fields(owner: type, section: Section) -> dict[str, Any]:
             key = marker.key or name
             if marker.is_required or section.has(key):
                 fields[name] = marker.parse(section, key)
+    return fields
+
+
+def parse_inherited(
+    owner: type,
+    section: Section,
+    names: Mapping[str, str],
+    variables: Mapping[str, str],
+) -> dict[str, Any]:
+    """Parse the keys that a section omits, but that environment variables supply.
+
+    :param names: the name of the variable for each key.
+    """
+    fields: dict[str, Any] = {}
+    for key, name in names.items():
+        if not section.has(key) and variables.get(name):
+            inherited = Section(f"${name}", section.name, {key: variables[name]})
+            fields |= parse_fields(owner, inherited)
     return fields
 
 

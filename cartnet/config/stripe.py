@@ -6,7 +6,13 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Annotated, Final
 
 from cartnet.config.sections import Section
-from cartnet.config.settings import URL, Setting, mask_secret, parse_fields
+from cartnet.config.settings import (
+    URL,
+    Setting,
+    mask_secret,
+    parse_fields,
+    parse_inherited,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -53,8 +59,5 @@ def parse_stripe(section: Section, variables: Mapping[str, str]) -> StripeConfig
     :raises cartnet.config.sections.ConfigurationError: if a value is invalid.
     """
     fields = parse_fields(StripeConfig, section)
-    for key, name in VARIABLES.items():
-        if key not in fields and variables.get(name):
-            inherited = Section(f"${name}", section.name, {key: variables[name]})
-            fields |= parse_fields(StripeConfig, inherited)
-    return StripeConfig(**fields)
+    inherited = parse_inherited(StripeConfig, section, VARIABLES, variables)
+    return StripeConfig(**fields, **inherited)

@@ -2,7 +2,7 @@
 
 Read in this order::
 
-    option_types.py     argparse types for numeric options
+    option_types.py     argparse types for numbers and times
     ctl.py              cartnet ctl: sends one command to the admin line
     certificate_pin.py  connects to an ssl: port and checks its certificate
     errors.py           the error that ends a command with a message

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.shop.shards.follower import ShardMap
     from cartnet.shop.withdrawals.job import SendMail
-    from cartnet.supervisor.health import Schedule
+    from cartnet.supervisor.health import ProcessHealth
 
 
 def make_reset_mailer(
@@ -68,7 +68,7 @@ def make_leader_jobs(
     logger: Logger,
     on_fatal_error: Callable[[Failure], None],
     *,
-    schedule: Schedule | None,
+    health: ProcessHealth | None,
     shard_map: ShardMap | None = None,
 ) -> LeaderTask:
     """Return the jobs that the inventory's leader runs."""
@@ -103,8 +103,8 @@ def make_leader_jobs(
         jobs.append(
             _make_stripe_job(configuration, environment, clients, logger, shard_map)
         )
-    if schedule is not None:
-        jobs.append(schedule.leader_task())
+    if health is not None:
+        jobs += health.leader_tasks()
     return TaskGroup(*jobs)
 
 

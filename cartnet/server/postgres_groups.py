@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.replica.interfaces import RequestHandler
-    from cartnet.supervisor.health import Schedule
+    from cartnet.supervisor.health import ProcessHealth
 
 DATABASE_POLL_SECONDS: Final = 0.25
 """The interval between polls of PostgreSQL for changes that subscribers wait for."""
@@ -68,13 +68,13 @@ class DatabaseGroups:
         configuration: Configuration,
         reactor: Any,
         environment: Environment,
-        schedule: Schedule | None,
+        health: ProcessHealth | None,
         logger: Logger,
         on_fatal_error: Callable[[Failure], None],
     ) -> None:
         """
         :param name: this process's name, unique among those with its data directory.
-        :param schedule: the scheduled backups, which only the elected process runs.
+        :param health: supplies the backups, which only the elected process runs.
         """
         assert configuration.engine is not None
         self._topology = topology = configuration.topology
@@ -156,7 +156,7 @@ class DatabaseGroups:
             self._stores[topology.inventory.name],
             logger,
             on_fatal_error,
-            schedule=schedule,
+            health=health,
         )
         self._election = LeaderElection(
             pool, clock, jobs.on_elected, jobs.on_step_down, logger

@@ -84,7 +84,7 @@ class ReplicaFactory:
             the file are off, and each replica follows the shard map itself.
         """
         self._shard_map = health.shard_map if health else None
-        self._schedule = health.schedule if health else None
+        self._health = health
         has_stripe = environment.stripe is not None
         warning = FileWarning(plan.configuration.source, has_stripe=has_stripe)
         self._file_warning = warning if health else None
@@ -251,7 +251,7 @@ class ReplicaFactory:
                     store,
                     logger,
                     on_fatal_error,
-                    schedule=self._schedule,
+                    health=self._health,
                     shard_map=shard_map,
                 )
             return make_handlers(

@@ -55,7 +55,6 @@ if TYPE_CHECKING:
     from cartnet.postgres.gateway.local_client import LocalClient
     from cartnet.server.postgres_groups import DatabaseGroups
     from cartnet.shop.pictures.store import PictureStore
-    from cartnet.supervisor.health import Schedule
     from cartnet.supervisor.interfaces import Supervisor
     from cartnet.web.console import Console
 
@@ -91,7 +90,7 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
             plan,
             reactor,
             environment,
-            health.schedule,
+            health,
             logger,
             lambda reason: process.on_fatal_error(reason),
         )
@@ -213,7 +212,7 @@ def _make_process_health(
 ) -> ProcessHealth:
     """Assemble this process's health checks, without starting the backup schedule."""
     configuration, topology = plan.configuration, plan.configuration.topology
-    shard_map = schedule = None
+    shard_map = schedule = uploads = None
     if configuration.engine is None:
         clients = group_clients(
             configuration, environment, "admin", membership=membership
@@ -227,12 +226,17 @@ def _make_process_health(
     hosts_inventory = not plan.processes and {*plan.replicas} & {
         *topology.inventory.names
     }
-    if configuration.backups and (configuration.engine is not None or hosts_inventory):
+    may_lead = configuration.engine is not None or hosts_inventory
+    if configuration.offsite and may_lead:
+        from cartnet.ops.backups.offsite.child import UploaderProcess
+
+        uploads = UploaderProcess(configuration, reactor, environment, logger)
+    if configuration.backups and may_lead:
         from cartnet.ops.backups.schedule import BackupSchedule
 
         schedule = BackupSchedule(configuration, reactor, environment, logger)
     return ProcessHealth(
-        environment, shard_map, schedule, partial(certificate_expiries, plan)
+        environment, shard_map, schedule, uploads, partial(certificate_expiries, plan)
     )
 
 
@@ -256,7 +260,7 @@ def _make_database_groups(
     plan: ProcessPlan,
     reactor: Any,
     environment: Environment,
-    schedule: Schedule | None,
+    health: ProcessHealth,
     logger: Logger,
     on_fatal_error: Callable[[Failure], None],
 ) -> DatabaseGroups:
@@ -275,7 +279,7 @@ def _make_database_groups(
 
     name = plan.replicas[0] if plan.replicas else "console"
     groups = DatabaseGroups(
-        name, plan.configuration, reactor, environment, schedule, logger, on_fatal_error
+        name, plan.configuration, reactor, environment, health, logger, on_fatal_error
     )
     reactor.callWhenRunning(groups.open)
     reactor.addSystemEventTrigger("after", "shutdown", groups.stop)

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.replica.status import BackupStatus, Status
+    from cartnet.replication.replica.status import BackupStatus, OffsiteStatus, Status
     from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.settings.calls import FileDifferences
     from cartnet.shop.shards.follower import ShardMap
@@ -40,6 +40,14 @@ class Schedule(Protocol):
     def status(self) -> BackupStatus | None: ...
 
 
+class OffsiteBackup(Protocol):
+    """The uploads that a process runs while it leads the inventory group."""
+
+    def leader_task(self) -> LeaderTask: ...
+
+    def status(self) -> OffsiteStatus | None: ...
+
+
 @dataclass
 class ProcessHealth:
     """This process's checks for missing shards, backups and certificate expiry.
@@ -47,6 +55,7 @@ class ProcessHealth:
     :ivar shard_map: this process's copy of the shard map, which also detects missing
         shards. None on PostgreSQL, which has its own check.
     :ivar schedule: the backup schedule, or None if this process never makes backups.
+    :ivar uploads: the off-site backup, or None if this process never uploads it.
     :ivar read_expiries: reads the expiry dates of this process's certificate files.
     :ivar shop_section: compares this process's ``[shop]`` section with the others'.
     """
@@ -54,6 +63,7 @@ class ProcessHealth:
     environment: Environment
     shard_map: ShardMap | None
     schedule: Schedule | None
+    uploads: OffsiteBackup | None
     read_expiries: Callable[[], Sequence[Expiry]]
     shop_section: ShopSectionCheck | None = None
     _certificates: tuple[CertificateStatus, ...] = ()
@@ -66,6 +76,14 @@ class ProcessHealth:
     def backups(self) -> BackupStatus | None:
         """Return the state of this process's scheduled backups, if it has any."""
         return None if self.schedule is None else self.schedule.status()
+
+    def offsite(self) -> OffsiteStatus | None:
+        """Return the state of the off-site backup, if this process uploads it now."""
+        return None if self.uploads is None else self.uploads.status()
+
+    def leader_tasks(self) -> list[LeaderTask]:
+        """Return new tasks for this process's share of an inventory leader's work."""
+        return [each.leader_task() for each in (self.schedule, self.uploads) if each]
 
     def shop_differences(self) -> FileDifferences | None:
         """Return how other processes' ``[shop]`` sections differ, if that matters."""
@@ -98,6 +116,7 @@ class ProcessHealth:
             status,
             not_ready=status.not_ready or self.not_ready(),
             backups=self.backups(),
+            offsite=self.offsite(),
             certificates=tuple(
                 each
                 for each in self.certificates()

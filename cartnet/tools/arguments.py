@@ -6,7 +6,7 @@ import argparse
 from pathlib import Path
 
 from cartnet import __version__
-from cartnet.ops.option_types import integer_between
+from cartnet.ops.option_types import integer_between, unix_time
 from cartnet.tools import catalogue_options, simulate_options, subcommands
 from cartnet.verification.live import options as live_options
 from cartnet.verification.offline.help import CHECK_DESCRIPTION, CHECK_EPILOG
@@ -36,6 +36,9 @@ of each group's files.
 
 With --verify, write no backup, but test the existing FILE by restoring it into a
 temporary folder (TMPDIR). That needs room for twice the shop's data.
+
+With --list or --verify, FILE may be the address of the off-site backup, such as
+s3://NAME/PREFIX. The server uploads that backup by itself.
 """
 
 RESTORE_DESCRIPTION = """\
@@ -46,6 +49,9 @@ The configuration may have other addresses, other numbers of replicas and more s
 than the backup. If it has other addresses, it must list every shard in the backup. Copy
 the files to their replicas' hosts before you start any replica. First stop all replicas
 of the former cluster, including removed ones, or use another [cluster] name or secret.
+
+FILE may be the address of the off-site backup, such as s3://NAME/PREFIX. Its keys come
+from [backup] in the configuration.
 """
 
 RECOVER_DESCRIPTION = """\
@@ -149,7 +155,7 @@ def make_parser() -> argparse.ArgumentParser:
         description=BACKUP_DESCRIPTION,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    tool.add_argument("file", type=Path, metavar="FILE")
+    tool.add_argument("file", nargs="?", metavar="FILE")
     tool.add_argument(
         "--with-credentials",
         action="store_true",
@@ -168,13 +174,21 @@ def make_parser() -> argparse.ArgumentParser:
         help="keep the pictures in the folder 'pictures' beside FILE, and copy only "
         "the new ones",
     )
-    tool.add_argument(
+    instead = tool.add_mutually_exclusive_group()
+    instead.add_argument(
         "--verify",
         action="store_true",
         help="check that the existing backup FILE can be restored, instead of "
         "creating a backup",
     )
-    tool.set_defaults(run=subcommands.run_backup)
+    instead.add_argument(
+        "--list",
+        action="store_true",
+        help="list the shops in a bucket, and the times that can be restored",
+    )
+    # The server runs this as a child process.
+    instead.add_argument("--upload", action="store_true", help=argparse.SUPPRESS)
+    tool.set_defaults(run=subcommands.run_backup, misused=tool.error)
 
     tool = tools.add_parser(
         "restore",
@@ -183,8 +197,15 @@ def make_parser() -> argparse.ArgumentParser:
         description=RESTORE_DESCRIPTION,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    tool.add_argument("file", type=Path, metavar="FILE")
-    tool.set_defaults(run=subcommands.run_restore)
+    tool.add_argument("file", metavar="FILE")
+    tool.add_argument(
+        "--until",
+        type=unix_time,
+        metavar="TIME",
+        help="restore a bucket's shop as it was at this time, which needs a time zone:"
+        " 2026-12-31T17:59+01:00",
+    )
+    tool.set_defaults(run=subcommands.run_restore, misused=tool.error)
 
     tool = tools.add_parser(
         "recover",

@@ -12,7 +12,7 @@ import os
 import sys
 import time  # noqa: TID251 (commands use the real system)
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from pathlib import Path
 
@@ -119,12 +119,26 @@ def run_copy(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def run_backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    if parsed.upload:
+        from cartnet.tools.backup import upload
+
+        upload.run(configuration)
+        return 0
+    if parsed.file is None:
+        parsed.misused("the following arguments are required: FILE")
     if parsed.verify:
-        return _verify_backup(parsed.file)
+        return _verify_backup(parsed.file, configuration)
+    if parsed.list:
+        from cartnet.tools.backup.offsite import list_chains
+
+        print(*list_chains(configuration, parsed.file), sep="\n")
+        return 0
+    if _is_bucket(parsed.file):
+        parsed.misused("the server uploads to [backup] bucket by itself: name a file")
     from cartnet.tools.audit import audited
     from cartnet.tools.backup import backup
 
-    path: Path = parsed.file
+    path = Path(parsed.file)
     credentials: bool = parsed.with_credentials
     with (
         _progress_cleared(),
@@ -150,16 +164,31 @@ def run_backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
     return 0
 
 
-def _verify_backup(path: Path) -> int:
+def _is_bucket(backup: str) -> bool:
+    return backup.startswith(("s3://", "file://"))
+
+
+def _verify_backup(backup: str, configuration: Configuration) -> int:
     from cartnet.tools.backup.verification import verify
 
-    with _progress_cleared():
+    with _progress_cleared(), ExitStack() as stack:
+        path, name = Path(backup), None
+        if _is_bucket(backup):
+            from cartnet.tools.backup.offsite import download
+
+            found = stack.enter_context(
+                download(configuration, backup, None, _progress)
+            )
+            path, name = found.file, found.address
+            if warnings := found.outcome.warnings():
+                raise ToolError("\n".join(warnings))
         lines = verify(
             path,
             _progress,
             _warn,
             os.urandom,  # noqa: TID251 (commands use the real system)
             int(time.time()),
+            name=name,
         )
     sys.stdout.write("".join(f"{line}\n" for line in lines))
     return 0
@@ -170,25 +199,49 @@ def run_restore(parsed: argparse.Namespace, configuration: Configuration) -> int
     from cartnet.tools.audit import audited
     from cartnet.tools.backup import live_shop, restore
 
+    if parsed.until is not None and not _is_bucket(parsed.file):
+        parsed.misused("--until needs a bucket, because a file holds only one moment")
     with (
         _progress_cleared(),
-        audited(configuration.logs, _warn, "restore", file=str(parsed.file)),
+        audited(configuration.logs, _warn, "restore", file=parsed.file),
+        _backup_file(parsed, configuration) as (path, notes),
     ):
         # If the folder has replica files, the restore fails with a clearer error.
         databases = configuration.data.glob("*.db")
         if parsed.data is None and all(map(is_index, databases)):
-            live_shop.refuse_if_running(configuration, parsed.file)
+            live_shop.refuse_if_running(configuration, path)
         restored = restore.restore(
             configuration,
-            parsed.file,
+            path,
             _progress,
             os.urandom,  # noqa: TID251 (commands use the real system)
             int(time.time()),
         )
-    sys.stdout.write(f"restored: {restored}\n")
-    if live_shop.is_running(configuration, parsed.file):
-        sys.stdout.write(f"{live_shop.WARNING}\n")
+        if live_shop.is_running(configuration, path):
+            notes.append(live_shop.WARNING)
+    print(f"restored: {restored}", *notes, sep="\n")
     return 0
+
+
+@contextmanager
+def _backup_file(
+    parsed: argparse.Namespace, configuration: Configuration
+) -> Iterator[tuple[Path, list[str]]]:
+    """Yield the file to restore, and notes about it for the end of the report."""
+    if not _is_bucket(parsed.file):
+        yield Path(parsed.file), []
+        return
+    from cartnet.tools.backup.file_writer import require_no_replica_files
+    from cartnet.tools.backup.offsite import download
+
+    workspace = None
+    if configuration.engine is None:
+        require_no_replica_files(configuration)  # The download may take long.
+        workspace = configuration.data
+    with download(
+        configuration, parsed.file, parsed.until, _progress, workspace
+    ) as found:
+        yield found.file, found.notes()
 
 
 def run_recover(parsed: argparse.Namespace, configuration: Configuration) -> int:

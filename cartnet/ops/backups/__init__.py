@@ -8,4 +8,5 @@ The commands are in :mod:`cartnet.tools.backup`. Read in this order::
     running_shop.py  copies the groups' tables from their leaders
     schedule.py      runs cartnet backup when a backup is due
     folder.py        lists and prunes scheduled backups
+    offsite/         continuous backups in a bucket
 """

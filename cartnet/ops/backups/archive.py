@@ -10,7 +10,7 @@ import os
 import re
 import zipfile
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Final
+from typing import IO, TYPE_CHECKING, Any, Final
 
 import msgspec
 
@@ -29,17 +29,18 @@ from cartnet.ops.backups.format import (
 )
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
-from cartnet.replication.storage import digest
+from cartnet.replication.storage import digest, schema
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.shop.assembly.machines import TABLES
 from cartnet.shop.pictures.folder import PictureFolder
 from cartnet.shop.pictures.names import NAME, is_intact
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Collection, Iterable, Iterator
     from pathlib import Path
 
     from cartnet.replication.cluster.topology import Group, Kind
+    from cartnet.replication.objects.tables import Tables
 
 EXCLUDED_TABLES: Final = frozenset({"sessions", "resets"})
 """Tables that are never backed up: their rows grant account access and are expendable.
@@ -52,6 +53,11 @@ SHARED_PICTURES_CHECK_DAYS: Final = 16
 _PICTURE_NAME: Final = re.compile(f'"({NAME.pattern})'.encode())
 
 
+def mentioned_pictures(encoded: bytes) -> set[str]:
+    """Return the names of uploaded pictures in the JSON of rows or of commands."""
+    return {name.decode() for name, _ in _PICTURE_NAME.findall(encoded)}
+
+
 def shared_folder(backup: Path) -> PictureFolder:
     """Return the folder in which the backups of one folder share their pictures."""
     return PictureFolder(backup.with_name(PICTURES))
@@ -62,6 +68,7 @@ class BackupWriter:
 
     :ivar coverage: the groups written so far, and the shards that they refer to.
     :param shared: where to keep the pictures, if not in the archive.
+    :param excluded: the tables to leave out.
     """
 
     def __init__(
@@ -70,6 +77,7 @@ class BackupWriter:
         *,
         credentials: bool,
         shared: PictureFolder | None = None,
+        excluded: Collection[str] = EXCLUDED_TABLES,
     ) -> None:
         self.epoch = 0
         self.coverage = Coverage()
@@ -78,6 +86,7 @@ class BackupWriter:
         self._groups: dict[str, GroupPart] = {}
         self._file_count = 0
         self._shared = shared
+        self._excluded = excluded
         self._pictures: set[str] = set()
         self._mentioned_pictures: set[str] = set()
         self.begin()
@@ -110,8 +119,7 @@ class BackupWriter:
         encoded = msgspec.json.encode(kept)
         self._archive.writestr(self._files[-1], encoded)
         if kind == "inventory":
-            found = _PICTURE_NAME.findall(encoded)
-            self._mentioned_pictures.update(name.decode() for name, _ in found)
+            self._mentioned_pictures |= mentioned_pictures(encoded)
 
     def end(
         self, group: Group, index: int, version: int, expected: str | None = None
@@ -165,7 +173,7 @@ class BackupWriter:
 
     def _redact(self, table: str, row: list[Any], kind: Kind) -> list[Any] | None:
         """Return the row with its secrets removed, or None to omit the whole row."""
-        if table in EXCLUDED_TABLES:
+        if table in self._excluded:
             return None
         if self._credentials or table not in ("accounts", "tokens"):
             return row
@@ -198,6 +206,11 @@ assert [each.name for each in TABLES["accounts"].columns[:2]] == [
 ]
 
 
+def archive_in(file: IO[bytes]) -> zipfile.ZipFile:
+    """Start an archive in an empty file."""
+    return zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, True, 1)
+
+
 @contextmanager
 def create_archive(path: Path) -> Iterator[zipfile.ZipFile]:
     """Create an archive that appears at ``path`` only once complete and synced.
@@ -213,7 +226,7 @@ def create_archive(path: Path) -> Iterator[zipfile.ZipFile]:
             )
         flags = os.O_RDWR | os.O_CREAT | os.O_TRUNC
         with open(os.open(part, flags, 0o600), "w+b") as file:
-            with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, True, 1) as archive:
+            with archive_in(file) as archive:
                 yield archive
             file.flush()
             os.fsync(file.fileno())
@@ -257,6 +270,17 @@ class BackupReader:
                 yield table, rows
         if digest.to_hex(total) != group.digest:
             raise self._damaged(group.name)
+
+    def load(self, group: GroupPart, tables: Tables) -> None:
+        """Replace the rows of tables that have the group's format version."""
+        names = schema.machine_tables(tables.cursor)
+        for name in names:
+            tables.cursor.execute(f"DELETE FROM {name}")  # noqa: S608 (a name from the schema)
+        for name, rows in self.rows(group):
+            if rows and name in names:
+                marks = ", ".join("?" * len(rows[0]))
+                tables.cursor.executemany(f"INSERT INTO {name} VALUES ({marks})", rows)  # noqa: S608 (a name from the schema)
+        digest.replace(tables, group.digest)
 
     def coverage(self, groups: Iterable[GroupPart]) -> Coverage:
         """Read some groups, and return the shards that their rows refer to."""

@@ -22,6 +22,7 @@ from cartnet.ops.backups.completeness import (
     shards_to_copy,
     with_shards,
 )
+from cartnet.ops.backups.format import Rows
 from cartnet.ops.errors import ToolError
 from cartnet.replication.replica.backup_source import CopyInfo, CopyStatus
 from cartnet.replication.replica.status import Status
@@ -33,7 +34,6 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
     from cartnet.ops.backups.archive import BackupWriter
-    from cartnet.ops.backups.format import Rows
     from cartnet.ops.output import Progress
     from cartnet.replication.client.group import GroupClient
     from cartnet.replication.cluster.membership_view import MembershipView

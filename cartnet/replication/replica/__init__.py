@@ -14,6 +14,7 @@ Read in this order::
     log_time.py            the clock with which a leader timestamps commands
     snapshots.py           sends, receives and installs snapshots
     backup_source.py       serves a consistent copy of the tables to a backup
+    log_source.py          serves and holds log entries for an off-site backup
     peer_sessions.py       accepts or rejects peers, and reports them to Raft
     bootstrap.py           forms a new group, and detects lost or outdated files
     bootstrap_guard.py     keeps a group that has lost its data from starting empty

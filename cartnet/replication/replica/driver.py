@@ -11,16 +11,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NoReturn, Protocol, TypeVar
 
 from twisted.internet.defer import Deferred, fail, succeed
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, APPLY_BYTES_MAX
+from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import NotInMemory, Tables
 from cartnet.replication.raft.follower import Follower
 from cartnet.replication.replica.flush_schedule import FlushSchedule
+from cartnet.replication.replica.log_source import LogHolds, LogPart, not_in_log
 from cartnet.replication.replica.pending_requests import PendingProposals, PendingReads
 from cartnet.replication.replica.snapshots import SnapshotTransfers
 from cartnet.replication.storage.transaction import Write
@@ -50,8 +52,8 @@ TICKS_CAUGHT_UP_MAX: Final = 2
 
 LOG_HELD_ENTRIES_MAX: Final = 500_000
 """The most applied entries (about 200 MB) that a leader retains, regardless of
-``log_kept``, while a follower installs a snapshot. A follower that falls further behind
-gets another snapshot.
+``log_kept``, for a follower that installs a snapshot or for an off-site backup. A
+follower that falls further behind gets another snapshot, and a backup a new base.
 """
 
 COMPACT_ENTRIES_MAX: Final = 2_000
@@ -114,6 +116,7 @@ class Driver:
     """Runs one replica's Raft node, and tracks the requests that wait for it.
 
     :ivar stopped: the driver ignores all further input.
+    :ivar holds: the log entries that are kept for off-site backups.
     """
 
     def __init__(
@@ -140,6 +143,7 @@ class Driver:
             raft, storage, self.with_raft, self._fail, logger
         )
         self._log_kept = log_kept
+        self.holds = LogHolds(clock)
         self._scheduled_drain: IDelayedCall | None = None
         self._may_serve = False
         self._dispute: Dispute | None = None
@@ -267,6 +271,50 @@ class Driver:
 
         self._storage.read_objects(query, self._fail).addBoth(deliver)
         return deferred
+
+    async def read_log(self, after: int | None, epoch: int) -> LogPart:
+        """Return some of the committed entries after an index, as a linearizable read.
+
+        :param after: None stands for the end of the log.
+        :raises ApiError: ``not_found`` if they are compacted or the log is shorter, and
+            the errors of :meth:`read`.
+        """
+        group = await self.read(group_id)
+        raft, end = self.raft, self.raft.applied_index
+        after = end if after is None else after
+        previous_term = raft.log.term(after)
+        if previous_term is None or after > end:
+            raise not_in_log(after)
+        entries = await self._read_entries(after + 1, end) if after < end else ()
+        if after < end and not entries:
+            raise not_in_log(after)
+        return LogPart(
+            [entry.command for entry in entries],
+            previous_term,
+            entries[-1].term if entries else previous_term,
+            end,
+            raft.term,
+            group,
+            epoch,
+            raft.digests.own(raft.digests.last_index),
+            raft.digests.last_index,
+        )
+
+    def _read_entries(self, first: int, last: int) -> Deferred[tuple[Entry, ...]]:
+        """Read as many applied entries as fit in a message; none if compacted."""
+        log = self.raft.log
+        cached = log.slice(first, last - first + 1, APPEND_BYTES_MAX)
+        if cached is not None:
+            return succeed(cached)
+
+        def on_disk_error(reason: Failure) -> NoReturn:
+            self._fail(reason)
+            raise ApiError("unavailable", f"{self.raft.name} cannot read its log")
+
+        # The later entries may not be on disk yet.
+        last = min(last, log.cached_from - 1)
+        reading = self._storage.read_entries(first, last, APPEND_BYTES_MAX)
+        return reading.addErrback(on_disk_error)
 
     def check_undisputed(self) -> None:
         """Reject a request while the replicas' states differ and no majority agrees.
@@ -408,10 +456,10 @@ class Driver:
         """
         base_index, applied_index = self.raft.log.base_index, self.raft.applied_index
         kept_after = applied_index - self._log_kept
-        needed_after = self._snapshots.log_needed_after
-        if needed_after is not None:
-            oldest_allowed = applied_index - LOG_HELD_ENTRIES_MAX
-            kept_after = min(kept_after, max(needed_after, oldest_allowed))
+        for needed_after in self._snapshots.log_needed_after, self.holds.needed_after:
+            if needed_after is not None:
+                oldest_allowed = applied_index - LOG_HELD_ENTRIES_MAX
+                kept_after = min(kept_after, max(needed_after, oldest_allowed))
         excess = kept_after - base_index
         if excess < min(self._log_kept, COMPACT_ENTRIES_MAX):
             return 0

@@ -63,6 +63,11 @@ class Reconfiguration:
 
     # --- requests -------------------------------------------------------------------
 
+    @property
+    def epoch(self) -> int:
+        """The epoch of the group's last restore or recovery, or 0."""
+        return self._bootstrap.epoch
+
     def members(self) -> MembershipReport:
         """Return the members according to this replica's applied log.
 

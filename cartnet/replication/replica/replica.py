@@ -33,7 +33,14 @@ from cartnet.replication.replica.startup import ReplicaComponents, build_compone
 from cartnet.replication.replica.status import Heartbeat as HeartbeatResponse
 from cartnet.replication.replica.status import Status
 from cartnet.replication.replica.ticker import Ticker
-from cartnet.replication.rpc.arguments import AddReplica, ReadCopy, RemoveReplica
+from cartnet.replication.rpc.arguments import (
+    AddReplica,
+    HoldLog,
+    ReadCopy,
+    ReadLog,
+    RemoveReplica,
+    TakeCopy,
+)
 from cartnet.replication.rpc.handshake import PeerNotReady
 from cartnet.replication.storage.digest import is_damage
 from cartnet.replication.storage.open_files import FileLostError
@@ -566,7 +573,7 @@ class Replica:
                     "supervise", request.args, trusted=True
                 )
                 return self._supervise(cast("Supervise", arguments))
-            case "take_copy" | "read_copy":
+            case "take_copy" | "read_copy" | "read_log" | "hold_log":
                 if not caller.trusted:
                     raise ApiError(
                         "forbidden",
@@ -575,7 +582,7 @@ class Replica:
                 decoded = self._decode_arguments(
                     request.call, request.args, trusted=True
                 )
-                return self._handle_copy_call(cast("TakeCopy", decoded))
+                return self._handle_backup_call(decoded)
             case "members" | "add_replica" | "remove_replica":
                 return self._handle_membership_call(
                     self._decode_arguments(
@@ -594,8 +601,16 @@ class Replica:
             return reconfiguration.remove(arguments.name)
         return succeed(reconfiguration.members())
 
-    def _handle_copy_call(self, arguments: TakeCopy) -> Deferred[object]:
-        driver = self._require_running().driver
+    def _handle_backup_call(self, arguments: Arguments) -> Deferred[Any]:
+        components = self._require_running()
+        driver = components.driver
+        if isinstance(arguments, HoldLog):
+            driver.holds.hold(arguments.reader, arguments.after)
+            return succeed({})
+        if isinstance(arguments, ReadLog):
+            epoch = components.reconfiguration.epoch
+            return Deferred.fromCoroutine(driver.read_log(arguments.after, epoch))
+        assert isinstance(arguments, TakeCopy)
         if isinstance(arguments, ReadCopy):
             return succeed(self._backup_source.read(arguments.copy, arguments.part))
         # A linearizable read first, so that the copy has every acknowledged write.

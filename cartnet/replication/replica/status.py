@@ -43,6 +43,27 @@ class BackupStatus(msgspec.Struct, frozen=True):
     warnings: tuple[str, ...] = ()
 
 
+class OffsiteStatus(msgspec.Struct, frozen=True):
+    """The off-site backup, as the process that leads the inventory group sees it.
+
+    :ivar interval_seconds: the time between two uploads.
+    :ivar started_at: when the process began to upload, in Unix seconds.
+    :ivar uploaded_at: the bucket has every write that was acknowledged before this
+        time. None until the process has completed a chain.
+    :ivar chain: the path in the bucket of the newest chain that it has completed.
+    :ivar failure: why an upload is failing, or None.
+    :ivar warnings: about what the backup lacks, and about other chains in the bucket.
+    """
+
+    bucket: str
+    interval_seconds: int
+    started_at: float
+    uploaded_at: float | None = None
+    chain: str | None = None
+    failure: str | None = None
+    warnings: tuple[str, ...] = ()
+
+
 class CertificateStatus(msgspec.Struct, frozen=True):
     """The expiry of one certificate.
 
@@ -86,8 +107,9 @@ class Status(msgspec.Struct, frozen=True):
     :ivar removed: the replica is no longer a member, and may be stopped.
     :ivar not_ready: why it cannot serve every request although it runs, such as "the
         database is read-only"; None if it can.
-    :ivar backups: the scheduled backups of its process. Like ``certificates``, they are
-        reported only to the cluster's own processes.
+    :ivar backups: the scheduled backups of its process. Like ``certificates`` and
+        ``offsite``, they are reported only to the cluster's own processes.
+    :ivar offsite: the off-site backup, if this replica's process uploads it.
     """
 
     name: str
@@ -121,6 +143,7 @@ class Status(msgspec.Struct, frozen=True):
     not_ready: str | None = None
     backups: BackupStatus | None = None
     certificates: tuple[CertificateStatus, ...] = ()
+    offsite: OffsiteStatus | None = None
 
 
 class Heartbeat(msgspec.Struct, frozen=True):

@@ -36,6 +36,19 @@ class ReadCopy(TakeCopy, frozen=True):
     part: Index
 
 
+class ReadLog(Arguments, frozen=True):
+    """Reads the committed entries after an index, or only where the log ends."""
+
+    after: Index | None = None
+
+
+class HoldLog(Arguments, frozen=True):
+    """Keeps the entries after an index from being compacted, for a while."""
+
+    reader: Hash
+    after: Index
+
+
 class RemoveReplica(Arguments, frozen=True):
     """Removes the replica ``name`` from the group."""
 

@@ -7,7 +7,9 @@ from typing import Final
 from cartnet.replication.rpc.arguments import (
     AddReplica,
     Cancel,
+    HoldLog,
     ReadCopy,
+    ReadLog,
     RemoveReplica,
     RequireVersion,
     Supervise,
@@ -79,6 +81,10 @@ TAKE_COPY: Final = Call("take_copy", TakeCopy, "replica", group="any")
 
 READ_COPY: Final = Call("read_copy", ReadCopy, "replica", group="any")
 
+READ_LOG: Final = Call("read_log", ReadLog, "replica", is_read=True, group="any")
+
+HOLD_LOG: Final = Call("hold_log", HoldLog, "replica", group="any")
+
 
 CALLS: Final = (
     CANCEL,
@@ -95,4 +101,6 @@ CALLS: Final = (
     REMOVE_REPLICA,
     TAKE_COPY,
     READ_COPY,
+    READ_LOG,
+    HOLD_LOG,
 )

@@ -20,6 +20,8 @@ The commands and their own checks::
     picture_references.py  finds the pictures that a backup lacks
     verification.py    cartnet backup --verify
     restore.py         cartnet restore
+    offsite.py         restores, lists and verifies the backups in a bucket
+    upload.py          the child process that writes them
     live_shop.py       detects a running shop, which a restore must not replace
     copy.py            cartnet copy
     recover.py         cartnet recover

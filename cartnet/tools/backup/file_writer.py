@@ -165,19 +165,25 @@ def _new_epoch(
     return max(now * 1000, highest + 1) + int.from_bytes(token_bytes(2)) % 1000
 
 
+def require_no_replica_files(configuration: Configuration) -> None:
+    """Raise ToolError if the data folder has a file of a configured replica."""
+    for name in configuration.topology.names:
+        for part in PARTS:
+            if os.path.exists(existing := configuration.data / f"{name}.db{part}"):
+                raise ToolError(
+                    f"{existing} already exists and will not be overwritten: name"
+                    " another folder with --data"
+                )
+
+
 @contextmanager
 def _reserve_replica_files(configuration: Configuration) -> Iterator[None]:
     """Lock the paths of all replica files, none of which may exist yet."""
     topology = configuration.topology
+    require_no_replica_files(configuration)
     with ExitStack() as stack:
         for name in topology.names:
             path = configuration.data / f"{name}.db"
-            for part in PARTS:
-                if (existing := path.with_name(path.name + part)).exists():
-                    raise ToolError(
-                        f"{existing} already exists and will not be "
-                        "overwritten: name another folder with --data"
-                    )
             file_owner = Owner.of(topology.cluster, topology.group_of(name), name)
             try:
                 stack.callback(claims.claim(path, file_owner).release)

@@ -17,7 +17,7 @@ from cartnet.ops.backups.archive import open_backup
 from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.errors import ToolError
 from cartnet.replication.objects import group as groups
-from cartnet.replication.storage import apply, digest
+from cartnet.replication.storage import apply
 from cartnet.shop.shards.missing_shards import describe_missing
 from cartnet.tools.backup.file_writer import (
     add_empty_group,
@@ -33,17 +33,14 @@ from cartnet.tools.backup.target_shards import (
     remove_shard_map,
     update_shard_map,
 )
-from cartnet.tools.backup.working_copy import tables_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
     from contextlib import AbstractContextManager
     from pathlib import Path
 
-    from cartnet.base.environment import Cursor
     from cartnet.config.configuration import Configuration
     from cartnet.ops.backups.archive import BackupReader
-    from cartnet.ops.backups.format import GroupPart
     from cartnet.ops.output import Progress
     from cartnet.replication.cluster.topology import Group
     from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
@@ -206,19 +203,7 @@ def load_group(backup: BackupReader, shop: ShopCopy, group: Group) -> GroupCopy:
     """Add a copy of one of the backup's groups to ``shop``, and return it."""
     (part,) = (each for each in backup.contents.groups if each.name == group.name)
     copy = add_empty_group(shop, group, part.version)
-    _fill(copy, backup, part)
-    return copy
-
-
-def _fill(copy: GroupCopy, backup: BackupReader, part: GroupPart) -> None:
-    cursor: Cursor = copy.cursor
-    table_names = {table.name for table in tables_of(copy.group)}
-    for name in table_names:
-        cursor.execute(f"DELETE FROM {name}")  # noqa: S608 (a name from the schema)
-    for name, rows in backup.rows(part):
-        if rows and name in table_names:
-            marks = ", ".join("?" * len(rows[0]))
-            cursor.executemany(f"INSERT INTO {name} VALUES ({marks})", rows)  # noqa: S608 (a name from the schema)
+    backup.load(part, copy.objects)
     copy.index = part.index
-    digest.replace(copy.objects, part.digest)
     apply.migrate(copy.objects, versions.NEWEST)
+    return copy

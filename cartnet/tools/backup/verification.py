@@ -28,12 +28,15 @@ def verify(
     warn: Progress,
     token_bytes: Callable[[int], bytes],
     now: int,
+    *,
+    name: str | None = None,
 ) -> list[str]:
     """Check that a backup can be restored, and return lines that describe it.
 
     The shop itself is not touched.
 
     :param now: the current time in Unix seconds.
+    :param name: what to call the backup, if not by its path.
     :raises ToolError: if the backup is damaged or incomplete.
     """
     with open_backup(path) as backup:
@@ -55,7 +58,7 @@ def verify(
             warn(note.removeprefix("Warning: "))
     made_at = datetime.fromtimestamp(contents.made_at, UTC)
     return [
-        f"{path} can be restored: {summary},"
+        f"{name or path} can be restored: {summary},"
         f" {count(contents.picture_count, 'uploaded picture')}",
         f"made {made_at:%Y-%m-%d %H:%M:%S} UTC by cartnet {contents.release},"
         f" {'with' if contents.credentials else 'without'} credentials;"

@@ -4,15 +4,24 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.web.monitoring.report import BackupReport
+from cartnet.web.monitoring.report import BackupReport, OffsiteReport
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from cartnet.replication.replica.status import BackupStatus, CertificateStatus
+    from cartnet.replication.replica.status import (
+        BackupStatus,
+        CertificateStatus,
+        OffsiteStatus,
+    )
 
 BACKUP_GRACE_SECONDS: Final = 3600
 """The grace period before a due backup counts as overdue, since making one takes time.
+"""
+
+OFFSITE_GRACE_SECONDS: Final = 300
+"""The off-site backup counts as overdue if a round is this late. A shop on PostgreSQL
+has only bases, which get the grace period of scheduled backups.
 """
 
 
@@ -50,6 +59,25 @@ def merge_backups(
             if status.failure is not None
         ),
         warnings=tuple(f"{text} (host of {name})" for text, name in warnings.items()),
+    )
+
+
+def merge_offsite(
+    reported: Iterable[OffsiteStatus | None], now: float
+) -> OffsiteReport | None:
+    """Return the state of the off-site backup, as its latest uploader reports it."""
+    status = max(filter(None, reported), key=lambda each: each.started_at, default=None)
+    if status is None:
+        return None
+    interval = status.interval_seconds
+    grace = OFFSITE_GRACE_SECONDS if interval < 3600 else BACKUP_GRACE_SECONDS
+    if status.uploaded_at is None:
+        lag, overdue = None, now - status.started_at > grace
+    else:
+        lag = max(0, int(now - status.uploaded_at))
+        overdue = lag > interval + grace
+    return OffsiteReport(
+        status.bucket, lag, overdue, status.chain, status.failure, status.warnings
     )
 
 

@@ -253,6 +253,12 @@ class _ReportCollector:
         yield conserved
 
     def _backup_gauges(self) -> Iterable[Metric]:
+        if (offsite := self._report.offsite) is not None:
+            yield GaugeMetricFamily(
+                "cartnet_backup_lag_seconds",
+                "The time since the bucket was last known to have every write.",
+                float("inf") if offsite.lag_seconds is None else offsite.lag_seconds,
+            )
         backups = self._report.backups
         if backups is None:
             return

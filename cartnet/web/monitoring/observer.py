@@ -18,7 +18,11 @@ from cartnet.web.monitoring.groups import (
     reasons_not_ready,
     replica_reports,
 )
-from cartnet.web.monitoring.maintenance import merge_backups, merge_certificates
+from cartnet.web.monitoring.maintenance import (
+    merge_backups,
+    merge_certificates,
+    merge_offsite,
+)
 from cartnet.web.monitoring.report import ClusterReport, Conservation
 from cartnet.web.monitoring.stock_check import ConservationPoller
 from cartnet.web.monitoring.timeline import Timeline
@@ -263,11 +267,13 @@ class ClusterObserver:
         replicas = replica_reports(statuses, groups, self._cluster.local_names)
         not_ready = reasons_not_ready(replicas)
         backups = [(each.name, each.backups) for each in statuses]
+        offsite = [each.offsite for each in statuses]
         certificates = [one for each in statuses for one in each.certificates]
         if self._health is not None:
             if (own := self._health.not_ready()) and own not in not_ready:
                 not_ready += (own,)
             backups.append(("console", self._health.backups()))
+            offsite.append(self._health.offsite())
             certificates += self._health.certificates()
         return ClusterReport(
             at=self._wall(),
@@ -280,6 +286,7 @@ class ClusterObserver:
             timeline=(),
             not_ready=not_ready,
             backups=merge_backups(backups, self._wall()),
+            offsite=merge_offsite(offsite, self._wall()),
             certificates=merge_certificates(certificates),
             shards=shards,
             shop_differences=self._health.shop_differences() if self._health else None,

@@ -138,6 +138,24 @@ class BackupReport(msgspec.Struct, frozen=True):
     warnings: tuple[str, ...]
 
 
+class OffsiteReport(msgspec.Struct, frozen=True):
+    """The state of the off-site backup.
+
+    :ivar lag_seconds: the time since the bucket was last known to have every write;
+        None until the inventory's current leader has completed a chain.
+    :ivar overdue: the bucket has been lagging for minutes longer than it should.
+    :ivar chain: the path in the bucket of the chain that is being written, or None.
+    :ivar failure: why an upload is failing, or None.
+    """
+
+    bucket: str
+    lag_seconds: int | None
+    overdue: bool
+    chain: str | None
+    failure: str | None
+    warnings: tuple[str, ...]
+
+
 class Event(msgspec.Struct, frozen=True):
     """One event on the cluster's timeline.
 
@@ -167,6 +185,7 @@ class ClusterReport(msgspec.Struct, frozen=True):
     :ivar not_ready: the reasons, other than unavailable groups, why this console should
         get no traffic.
     :ivar backups: None if no reachable process makes scheduled backups.
+    :ivar offsite: None if no reachable process uploads to a bucket.
     :ivar certificates: the certificates of all reachable processes, ordered by expiry.
     :ivar shards: every shard; none on PostgreSQL. A lost shard is not in ``groups``.
     :ivar shop_differences: how other processes' ``[shop]`` sections differ from this
@@ -183,6 +202,7 @@ class ClusterReport(msgspec.Struct, frozen=True):
     timeline: tuple[Event, ...]
     not_ready: tuple[str, ...] = ()
     backups: BackupReport | None = None
+    offsite: OffsiteReport | None = None
     certificates: tuple[CertificateStatus, ...] = ()
     shards: tuple[ShardSummary, ...] = ()
     shop_differences: FileDifferences | None = None

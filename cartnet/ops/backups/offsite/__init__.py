@@ -1,0 +1,23 @@
+"""Continuous, encrypted backups in a bucket.
+
+One uploader, a child process of the inventory's leader, writes a *chain*: a *base*,
+which is a backup of all groups, and then every few seconds a *round* with the groups'
+new log entries. Anything unusual starts a new chain. No object is ever changed and no
+chain has two writers, so nothing needs a lock.
+
+Read in this order::
+
+    layout.py      the names and contents of the objects
+    bucket.py      the interface of a bucket, and its implementation for a folder
+    s3.py          its implementation for S3
+    encryption.py  compresses and encrypts an object
+    log_reader.py  turns the groups' new log entries into rounds
+    source.py      the shop, as the uploader reads it
+    chain.py       writes one chain
+    uploader.py    starts chains, and keeps the newest one going
+    pruning.py     deletes old chains
+    progress.py    what the uploader reports
+    child.py       runs the uploader in a child process
+    listing.py     lists a bucket's chains, and chooses the one to restore
+    replay.py      turns a chain into an ordinary backup
+"""

@@ -1,0 +1,228 @@
+"""Writes one chain: its base, its pictures, its rounds and its contents."""
+
+from __future__ import annotations
+
+import math
+from functools import partial
+from tempfile import SpooledTemporaryFile
+from typing import IO, TYPE_CHECKING, Final, TypeVar
+
+import msgspec
+from msgspec.structs import replace
+from twisted.internet.defer import CancelledError, Deferred
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import Backoff, gather, pause
+from cartnet.ops.backups.archive import BackupWriter, archive_in, mentioned_pictures
+from cartnet.ops.backups.offsite import layout
+from cartnet.ops.backups.offsite.bucket import BucketError
+from cartnet.ops.backups.offsite.encryption import SALT_BYTES
+from cartnet.ops.backups.offsite.layout import BaseContents
+from cartnet.ops.backups.offsite.log_reader import ChainBroken
+from cartnet.ops.errors import ToolError
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable
+
+    from cartnet.base.environment import Environment
+    from cartnet.config.configuration import Configuration
+    from cartnet.ops.backups.offsite.bucket import Bucket
+    from cartnet.ops.backups.offsite.encryption import Cipher
+    from cartnet.ops.backups.offsite.layout import Round
+    from cartnet.ops.backups.offsite.source import Source
+
+BASE_PART_BYTES: Final = 2 * 1024 * 1024
+"""A base is uploaded in objects of this size."""
+
+BUCKET_RETRY_SECONDS_MAX: Final = 5.0
+"""The longest pause before a failed request to a bucket is repeated."""
+
+_PICTURES_AT_ONCE: Final = 4
+
+T = TypeVar("T")
+
+
+class PatientBucket:
+    """Uses a bucket from a thread, and repeats each request until it succeeds.
+
+    :param on_failure: called with the reason for each failure, and with None after a
+        request that has failed before succeeds.
+    """
+
+    def __init__(
+        self,
+        bucket: Bucket,
+        cipher: Cipher,
+        environment: Environment,
+        on_failure: Callable[[str | None], None],
+    ) -> None:
+        self.bucket = bucket
+        self.cipher = cipher
+        self._environment = environment
+        self._on_failure = on_failure
+
+    async def request(self, method: Callable[..., T], *args: object) -> T:
+        """Call one of the bucket's methods."""
+        backoff = Backoff(
+            self._environment.random,
+            seconds_min=0.25,
+            seconds_max=BUCKET_RETRY_SECONDS_MAX,
+        )
+        has_failed = False
+        try:
+            while True:
+                try:
+                    result: T = await self._environment.in_thread(method, *args)
+                except BucketError as error:
+                    has_failed = True
+                    self._on_failure(str(error))
+                else:
+                    return result
+                await pause(self._environment.clock, backoff.next())
+        finally:
+            if has_failed:
+                self._on_failure(None)
+
+    async def put(self, name: str, data: bytes, *, compress: bool = True) -> None:
+        """Encrypt and store an object. Every attempt sends the same bytes."""
+        salt = self._environment.token_bytes(SALT_BYTES)
+        encrypt = partial(self.cipher.encrypt, name, data, salt, compress=compress)
+        encrypted = await self._environment.in_thread(encrypt)
+        await self.request(self.bucket.put, name, encrypted)
+
+
+class Chain:
+    """One chain. It can be restored after :meth:`begin` and :meth:`complete`.
+
+    :ivar path: the chain's ``SHOP/CHAIN``.
+    :ivar uploaded_at: it has every write that was acknowledged before this Unix time.
+    :ivar warnings: about what its base lacks.
+    """
+
+    def __init__(
+        self,
+        path: str,
+        source: Source,
+        bucket: PatientBucket,
+        configuration: Configuration,
+        environment: Environment,
+    ) -> None:
+        self.path = path
+        self.uploaded_at = 0.0
+        self.warnings: list[str] = []
+        self._source = source
+        self._bucket = bucket
+        self._configuration = configuration
+        self._environment = environment
+        self._logs = source.log_reader()
+        self._holding: Deferred[None] | None = None
+        self._parts = self._rounds = self._time = 0
+        self._is_complete = False
+        self._pictures: set[str] = set()
+        self._stored_pictures: set[str] = set()
+
+    async def begin(self) -> None:
+        """Upload the base and the pictures."""
+        if self._logs is not None:
+            self._holding = Deferred.fromCoroutine(self._logs.keep_holding_logs())
+            self._holding.addErrback(lambda failure: failure.trap(CancelledError))
+        try:
+            # A replica serves one copy at a time, so it must not wait for the bucket.
+            with SpooledTemporaryFile(BASE_PART_BYTES) as file:
+                await self._copy_into(file)
+                file.seek(0)
+                while part := file.read(BASE_PART_BYTES):
+                    self._parts += 1
+                    name = layout.part_name(self.path, self._parts)
+                    await self._bucket.put(name, part, compress=False)
+        except OSError as error:
+            raise ToolError(
+                f"A base cannot be written to the temporary folder: {error.strerror}."
+            ) from None
+        stored = await self._bucket.request(
+            self._bucket.bucket.objects, layout.PICTURES
+        )
+        self._stored_pictures = {each.name for each in stored}
+        await self._add_pictures(await self._source.picture_names())
+
+    async def complete(self) -> None:
+        """Catch up and write the contents. No other chain may grow meanwhile.
+
+        :raises ApiError: if a later attempt may succeed.
+        """
+        await self.add_round()
+        cluster = self._configuration.topology.cluster
+        pictures = tuple(sorted(self._pictures))
+        contents = BaseContents(
+            cluster, self._parts, self._rounds, pictures, self._time
+        )
+        name = layout.contents_name(self.path)
+        await self._bucket.put(name, msgspec.json.encode(contents))
+        self._is_complete = True
+
+    async def add_round(self) -> None:
+        """Upload the groups' new entries.
+
+        :raises ApiError: if a group does not answer. If that is a shard, the others'
+            entries have been uploaded.
+        :raises ChainBroken: if the chain has ended.
+        """
+        if self._logs is not None:
+            started_at = self._environment.wall()
+            await self._logs.read_round(self._upload_round)
+            self.uploaded_at = started_at
+
+    def has_whole_base(self, names: Iterable[str]) -> bool:
+        """Return whether the names of some objects include all of the base's."""
+        parts = (layout.part_name(self.path, 1 + each) for each in range(self._parts))
+        return {layout.contents_name(self.path), *parts} <= set(names)
+
+    def close(self) -> None:
+        """Let the replicas compact their logs again."""
+        if self._holding is not None:
+            self._holding.cancel()
+
+    async def _copy_into(self, file: IO[bytes]) -> None:
+        self.uploaded_at = self._environment.wall()
+        with archive_in(file) as archive:
+            # Later entries need the sessions. The restore removes them.
+            writer = BackupWriter(archive, credentials=True, excluded=())
+            await self._source.copy(writer, self._logs)
+            self.warnings = writer.coverage.check_against(self._configuration)
+            self._time = math.ceil(self._environment.wall())
+            contents = writer.finish(self._configuration.topology.cluster, self._time)
+        if self._logs is not None:
+            self._logs.start_after(contents.groups, writer.coverage.shard_map.values())
+
+    async def _upload_round(self, new: Round) -> None:
+        commands = new.groups[self._configuration.topology.inventory.name].commands
+        try:
+            pictures = await self._add_pictures(mentioned_pictures(b"".join(commands)))
+        except ApiError as error:
+            raise ChainBroken(f"A picture cannot be read: {error.message}.") from None
+        new = replace(new, pictures=pictures, follows_contents=self._is_complete)
+        name = layout.round_name(self.path, self._rounds + 1)
+        await self._bucket.put(name, msgspec.json.encode(new))
+        self._rounds += 1
+        self._time = new.time or self._time
+
+    async def _add_pictures(self, names: Iterable[str]) -> tuple[str, ...]:
+        """Upload pictures, and return those that exist and are new to the chain."""
+        new = sorted(set(names) - self._pictures)
+        waiting = iter(new)
+
+        async def upload_waiting() -> None:
+            for picture in waiting:
+                name = self._bucket.cipher.picture_name(picture)
+                if name not in self._stored_pictures:
+                    if (data := await self._source.picture(picture)) is None:
+                        continue
+                    await self._bucket.put(name, data, compress=False)
+                self._pictures.add(picture)
+
+        try:
+            await gather(upload_waiting() for _ in range(_PICTURES_AT_ONCE))
+        except BaseException:
+            new.clear()  # After one upload has failed, the others must not go on.
+            raise
+        return tuple(picture for picture in new if picture in self._pictures)

@@ -1,0 +1,206 @@
+"""Runs the uploader in a child process, while this process leads the inventory group.
+
+Whatever the bucket or its library does, it cannot delay the server. The child prints
+its progress as lines of JSON, and ends when its standard input is closed.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+from contextlib import suppress
+from importlib.util import find_spec
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+from msgspec.structs import replace
+from twisted.internet.error import ProcessExitedAlready
+from twisted.internet.protocol import ProcessProtocol
+from typing_extensions import override
+
+from cartnet.base.timeouts import Backoff
+from cartnet.ops.backups.offsite.bucket import missing_library, require_settings
+from cartnet.ops.backups.offsite.progress import UploadProgress
+from cartnet.ops.errors import ToolError
+from cartnet.replication.replica.status import OffsiteStatus
+from cartnet.replication.storage.owner import StartError
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from twisted.internet.interfaces import IDelayedCall
+    from twisted.logger import Logger
+    from twisted.python.failure import Failure
+
+    from cartnet.base.environment import Environment
+    from cartnet.config.configuration import Configuration
+
+UPLOADER_RESTART_SECONDS_MAX: Final = 60.0
+"""The longest pause before an uploader that has crashed is started again."""
+
+_START_SECONDS: Final = 0.5
+"""A new leader waits this long, because it may be about to hand over to another."""
+
+_ERRORS_KEPT_BYTES: Final = 8192
+
+_decode = msgspec.json.Decoder(UploadProgress).decode
+
+
+class UploaderProcess:
+    """Starts, watches and stops the child, and keeps its latest status.
+
+    :raises StartError: if the bucket's keys or its library are missing.
+    """
+
+    def __init__(
+        self,
+        configuration: Configuration,
+        reactor: Any,
+        environment: Environment,
+        logger: Logger,
+    ) -> None:
+        settings = configuration.offsite
+        assert settings is not None
+        try:
+            require_settings(settings)
+            if settings.bucket.startswith("s3://") and find_spec("obstore") is None:
+                raise missing_library("it is not installed")
+        except ToolError as error:
+            raise StartError(f"{configuration.source}: {error}") from None
+        has_rounds = configuration.engine is None
+        interval = settings.seconds if has_rounds else 3600 * settings.hours
+        self._initial = OffsiteStatus(settings.bucket, interval, 0.0)
+        self._command = [
+            *(sys.executable, "-m", "cartnet", "backup", "--upload"),
+            *("--config", configuration.source, "--data", str(configuration.data)),
+        ]
+        self._reactor = reactor
+        self._environment = environment
+        self._logger = logger
+        self._leader: _LeaderTask | None = None
+        self._status = self._initial
+        self._backoff = self._new_backoff()
+        self._timer: IDelayedCall | None = None
+        self._child: _Child | None = None
+
+    def leader_task(self) -> _LeaderTask:
+        """Return the task that one inventory replica runs while it leads."""
+        return _LeaderTask(self)
+
+    def status(self) -> OffsiteStatus | None:
+        """Return the state of the uploads, or None unless this process leads."""
+        return None if self._leader is None else self._status
+
+    def start_for(self, leader: _LeaderTask) -> None:
+        self.stop_for(self._leader)
+        self._leader, self._backoff = leader, self._new_backoff()
+        self._status = replace(self._initial, started_at=self._environment.wall())
+        self._timer = self._environment.clock.callLater(_START_SECONDS, self._spawn)
+
+    def stop_for(self, leader: _LeaderTask | None) -> None:
+        if leader is not self._leader:
+            return  # Another replica of this process has taken over already.
+        if self._timer is not None and self._timer.active():
+            self._timer.cancel()
+        child, self._child, self._leader = self._child, None, None
+        if child is not None:
+            child.kill()  # A chain can end at any moment.
+
+    def _new_backoff(self) -> Backoff:
+        random, longest = self._environment.random, UPLOADER_RESTART_SECONDS_MAX
+        return Backoff(random, seconds_min=1.0, seconds_max=longest)
+
+    def _spawn(self) -> None:
+        self._child = _Child(self._on_progress, self._on_ended)
+        try:
+            self._reactor.spawnProcess(
+                self._child, sys.executable, self._command, env=os.environ
+            )
+        except OSError as error:
+            self._on_ended(error.strerror or str(error))
+
+    def _on_progress(self, progress: UploadProgress) -> None:
+        old = self._status
+        self._status = new = replace(
+            old,
+            uploaded_at=progress.uploaded_at or old.uploaded_at,
+            chain=progress.chain or old.chain,
+            failure=progress.failure,
+            warnings=progress.warnings,
+        )
+        log = self._logger
+        if new.chain != old.chain:
+            self._backoff = self._new_backoff()
+            log.info(
+                "off-site backup: {url}/{chain} can be restored",
+                url=new.bucket,
+                chain=new.chain,
+            )
+        elif old.failure and not new.failure:
+            log.info("off-site backup: the uploads continue")
+        for problem in (new.failure, *new.warnings):
+            if problem is not None and problem not in (old.failure, *old.warnings):
+                log.warn("off-site backup: {problem}", problem=problem)
+
+    def _on_ended(self, errors: str) -> None:
+        self._child = None
+        if errors:  # Without any, it has ended because of an election.
+            self._logger.error("the uploader has failed: {errors}", errors=errors)
+            reason = errors.splitlines()[-1].removeprefix("cartnet: ")
+            failure = f"The uploader has failed: {reason}"
+            self._status = replace(self._status, failure=failure)
+        clock = self._environment.clock
+        self._timer = clock.callLater(self._backoff.next(), self._spawn)
+
+
+class _LeaderTask:
+    def __init__(self, process: UploaderProcess) -> None:
+        self._process = process
+
+    def on_elected(self) -> None:
+        self._process.start_for(self)
+
+    def on_step_down(self) -> None:
+        self._process.stop_for(self)
+
+
+class _Child(ProcessProtocol):
+    """Reads the child's output. After :meth:`kill`, it reports nothing more."""
+
+    def __init__(
+        self,
+        on_progress: Callable[[UploadProgress], None],
+        on_ended: Callable[[str], None],
+    ) -> None:
+        self._on_progress = on_progress
+        self._on_ended = on_ended
+        self._output = self._errors = b""
+        self._is_killed = False
+
+    def kill(self) -> None:
+        assert self.transport is not None
+        self._is_killed = True
+        with suppress(ProcessExitedAlready):
+            self.transport.signalProcess("KILL")
+
+    @override
+    def outReceived(self, data: bytes) -> None:
+        *lines, self._output = (self._output + data).split(b"\n")
+        for line in () if self._is_killed else lines:
+            self._on_progress(_decode(line))
+
+    @override
+    def errReceived(self, data: bytes) -> None:
+        self._errors = (self._errors + data)[-_ERRORS_KEPT_BYTES:]
+
+    @override
+    def processEnded(self, reason: Failure) -> None:
+        if self._is_killed:
+            return
+        ended: Any = reason.value
+        errors = self._errors.decode(errors="replace").strip()
+        if ended.signal is not None:
+            errors = f"it was killed by signal {ended.signal}"
+        elif ended.exitCode:
+            errors = errors or f"its exit status was {ended.exitCode}"
+        self._on_ended(errors if ended.exitCode != 0 else "")

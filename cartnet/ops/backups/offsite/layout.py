@@ -1,0 +1,105 @@
+"""The names and contents of the objects in a bucket, below its prefix.
+
+::
+
+    SHOP/CHAIN/base/00000001   the parts of a backup file, which includes sessions
+    SHOP/CHAIN/base/contents   written after them and after the first round
+    SHOP/CHAIN/00000001        the rounds
+    pictures/HMAC-OF-NAME      the pictures of all shops and chains
+
+SHOP is the inventory's group id, which changes with a restore. CHAIN is a sequence
+number and a random suffix.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+SHOP: Final = re.compile(r"[0-9a-f]{16}(_[0-9a-f]{16})?")
+CHAIN: Final = re.compile(r"[0-9]{8}-[0-9a-f]{8}")
+PICTURES: Final = "pictures"
+
+_NUMBER: Final = re.compile(r"[0-9]{8}")
+
+
+class BaseContents(msgspec.Struct, frozen=True):
+    """Describes a chain's base. A chain is complete once it has this object.
+
+    :ivar cluster: the value of ``[cluster] name``.
+    :ivar parts: the number of objects that the backup file is cut into.
+    :ivar rounds: the number of rounds that were uploaded before this object.
+    :ivar pictures: the names of the shop's pictures, all of which are in the bucket.
+    :ivar time: the earliest time that the chain can restore, in Unix seconds.
+    """
+
+    cluster: str
+    parts: int
+    rounds: int
+    pictures: tuple[str, ...]
+    time: int
+
+
+class Segment(msgspec.Struct, frozen=True):
+    """The commands of a group's log entries that follow the index ``after``.
+
+    :ivar digests: the digests that the group had at some of these entries, by index.
+    """
+
+    after: int
+    commands: list[msgspec.Raw]
+    digests: dict[int, str]
+
+    @property
+    def end(self) -> int:
+        return self.after + len(self.commands)
+
+
+class Round(msgspec.Struct, frozen=True):
+    """The entries that all groups have committed since the previous round.
+
+    :ivar groups: a segment for every group of the chain, by name.
+    :ivar time: when the last group had been read, in Unix seconds, rounded up. It is
+        null if the entries did not fit and continue in the next object. A restore
+        cannot stop at such a round.
+    :ivar silent: the shards that did not answer, and may have more entries.
+    :ivar pictures: the pictures that the entries mention, and the chain did not have.
+    :ivar follows_contents: whether the chain was already complete. This tells a chain
+        whose contents were deleted from one that was never finished.
+    """
+
+    groups: dict[str, Segment]
+    time: int | None
+    silent: tuple[str, ...] = ()
+    pictures: tuple[str, ...] = ()
+    follows_contents: bool = False
+
+
+def next_chain(existing: Iterable[str], suffix: bytes) -> str:
+    """Return a name that sorts after those of a shop's existing chains."""
+    numbers = (int(name[:8]) for name in existing if CHAIN.fullmatch(name))
+    return f"{max(numbers, default=0) + 1:08}-{suffix[:4].hex()}"
+
+
+def contents_name(chain: str) -> str:
+    """Return the name of the contents. Here and below, ``chain`` is ``SHOP/CHAIN``."""
+    return f"{chain}/base/contents"
+
+
+def part_name(chain: str, number: int) -> str:
+    return f"{chain}/base/{number:08}"
+
+
+def round_name(chain: str, number: int) -> str:
+    return f"{chain}/{number:08}"
+
+
+def last_round_number(chain: str, names: Iterable[str]) -> int:
+    """Return the highest number of a round among the names of a chain's objects."""
+    rests = (name.removeprefix(f"{chain}/") for name in names)
+    return max((int(rest) for rest in rests if _NUMBER.fullmatch(rest)), default=0)

@@ -1,0 +1,185 @@
+"""Lists the shops and chains in a bucket, and chooses the chain to restore."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from typing import TYPE_CHECKING, Final, TypeVar
+
+import msgspec
+
+from cartnet.ops.backups.offsite import layout
+from cartnet.ops.backups.offsite.encryption import UnreadableObject, WrongKey
+from cartnet.ops.backups.offsite.layout import BaseContents, Round
+from cartnet.ops.errors import ToolError
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from cartnet.ops.backups.offsite.bucket import Bucket
+    from cartnet.ops.backups.offsite.encryption import Cipher
+
+OVERLAP_SECONDS_MAX: Final = 300
+"""Two chains count as written side by side if the older one went on for this long after
+the newer one was complete. It allows for hosts whose clocks differ.
+"""
+
+T = TypeVar("T")
+
+
+def format_time(time: int) -> str:
+    """Format a Unix time in a way that ``--until`` accepts."""
+    return f"{datetime.fromtimestamp(time, UTC):%Y-%m-%dT%H:%M:%SZ}"
+
+
+@dataclass(frozen=True)
+class StoredChain:
+    """A chain in a bucket.
+
+    :ivar path: its ``SHOP/CHAIN``.
+    :ivar rounds: the number of its last round, or 0.
+    :ivar contents: None if the chain is unfinished, or has a ``problem``.
+    :ivar last_round: the last round at which a restore can stop, if that is readable.
+    :ivar problem: why a chain that may once have been complete cannot be restored.
+    """
+
+    path: str
+    size: int
+    rounds: int
+    contents: BaseContents | None
+    last_round: Round | None
+    problem: UnreadableObject | None
+
+    @property
+    def last_time(self) -> int:
+        """The latest time that a complete chain is known to reach."""
+        assert self.contents is not None
+        return (self.last_round and self.last_round.time) or self.contents.time
+
+    def describe(self) -> str:
+        if isinstance(self.problem, WrongKey):
+            return "encrypted with another key"
+        if self.contents is None:
+            return "damaged" if self.problem else "incomplete"
+        return (
+            f"{format_time(self.contents.time)} to {format_time(self.last_time)},"
+            f" {self.size / 1e6:,.1f} MB, cluster {self.contents.cluster}"
+        )
+
+
+class BucketReader:
+    """Reads the objects of a bucket. Its methods block, and raise ``ToolError``."""
+
+    def __init__(self, bucket: Bucket, cipher: Cipher) -> None:
+        self.bucket = bucket
+        self.cipher = cipher
+
+    def read(self, name: str) -> bytes:
+        return self.cipher.decrypt(name, self.bucket.get(name))
+
+    def read_round(self, chain: str, number: int) -> Round:
+        return self._decode(layout.round_name(chain, number), Round)
+
+    def _decode(self, name: str, kind: type[T]) -> T:
+        return msgspec.json.decode(self.read(name), type=kind)
+
+    # --- Listing ---------------------------------------------------------------------
+
+    def chains(self, path: str = "") -> list[StoredChain]:
+        """Return the chains by shop, oldest first.
+
+        :param path: empty for all shops, or a ``SHOP``, or a ``SHOP/CHAIN``.
+        """
+        shop, _, chain = path.partition("/")
+        shops = (
+            [shop] if shop else filter(layout.SHOP.fullmatch, self.bucket.folders(""))
+        )
+        return [
+            self._inspect(f"{each}/{name}")
+            for each in shops
+            for name in self.bucket.folders(each)
+            if layout.CHAIN.fullmatch(name) and chain in ("", name)
+        ]
+
+    def _inspect(self, path: str) -> StoredChain:
+        objects = self.bucket.objects(path)
+        names = {each.name for each in objects}
+        rounds = layout.last_round_number(path, names)
+        last_round = self._last_whole_round(path, rounds)
+        contents = problem = None
+        name = layout.contents_name(path)
+        if name in names or (last_round is not None and last_round.follows_contents):
+            try:
+                contents = self._decode(name, BaseContents)
+                rounds = max(rounds, contents.rounds)
+            except UnreadableObject as error:
+                problem = error
+        size = sum(each.size for each in objects)
+        return StoredChain(path, size, rounds, contents, last_round, problem)
+
+    def _last_whole_round(self, path: str, last: int) -> Round | None:
+        for number in range(last, 0, -1):
+            try:
+                found = self.read_round(path, number)
+            except UnreadableObject:
+                return None  # A replay reports it, if it gets that far.
+            if found.time is not None:
+                return found
+        return None
+
+    def describe(self, chains: Iterable[StoredChain]) -> list[str]:
+        """Return one line for each chain, which begins with its address."""
+        return [f"{self.bucket.url}/{each.path}  {each.describe()}" for each in chains]
+
+    # --- Choosing --------------------------------------------------------------------
+
+    def choose(self, path: str = "", until: int | None = None) -> StoredChain:
+        """Return the newest complete chain, or the newest that begins by ``until``.
+
+        :param path: as for :meth:`chains`.
+        :raises ToolError: if there is none, or if the choice would be a guess.
+        """
+        chains = [each for each in self.chains(path) if each.contents or each.problem]
+        if not chains:
+            where = f"{self.bucket.url}/{path}".rstrip("/")
+            raise ToolError(
+                f"{where} has no complete backup. Check the address, and [backup]"
+                " endpoint."
+            )
+        if len({each.path.partition("/")[0] for each in chains}) > 1:
+            raise self._refusal(
+                "The bucket has backups of several shops. A shop gets a new id when it"
+                " is restored, or starts empty. Repeat the command with the address of"
+                " the shop or the chain that you want:",
+                chains,
+            )
+        for position, chain in reversed(list(enumerate(chains))):
+            if chain.contents is None:
+                others = chains[:position]
+                advice = " To use an older chain, name it:" if others else ""
+                raise self._refusal(f"{chain.problem}{advice}", others)
+            if until is None or chain.contents.time <= until:
+                if any(_is_rival(each, chain) for each in chains[:position]):
+                    raise self._refusal(
+                        "Two copies of this shop have written to the bucket, and the"
+                        " newer chain lacks writes that an older one has. Repeat the"
+                        " command with the address of the chain that you want:",
+                        chains,
+                    )
+                return chain
+        raise self._refusal("No backup goes back to that time. These exist:", chains)
+
+    def _refusal(self, message: str, chains: Sequence[StoredChain]) -> ToolError:
+        return ToolError("\n".join([message, *self.describe(chains)]))
+
+
+def _is_rival(older: StoredChain, newer: StoredChain) -> bool:
+    """Return whether a chain has writes that the next one does not include."""
+    assert newer.contents is not None
+    if older.contents is None or older.last_round is None or newer.last_round is None:
+        return False
+    ends = {name: segment.end for name, segment in newer.last_round.groups.items()}
+    return older.last_time > newer.contents.time + OVERLAP_SECONDS_MAX or any(
+        segment.end > ends.get(name, segment.end)
+        for name, segment in older.last_round.groups.items()
+    )

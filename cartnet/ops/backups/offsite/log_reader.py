@@ -1,0 +1,235 @@
+"""Reads the groups' new log entries, and cuts them into rounds.
+
+A round reads the shards, then the inventory, then the directory, each up to its commit
+index. That is the order of a backup, which the restore expects.
+"""
+
+from __future__ import annotations
+
+import math
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import gather, pause
+from cartnet.ops.backups.completeness import needed_shards
+from cartnet.ops.backups.offsite.layout import Round, Segment
+from cartnet.ops.backups.running_shop import fetch_shard_map
+from cartnet.ops.errors import ToolError
+from cartnet.replication.replica.log_source import LOG_HOLD_SECONDS, LogPart
+from cartnet.replication.storage.journal import NULL_COMMAND
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Collection, Iterable
+
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.ops.backups.format import GroupPart
+    from cartnet.ops.backups.running_shop import RunningShop
+    from cartnet.replication.client.group import GroupClient
+    from cartnet.shop.shards.tables import ShardRow
+
+ROUND_BYTES: Final = 8 * 1024 * 1024
+"""A round with more entries than this is uploaded as several objects."""
+
+READ_LOG_SECONDS_MAX: Final = 2.0
+"""A round waits this long for a group's leader. It then goes on without that shard."""
+
+_HOLD_INTERVAL_SECONDS: Final = LOG_HOLD_SECONDS / 6
+
+_decode = msgspec.json.Decoder(LogPart).decode
+
+
+class ChainBroken(ToolError):
+    """A chain cannot be continued, so a new one is needed."""
+
+
+class LeaderChanged(Exception):
+    """The inventory has had an election, so its new leader starts another uploader."""
+
+
+async def read_log(
+    client: GroupClient, clock: IReactorTime, after: int | None = None
+) -> LogPart:
+    """Return a group's entries after an index, or by default only its log's end.
+
+    :raises ApiError: if the group does not answer.
+    :raises ChainBroken: if the log lacks the entries.
+    """
+    name, deadline = client.group.name, clock.seconds() + READ_LOG_SECONDS_MAX
+    try:
+        args = {"after": after}
+        reply = await client.call("read_log", args, resend=True, deadline=deadline)
+    except ApiError as error:
+        if error.code == "not_found":
+            raise ChainBroken(
+                f"The log of {name} no longer has the entries after {after}."
+            ) from None
+        reason = error.message
+        if error.code == "bad_request":
+            reason = "its leader runs an older release"
+        raise ApiError(error.code, f"{name} cannot be read: {reason}") from None
+    return _decode(reply)
+
+
+class _Tail:
+    """One group's entries that have been read, but are not in a round yet.
+
+    :ivar origin: the group's id and epoch, which a chain cannot outlast.
+    :ivar after: the last index that is in the base or in a round.
+    """
+
+    def __init__(self, client: GroupClient, start: LogPart) -> None:
+        self.client = client
+        self.origin = start.group_id, start.epoch
+        self.after = 0
+        self.size = 0
+        self._commands: list[msgspec.Raw] = []
+        self._digests: dict[int, str] = {}
+        self._last_term: int | None = None
+
+    @property
+    def end(self) -> int:
+        return self.after + len(self._commands)
+
+    @property
+    def has_writes(self) -> bool:
+        return any(bytes(command) != NULL_COMMAND for command in self._commands)
+
+    def extend(self, part: LogPart) -> None:
+        is_same_log = self._last_term in (None, part.previous_term)
+        if (part.group_id, part.epoch) != self.origin or not is_same_log:
+            raise ChainBroken(f"The data of {self.client.group.name} was replaced.")
+        self._commands += part.commands
+        self.size += sum(map(len, part.commands))
+        self._last_term = part.last_term
+        if part.digest is not None and self.after < part.digest_index <= self.end:
+            self._digests[part.digest_index] = part.digest
+
+    def take(self) -> Segment:
+        segment = Segment(self.after, self._commands, self._digests)
+        self.after, self.size, self._commands, self._digests = self.end, 0, [], {}
+        return segment
+
+
+class LogReader:
+    """Follows the logs of a chain's groups, from the indexes of its base.
+
+    :param term: the inventory's term when the uploader started.
+    """
+
+    def __init__(self, shop: RunningShop, term: int) -> None:
+        self._shop = shop
+        self._term = term
+        self._clock = shop.environment.clock
+        self._id = shop.environment.token_bytes(32).hex()
+        self._tails: dict[str, _Tail] = {}
+        self._needed_shards: set[str] = set()
+        self._map_checked_at = 0
+        self._last_round: Round | None = None
+
+    # --- While the base is made ------------------------------------------------------
+
+    async def add_group(self, name: str) -> None:
+        """Keep a group's log from now on. Call this just before the group is copied."""
+        client = self._shop.clients[name]
+        self._tails[name] = _Tail(client, await read_log(client, self._clock))
+        await self._hold_logs()
+
+    def start_after(
+        self, base: Iterable[GroupPart], shard_map: Collection[ShardRow]
+    ) -> None:
+        for group in base:
+            self._tails[group.name].after = group.index
+        self._needed_shards = needed_shards(shard_map)
+
+    async def keep_holding_logs(self) -> None:
+        """Until cancelled, have all replicas keep the entries that are still unread."""
+        while True:
+            await pause(self._clock, _HOLD_INTERVAL_SECONDS)
+            await self._hold_logs()
+
+    async def _hold_logs(self) -> None:
+        async def hold(tail: _Tail, member: str) -> None:
+            args = {"reader": self._id, "after": tail.end}
+            with suppress(ApiError):  # At worst, the chain breaks.
+                await tail.client.call_member(
+                    member, "hold_log", args, timeout=READ_LOG_SECONDS_MAX
+                )
+
+        topology = self._shop.membership.topology
+        await gather(
+            hold(tail, member)
+            for name, tail in self._tails.items()
+            for member in topology.group(name).names
+        )
+
+    # --- Rounds ----------------------------------------------------------------------
+
+    async def read_round(self, upload: Callable[[Round], Awaitable[None]]) -> None:
+        """Read the new entries, and upload them unless they are all no-ops.
+
+        :param upload: stores a round. If it fails, the chain must not be continued.
+        :raises ApiError: if a group does not answer. A round is uploaded without a
+            shard, but not without the inventory or the directory.
+        :raises ChainBroken: if a log has a gap, or a shard has been added or lost.
+        """
+        inventory = self._tails[self._shop.inventory.group.name]
+        directory = self._tails[self._shop.directory.group.name]
+        shards = [
+            each for each in self._tails.values() if each not in (inventory, directory)
+        ]
+        errors = await self._catch_up(shards, upload)
+        silent = tuple(sorted(errors))
+        for tail in inventory, directory:
+            if failed := await self._catch_up([tail], upload):
+                raise failed[tail.client.group.name]
+        time = math.ceil(self._shop.environment.wall())
+        if directory.end > self._map_checked_at:
+            rows = await fetch_shard_map(directory.client)
+            if needed_shards(rows) != self._needed_shards:
+                raise ChainBroken("A shard has been added or lost.")
+            self._map_checked_at = directory.end
+        last = self._last_round
+        if (
+            last is None
+            or last.time is None
+            or last.silent != silent
+            or any(tail.has_writes for tail in self._tails.values())
+        ):
+            await upload(self._cut(time, silent))
+        if silent:
+            raise errors[silent[0]]
+
+    async def _catch_up(
+        self, tails: list[_Tail], upload: Callable[[Round], Awaitable[None]]
+    ) -> dict[str, ApiError]:
+        """Read groups side by side, and return the errors of those that fail."""
+        errors: dict[str, ApiError] = {}
+        ends: dict[_Tail, int] = {}
+
+        async def read_more(tail: _Tail) -> bool:
+            try:
+                part = await read_log(tail.client, self._clock, tail.end)
+            except ApiError as error:
+                errors[tail.client.group.name] = error
+                return False
+            if tail.client is self._shop.inventory and part.term != self._term:
+                raise LeaderChanged
+            tail.extend(part)
+            # A busy group would never be caught up with, so the first end counts.
+            return tail.end < ends.setdefault(tail, part.end)
+
+        while tails:
+            have_more = await gather(map(read_more, tails))
+            tails = [tail for tail, more in zip(tails, have_more, strict=True) if more]
+            if sum(tail.size for tail in self._tails.values()) >= ROUND_BYTES:
+                await upload(self._cut(None, ()))
+        return errors
+
+    def _cut(self, time: int | None, silent: tuple[str, ...]) -> Round:
+        self._last_round = Round({}, time, silent)
+        segments = {name: tail.take() for name, tail in self._tails.items()}
+        return Round(segments, time, silent)

@@ -1,0 +1,254 @@
+"""Turns a chain into an ordinary backup, by applying its rounds to its base."""
+
+from __future__ import annotations
+
+import importlib
+from contextlib import ExitStack, closing
+from dataclasses import dataclass, field
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final
+
+from cartnet.base import versions
+from cartnet.ops.backups.archive import open_backup
+from cartnet.ops.backups.offsite import layout
+from cartnet.ops.backups.offsite.bucket import BucketError
+from cartnet.ops.backups.offsite.encryption import UnreadableObject
+from cartnet.ops.backups.offsite.listing import format_time
+from cartnet.ops.errors import ToolError
+from cartnet.ops.output import count
+from cartnet.replication.cluster.topology import group_of_addresses
+from cartnet.replication.objects import group
+from cartnet.replication.objects.layout import create
+from cartnet.replication.objects.tables import Tables
+from cartnet.replication.raft.messages import Upgrade, decode_group_command
+from cartnet.replication.storage import apply, digest, schema, table_scan
+from cartnet.replication.storage.database import choose_library
+from cartnet.shop.assembly.machines import machine_for
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator
+    from pathlib import Path
+
+    from cartnet.ops.backups.archive import BackupReader, BackupWriter
+    from cartnet.ops.backups.format import GroupPart
+    from cartnet.ops.backups.offsite.layout import Round, Segment
+    from cartnet.ops.backups.offsite.listing import BucketReader, StoredChain
+    from cartnet.ops.output import Progress
+
+_FLUSH_ENTRIES: Final = 4_096
+_BATCH_ROWS: Final = 5_000
+
+_USE_ANOTHER: Final = "Name an older chain; cartnet backup --list shows them."
+
+
+class ReplayedGroup:
+    """One group's tables in a scratch database, in the format version that it had.
+
+    :ivar index: the last log index that has been applied.
+    """
+
+    def __init__(self, cursor: Any, base: BackupReader, part: GroupPart) -> None:
+        self.index = part.index
+        self._part = part
+        self._cursor = cursor
+        self._machine = machine_for(part.kind)
+        self._tables = Tables(cursor)
+        create(cursor, self._machine.kinds)
+        digest.open_tables(cursor)
+        apply.migrate(self._tables, part.version)
+        self._flush()
+        base.load(part, self._tables)
+
+    def apply(self, segment: Segment) -> None:
+        """Apply the next entries, and compare the digests that the group recorded."""
+        name = self._part.name
+        if segment.after != self.index:
+            raise ToolError(f"The entries of {name} after {self.index} are missing.")
+        for command in map(bytes, segment.commands):
+            upgrade = decode_group_command(command)
+            if isinstance(upgrade, Upgrade) and upgrade.upgrade > versions.NEWEST:
+                raise ToolError("A later release of cartnet is needed to go further.")
+            self.index += 1
+            apply.apply(self._tables, self.index, command, self._machine)
+            expected = segment.digests.get(self.index)
+            if expected is not None and self.digest() != expected:
+                raise ToolError(
+                    f"Replaying the log of {name} up to index {self.index} gives other"
+                    " data than the shop had. Use the release that made the backup."
+                )
+            if self.index % _FLUSH_ENTRIES == 0:
+                self._flush()
+
+    def digest(self) -> str:
+        self._tables.flush()
+        return digest.current_digest(self._cursor, self._tables)
+
+    def write_to(self, writer: BackupWriter) -> None:
+        """Write the group to a backup, which checks all rows against the digest."""
+        expected, kind = self.digest(), self._part.kind
+        for table in schema.machine_tables(self._cursor):
+            rows: list[list[Any]] = []
+            for chunk in table_scan.chunks(self._cursor, table):
+                rows += map(list, chunk)
+                if len(rows) >= _BATCH_ROWS:
+                    writer.write([(table, rows)], kind)
+                    rows = []
+            writer.write([(table, rows)], kind)
+        named = group_of_addresses(self._part.name, kind, ())
+        writer.end(named, self.index, group.version(self._tables), expected)
+
+    def _flush(self) -> None:
+        self._tables.flush()
+        self._tables.clear_cache()
+
+
+@dataclass
+class Outcome:
+    """How far a replay has come.
+
+    :ivar time: the time of the last round that was applied, in Unix seconds.
+    :ivar silent_since: for each shard that did not answer in that round, the time of
+        the last round in which it did, or else the time of the base.
+    :ivar lost_pictures: why some pictures could not be read.
+    """
+
+    time: int
+    pictures: set[str]
+    silent_since: dict[str, int] = field(default_factory=dict)
+    lost_pictures: list[str] = field(default_factory=list)
+
+    def warnings(self) -> list[str]:
+        lines = [
+            f"Shard {name} did not answer after {format_time(time)}, so the backup"
+            " lacks any orders and accounts that it got later."
+            for name, time in self.silent_since.items()
+        ]
+        if self.lost_pictures:
+            lines.append(
+                f"The bucket lacks an intact copy of"
+                f" {count(len(self.lost_pictures), 'picture')}. {self.lost_pictures[0]}"
+            )
+        return lines
+
+
+class Replay(ExitStack):
+    """Replays one complete chain. Closing it closes the scratch databases.
+
+    Call :meth:`load_base`, :meth:`apply_rounds` and :meth:`write_to`, in this order.
+
+    :ivar groups: the groups of the base, by name.
+    :param folder: an empty folder for the base and the scratch databases.
+    :param fetch: a function like ``map``, which may download in parallel.
+    """
+
+    def __init__(
+        self,
+        reader: BucketReader,
+        chain: StoredChain,
+        folder: Path,
+        progress: Progress,
+        fetch: Callable[[Callable[[Any], Any], Iterable[Any]], Iterator[Any]] = map,
+    ) -> None:
+        super().__init__()
+        assert chain.contents is not None
+        self.groups: dict[str, ReplayedGroup] = {}
+        self.outcome = Outcome(chain.contents.time, set(chain.contents.pictures))
+        self._reader = reader
+        self._chain = chain
+        self._contents = chain.contents
+        self._folder = folder
+        self._progress = progress
+        self._fetch = fetch
+        self._epoch = 0
+
+    def load_base(self) -> None:
+        path, parts = self._folder / "base", self._contents.parts
+        names = [layout.part_name(self._chain.path, 1 + each) for each in range(parts)]
+        try:
+            with path.open("wb") as file:
+                for number, part in enumerate(self._fetch(self._reader.read, names), 1):
+                    self._progress(f"downloading the base, {number} of {parts}")
+                    file.write(part)
+        except UnreadableObject as error:
+            raise ToolError(f"{error} {_USE_ANOTHER}") from None
+        dbapi = importlib.import_module(choose_library()[0])
+        with open_backup(path) as base:
+            self._epoch, self.outcome.time = base.contents.epoch, base.contents.made_at
+            for group_part in base.contents.groups:
+                self._progress(f"loading {group_part.name}")
+                database = self._folder / f"{group_part.name}.replayed"
+                connection = dbapi.connect(database, isolation_level=None)
+                cursor = self.enter_context(closing(connection)).cursor()
+                cursor.execute("PRAGMA journal_mode = OFF")
+                cursor.execute("BEGIN")
+                self.groups[group_part.name] = ReplayedGroup(cursor, base, group_part)
+        path.unlink()
+
+    def apply_rounds(
+        self, until: int | None = None, on_round: Callable[[], None] = lambda: None
+    ) -> None:
+        """Apply all rounds, or those up to a time. Never continue past a gap.
+
+        :param on_round: called whenever the groups are in a state that can be restored.
+        :raises ToolError: if a round that is needed cannot be read or applied.
+        """
+        read = partial(self._reader.read_round, self._chain.path)
+        last, needed = self._chain.rounds, self._contents.rounds
+        waiting: list[Round] = []
+        applied = 0
+        try:
+            for number, new in enumerate(self._fetch(read, range(1, last + 1)), 1):
+                self._progress(f"applying round {number:,} of {last:,}")
+                waiting.append(new)
+                if new.time is None:
+                    continue
+                if until is not None and number > needed and new.time > until:
+                    return
+                self._apply(waiting, new.time)
+                waiting, applied = [], number
+                on_round()
+                if until is not None and number >= needed and new.time >= until:
+                    return
+        except BucketError:
+            raise
+        except ToolError as error:
+            advice = _USE_ANOTHER
+            if applied >= needed:
+                time = format_time(self.outcome.time)
+                advice = (
+                    f"To restore the shop as it was before that, add --until {time}"
+                )
+            raise ToolError(f"{error} {advice}") from None
+
+    def _apply(self, rounds: list[Round], time: int) -> None:
+        outcome = self.outcome
+        for each in rounds:
+            for name, segment in each.groups.items():
+                self.groups[name].apply(segment)
+            outcome.pictures.update(each.pictures)
+        outcome.silent_since = {
+            name: outcome.silent_since.get(name, outcome.time)
+            for name in rounds[-1].silent
+        }
+        outcome.time = time
+
+    def write_to(self, writer: BackupWriter) -> None:
+        """Write the groups and the pictures, and finish the backup."""
+        for name, replayed in self.groups.items():
+            self._progress(f"saving {name}")
+            replayed.write_to(writer)
+        names = sorted(self.outcome.pictures)
+        for number, found in enumerate(self._fetch(self._read_picture, names)):
+            self._progress(f"downloading picture {number + 1:,} of {len(names):,}")
+            if isinstance(found, UnreadableObject):
+                self.outcome.lost_pictures.append(str(found))
+            else:
+                writer.write_picture(names[number], found)
+        writer.epoch = self._epoch
+        writer.finish(self._contents.cluster, self.outcome.time)
+
+    def _read_picture(self, picture: str) -> bytes | UnreadableObject:
+        try:
+            return self._reader.read(self._reader.cipher.picture_name(picture))
+        except UnreadableObject as error:
+            return error

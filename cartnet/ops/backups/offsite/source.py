@@ -1,0 +1,72 @@
+"""The shop as the uploader reads it, and the implementation for replicas."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Protocol
+
+from cartnet.ops.backups.offsite.log_reader import LeaderChanged, LogReader, read_log
+from cartnet.ops.backups.running_shop import copy_groups
+from cartnet.ops.errors import ToolError
+from cartnet.shop.pictures.names import BUCKETS
+
+if TYPE_CHECKING:
+    from cartnet.ops.backups.archive import BackupWriter
+    from cartnet.ops.backups.running_shop import RunningShop
+
+
+class Source(Protocol):
+    """A shop on replicas or in PostgreSQL. Methods raise ApiError or ToolError."""
+
+    async def shop_id(self) -> str:
+        """Return the inventory's group id."""
+
+    def log_reader(self) -> LogReader | None:
+        """Return a reader for a new chain, or None if the shop has no logs."""
+
+    async def copy(self, writer: BackupWriter, logs: LogReader | None) -> None:
+        """Write all groups, and add each of them to ``logs``."""
+
+    async def picture_names(self) -> set[str]: ...
+
+    async def picture(self, name: str) -> bytes | None:
+        """Return a picture, or None if the shop has no intact copy."""
+
+
+class ReplicaSource:
+    """Implements :class:`Source` for a single term of the inventory's leader.
+
+    An uploader that outlives its parent's leadership therefore never adds anything to
+    its chain that the next leader's chain lacks.
+    """
+
+    def __init__(self, shop: RunningShop) -> None:
+        self._shop = shop
+        self._term: int | None = None
+
+    async def shop_id(self) -> str:
+        end = await read_log(self._shop.inventory, self._shop.environment.clock)
+        if self._term not in (None, end.term):
+            raise LeaderChanged
+        self._term = end.term
+        if end.group_id is None:
+            raise ToolError("The shop is still starting.")
+        return end.group_id
+
+    def log_reader(self) -> LogReader:
+        assert self._term is not None, "shop_id() must be called first"
+        return LogReader(self._shop, self._term)
+
+    async def copy(self, writer: BackupWriter, logs: LogReader | None) -> None:
+        assert logs is not None
+        await copy_groups(self._shop, writer, _ignore, _ignore, logs.add_group)
+
+    async def picture_names(self) -> set[str]:
+        pictures = self._shop.pictures
+        return {name for each in BUCKETS for name in await pictures.names_in(each)}
+
+    async def picture(self, name: str) -> bytes | None:
+        return await self._shop.pictures.get(name)
+
+
+def _ignore(line: str) -> None:
+    pass

@@ -1,0 +1,231 @@
+"""Starts a new chain whenever one is needed, and adds a round every few seconds.
+
+The old chain goes on while the new one's base is uploaded. It stops while the new chain
+catches up and is completed, so the newest complete chain includes all earlier ones.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from twisted.internet.defer import Deferred, DeferredLock, FirstError, gatherResults
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import Backoff, pause
+from cartnet.ops.backups.offsite import layout
+from cartnet.ops.backups.offsite.bucket import BucketError
+from cartnet.ops.backups.offsite.chain import Chain, PatientBucket
+from cartnet.ops.backups.offsite.encryption import Cipher
+from cartnet.ops.backups.offsite.log_reader import ChainBroken
+from cartnet.ops.backups.offsite.progress import UploadProgress
+from cartnet.ops.backups.offsite.pruning import prune
+from cartnet.ops.errors import ToolError
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from cartnet.base.environment import Environment
+    from cartnet.config.configuration import Configuration
+    from cartnet.ops.backups.offsite.bucket import Bucket
+    from cartnet.ops.backups.offsite.source import Source
+
+CHAIN_RETRY_SECONDS_MAX: Final = 300.0
+"""The longest pause before a new chain, while chains keep failing."""
+
+CHAIN_CHECK_SECONDS: Final = 900.0
+"""The interval at which the uploader checks that the bucket still has its chain."""
+
+_POLL_SECONDS: Final = 1.0
+
+
+class Uploader:
+    """Keeps a bucket up to date with a shop.
+
+    :param report: called whenever the progress may have changed.
+    """
+
+    def __init__(
+        self,
+        source: Source,
+        bucket: Bucket,
+        configuration: Configuration,
+        environment: Environment,
+        report: Callable[[UploadProgress], None],
+    ) -> None:
+        settings = configuration.offsite
+        assert settings is not None and settings.encryption_key is not None  # noqa: PT018
+        self._settings = settings
+        self._source = source
+        self._bucket = PatientBucket(
+            bucket,
+            Cipher(settings.encryption_key),
+            environment,
+            lambda reason: self._set_failure("bucket", reason),
+        )
+        self._configuration = configuration
+        self._environment = environment
+        self._clock = environment.clock
+        self._report = report
+        self._chain: Chain | None = None
+        self._is_broken = False
+        self._one_round = DeferredLock()
+        self._failures: dict[str, str | None] = {}
+        self._warnings: dict[str, str | None] = {}
+
+    async def run(self) -> None:
+        """Upload until cancelled.
+
+        :raises LeaderChanged: once another uploader is due to take over.
+        """
+        loops = [*map(Deferred.fromCoroutine, (self._add_chains(), self._add_rounds()))]
+        try:
+            await gatherResults(loops, consumeErrors=True)
+        except FirstError as first:
+            first.subFailure.raiseException()
+        finally:
+            for loop in loops:
+                loop.cancel()
+            if self._chain is not None:
+                self._chain.close()
+
+    # --- Chains ----------------------------------------------------------------------
+
+    async def _add_chains(self) -> None:
+        backoff = self._new_backoff()
+        while True:
+            started_at = self._environment.uptime.seconds()
+            try:
+                chain = await self._add_chain()
+            except (ApiError, ToolError) as error:
+                self._set_failure("base", _describe(error))
+            else:
+                completed_at = self._clock.seconds()
+                await self._prune(chain)
+                await self._watch(chain, started_at + 3600 * self._settings.hours)
+                if self._clock.seconds() - completed_at > CHAIN_RETRY_SECONDS_MAX:
+                    backoff = self._new_backoff()
+            await pause(self._clock, backoff.next())
+
+    def _new_backoff(self) -> Backoff:
+        random = self._environment.random
+        return Backoff(random, seconds_min=0.5, seconds_max=CHAIN_RETRY_SECONDS_MAX)
+
+    async def _add_chain(self) -> Chain:
+        shop = await self._source.shop_id()
+        existing = await self._bucket.request(self._bucket.bucket.folders, shop)
+        name = layout.next_chain(existing, self._environment.token_bytes(4))
+        chain = Chain(
+            f"{shop}/{name}",
+            self._source,
+            self._bucket,
+            self._configuration,
+            self._environment,
+        )
+        try:
+            await chain.begin()
+            while not await self._switch_to(chain):
+                await pause(self._clock, self._settings.seconds)
+        except BaseException:
+            chain.close()
+            raise
+        return chain
+
+    async def _switch_to(self, chain: Chain) -> bool:
+        """Complete a chain and end the previous one, if all groups answer."""
+        try:
+            await chain.add_round()  # It may be long, so the old chain still goes on.
+            async with self._one_round:
+                await chain.complete()
+                if self._chain is not None:
+                    self._chain.close()
+                self._chain, self._is_broken = chain, False
+                self._failures.clear()
+        except ApiError as error:
+            self._set_failure("base", _describe(error))
+            return False
+        self._report_progress()
+        return True
+
+    async def _prune(self, chain: Chain) -> None:
+        bucket, days = self._bucket.bucket, self._settings.days
+        self._warnings["pruning"] = None
+        try:
+            await self._environment.in_thread(prune, bucket, chain.path, days)
+        except BucketError as error:
+            self._warnings["pruning"] = f"Old backups cannot be deleted. {error}"
+        self._report_progress()
+
+    async def _watch(self, chain: Chain, due_at: float) -> None:
+        """Return when a new chain is needed. ``due_at`` is an uptime."""
+        checked_at = self._clock.seconds()
+        while not self._is_broken and self._environment.uptime.seconds() < due_at:
+            await pause(self._clock, _POLL_SECONDS)
+            if self._clock.seconds() - checked_at >= CHAIN_CHECK_SECONDS:
+                await self._check_bucket(chain)
+                checked_at = self._clock.seconds()
+
+    async def _check_bucket(self, chain: Chain) -> None:
+        """Notice if somebody has deleted the chain, or has started a later one."""
+        request, bucket = self._bucket.request, self._bucket.bucket
+        base = await request(bucket.objects, f"{chain.path}/base")
+        if not chain.has_whole_base(each.name for each in base):
+            self._break(chain, "Somebody has deleted objects from the bucket.")
+        shop, _, own = chain.path.partition("/")
+        names = filter(layout.CHAIN.fullmatch, await request(bucket.folders, shop))
+        self._warnings["rival"] = None
+        if (newest := max(names, default=own)) > own:
+            self._warnings["rival"] = (
+                f"Another server has written the chain {shop}/{newest}, so a restore"
+                " may have to ask which one you want. If a copy of this shop is running"
+                " somewhere, remove [backup] bucket from its configuration."
+            )
+        self._report_progress()
+
+    # --- Rounds ----------------------------------------------------------------------
+
+    async def _add_rounds(self) -> None:
+        while True:
+            due_at = self._clock.seconds() + self._settings.seconds
+            async with self._one_round:
+                if self._chain is not None and not self._is_broken:
+                    await self._add_round(self._chain)
+            await pause(self._clock, max(0.0, due_at - self._clock.seconds()))
+
+    async def _add_round(self, chain: Chain) -> None:
+        try:
+            await chain.add_round()
+        except ApiError as error:
+            self._set_failure("round", _describe(error))
+        except ChainBroken as error:
+            self._break(chain, str(error))
+        else:
+            self._set_failure("round", None)
+
+    def _break(self, chain: Chain, reason: str) -> None:
+        self._is_broken = True
+        chain.close()
+        self._set_failure("round", f"{reason} A new base is being made.")
+
+    # --- Progress --------------------------------------------------------------------
+
+    def _set_failure(self, step: str, reason: str | None) -> None:
+        self._failures[step] = reason
+        self._report_progress()
+
+    def _report_progress(self) -> None:
+        chain = self._chain
+        failures = (self._failures.get(step) for step in ("bucket", "base", "round"))
+        warnings = (*(chain.warnings if chain else ()), *self._warnings.values())
+        self._report(
+            UploadProgress(
+                chain.uploaded_at if chain else None,
+                chain.path if chain else None,
+                next(filter(None, failures), None),
+                tuple(filter(None, warnings)),
+            )
+        )
+
+
+def _describe(error: ApiError | ToolError) -> str:
+    text = error.message if isinstance(error, ApiError) else str(error)
+    return text if text.endswith(".") else f"{text}."

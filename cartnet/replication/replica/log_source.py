@@ -1,0 +1,66 @@
+"""Serves a group's committed log entries to an off-site backup."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+
+if TYPE_CHECKING:
+    from twisted.internet.interfaces import IReactorTime
+
+LOG_HOLD_SECONDS: Final = 60.0
+"""A replica keeps log entries for a backup this long after the backup last asked."""
+
+
+class LogPart(msgspec.Struct, frozen=True):
+    """The commands of the committed entries that follow an index.
+
+    :ivar previous_term: the term of the entry at that index.
+    :ivar last_term: the term of the last entry that this part includes or follows.
+    :ivar end: the last applied index. A read up to it has every acknowledged write.
+    :ivar term: the leader's term.
+    :ivar group_id: the group's id, or null if it is still being formed.
+    :ivar epoch: the epoch of the group's last restore or recovery, or 0.
+    :ivar digest: the newest digest of the tables that the leader has recorded, or null.
+    :ivar digest_index: the index at which the tables had that digest.
+    """
+
+    commands: list[msgspec.Raw]
+    previous_term: int
+    last_term: int
+    end: int
+    term: int
+    group_id: str | None
+    epoch: int
+    digest: str | None
+    digest_index: int
+
+
+def not_in_log(after: int) -> ApiError:
+    return ApiError("not_found", f"the log does not have the entries after {after}")
+
+
+class LogHolds:
+    """The log entries that backups have yet to read, which must not be compacted."""
+
+    def __init__(self, clock: IReactorTime) -> None:
+        self._clock = clock
+        self._holds: dict[str, tuple[int, float]] = {}
+
+    def hold(self, reader: str, after: int) -> None:
+        """Keep the entries after an index for a while, instead of the earlier hold."""
+        self._holds[reader] = after, self._clock.seconds() + LOG_HOLD_SECONDS
+
+    @property
+    def needed_after(self) -> int | None:
+        """The index after which the entries are held, or None."""
+        if not self._holds:
+            return None
+        now = self._clock.seconds()
+        self._holds = {
+            name: hold for name, hold in self._holds.items() if hold[1] > now
+        }
+        return min((after for after, _ in self._holds.values()), default=None)

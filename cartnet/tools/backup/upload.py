@@ -1,0 +1,109 @@
+"""``cartnet backup --upload``: the child process that writes the off-site backup."""
+
+from __future__ import annotations
+
+import os
+import sys
+import threading
+from contextlib import ExitStack, closing, suppress
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from cartnet.ops.backups.format import column
+from cartnet.ops.backups.offsite.bucket import open_bucket, require_settings
+from cartnet.ops.backups.offsite.log_reader import LeaderChanged
+from cartnet.ops.backups.offsite.source import ReplicaSource
+from cartnet.ops.backups.offsite.uploader import Uploader
+from cartnet.ops.errors import ToolError
+from cartnet.server import command_reactor
+from cartnet.server.system_environment import system_environment
+from cartnet.shop.assembly.machines import TABLES
+from cartnet.tools.backup.backup import connect, copy_database_groups
+
+if TYPE_CHECKING:
+    from contextlib import AbstractContextManager
+
+    from cartnet.config.configuration import Configuration
+    from cartnet.ops.backups.archive import BackupWriter
+    from cartnet.ops.backups.offsite.bucket import Bucket
+    from cartnet.ops.backups.offsite.log_reader import LogReader
+    from cartnet.ops.backups.offsite.progress import UploadProgress
+    from cartnet.ops.backups.offsite.source import Source
+    from cartnet.postgres.bulk import BulkDatabase
+
+
+def run(configuration: Configuration) -> None:
+    """Upload until standard input is closed or the inventory has an election."""
+    if configuration.offsite is None:
+        raise ToolError(f"{configuration.source} has no [backup] bucket any more.")
+    require_settings(configuration.offsite)
+    bucket = open_bucket(configuration.offsite)
+    threading.Thread(target=_exit_with_parent, daemon=True).start()
+    # Ctrl-C and systemd signal the server too, which is about to end this process.
+    with suppress(LeaderChanged, KeyboardInterrupt):
+        command_reactor.run_reactor(partial(_upload, configuration, bucket))
+
+
+def _exit_with_parent() -> None:
+    while os.read(sys.stdin.fileno(), 4096):
+        pass
+    os._exit(0)  # A request to the bucket may hang, and a chain can end at any moment.
+
+
+async def _upload(configuration: Configuration, bucket: Bucket, reactor: Any) -> None:
+    source: Source
+    with ExitStack() as stack:
+        if configuration.engine is None:
+            shop = stack.enter_context(connect(configuration, reactor))
+            source, environment = ReplicaSource(shop), shop.environment
+        else:
+            source = DatabaseSource(configuration.engine, configuration)
+            environment = system_environment(reactor)
+        await Uploader(source, bucket, configuration, environment, _print).run()
+
+
+def _print(progress: UploadProgress) -> None:
+    sys.stdout.buffer.write(msgspec.json.encode(progress) + b"\n")
+    sys.stdout.flush()
+
+
+class DatabaseSource:
+    """Implements ``Source`` for PostgreSQL. It may block, since there are no rounds."""
+
+    def __init__(self, url: str, configuration: Configuration) -> None:
+        self._url = url
+        self._configuration = configuration
+
+    def _open(self) -> AbstractContextManager[BulkDatabase]:
+        # Imported late: the driver is installed only where PostgreSQL is used.
+        from cartnet.tools.backup.database import open_shop
+
+        return open_shop(self._url, self._configuration.topology)
+
+    async def shop_id(self) -> str:
+        name = self._configuration.topology.inventory.name
+        with (
+            self._open() as database,
+            closing(database.group(name).read(TABLES["machine"])) as rows,
+        ):
+            (shop,) = column("machine", "group_id", [list(row) for row in rows])
+        if shop is None:
+            raise ToolError("The shop is still starting.")
+        return str(shop)
+
+    def log_reader(self) -> None:
+        return None
+
+    async def copy(self, writer: BackupWriter, logs: LogReader | None) -> None:
+        with self._open() as database:
+            copy_database_groups(database, self._configuration, writer)
+
+    async def picture_names(self) -> set[str]:
+        with self._open() as database:
+            return set(database.pictures.names())
+
+    async def picture(self, name: str) -> bytes | None:
+        with self._open() as database:
+            return database.pictures.read(name)

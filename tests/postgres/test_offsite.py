@@ -1,0 +1,36 @@
+"""A shop on PostgreSQL uploads only bases."""
+
+from __future__ import annotations
+
+from tests.shop.pictures.photos import small
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
+from tests.system.picture_client import download, upload
+from tests.system.test_offsite import buy, folder_settings, lag, operator, orders_of
+
+
+def test_a_base_is_restored_into_another_database(tmp_path, engine, server):
+    address, extra = folder_settings(tmp_path)
+    options = {"console": True, "extra": extra}
+    with temporary_cluster(
+        tmp_path / "old", {"lb": 1}, engine=engine, **options
+    ) as old:
+        old.start_all()
+        with operator(old) as staff, RetryingClient("ada", old.balancers) as ada:
+            ada.sign_up()
+            order, picture = buy(ada), upload(old, staff.session, small(1))
+        eventually(lambda: lag(old) < 3600, "the first base")
+        old.stop()
+        old.start_all()
+        eventually(lambda: "/00000002-" in old.logs(), "a base after the restart")
+        old.stop()
+
+    other = server.database("restored_from_bucket")
+    with temporary_cluster(tmp_path / "new", {"lb": 1}, engine=other, **options) as new:
+        done = new.tool("restore", address)
+        assert done.returncode == 0, done.stderr
+        new.start_all()
+        assert orders_of(new, "ada") == {order}
+        assert download(new, picture) == small(1)
+        new.stop()

@@ -1,0 +1,231 @@
+"""Off-site backups of real servers, in MinIO and in a folder."""
+
+from __future__ import annotations
+
+import math
+import os
+import re
+import signal
+import subprocess
+import time
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+
+from tests.shop.pictures.photos import small
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
+from tests.system.minio import BUCKET, ENCRYPTION_KEY, needs_minio, running_minio
+from tests.system.picture_client import download, request, upload
+
+ONE_SERVER = {"lb": 1, "s1": 1, "it": 1}
+PASSWORD = "of the operator"
+OPERATOR = f"[operator]\npassword = {PASSWORD}\n"
+
+
+@pytest.fixture
+def minio(tmp_path):
+    with running_minio(tmp_path / "minio") as server:
+        yield server
+
+
+def folder_settings(tmp_path):
+    (tmp_path / "bucket").mkdir()
+    address = f"file://{tmp_path}/bucket"
+    keys = f"bucket = {address}\nencryption_key = {ENCRYPTION_KEY}\nseconds = 1\n"
+    return address, f"{OPERATOR}[backup]\n{keys}"
+
+
+def lag(cluster):
+    try:
+        metrics = request(cluster, "/metrics")[1].decode()
+    except ConnectionError:
+        return math.inf
+    found = re.search(r"(?m)^cartnet_backup_lag_seconds (\S+)", metrics)
+    return float(found[1]) if found else math.inf
+
+
+def wait_until_uploaded(cluster):
+    """Wait until the metric says that the bucket has every write so far."""
+    began = time.time()
+    # The metric is rounded down, and up to a second old.
+    eventually(lambda: time.time() - lag(cluster) > began + 2, "an upload", pause=0.2)
+
+
+def operator(cluster):
+    client = RetryingClient("operator", cluster.balancers, PASSWORD)
+    client.log_in()
+    return client
+
+
+def buy(customer):
+    customer.call("add_to_cart", {"item": "A", "quantity": 1})
+    return customer.call("checkout")["id"]
+
+
+def orders_of(cluster, name):
+    with RetryingClient(name, cluster.balancers) as customer:
+        customer.log_in()
+        return {order["id"] for order in customer.orders()}
+
+
+def restore(cluster, *arguments):
+    done = cluster.tool("restore", *arguments)
+    assert done.returncode == 0, done.stderr
+    checked = cluster.tool("check")
+    assert checked.returncode == 0, checked.stdout
+    cluster.start_all()
+    return done.stdout
+
+
+def uploaders(cluster, name="all"):
+    children = Path(f"/proc/{cluster.processes[name].pid}/task").glob("*/children")
+    pids = [int(pid) for each in children for pid in each.read_text().split()]
+    return [pid for pid in pids if is_uploader(pid)]
+
+
+def is_uploader(pid):
+    shown = subprocess.run(["ps", "-o", "args=", str(pid)], capture_output=True)
+    return b"--upload" in shown.stdout
+
+
+@needs_minio
+def test_a_lost_server_comes_back_from_the_bucket(tmp_path, minio):
+    extra = OPERATOR + minio.settings(seconds=1)
+    with temporary_cluster(
+        tmp_path / "old", ONE_SERVER, console=True, extra=extra
+    ) as old:
+        old.environment["AWS_ENDPOINT_URL"] = "http://127.0.0.1:9"  # It is ignored.
+        old.start_all()
+        with operator(old) as staff, RetryingClient("ada", old.balancers) as ada:
+            ada.sign_up()
+            wait_until_uploaded(old)
+            # The session is only in the base, and all the rest only in rounds.
+            picture = upload(old, staff.session, small(1))
+            staff.call("change_item", {"item": "A", "picture": picture})
+            orders = {buy(ada) for _ in range(3)}
+            wait_until_uploaded(old)
+        (child,) = uploaders(old)
+        verified = old.tool("backup", "--verify", BUCKET)
+        old.kill("all")
+        eventually(lambda: not is_uploader(child), "the uploader ends with its parent")
+    assert "can be restored: 1 user, 3 items, 3 orders, 1 uploaded" in verified.stdout
+
+    with temporary_cluster(
+        tmp_path / "new", ONE_SERVER, console=True, extra=extra
+    ) as new:
+        restore(new, BUCKET)
+        assert orders_of(new, "ada") == orders
+        wait_until_uploaded(new)
+        assert download(new, picture) == small(1)
+        assert sorted(each.name for each in (new.folder / "db").glob("cartnet-*")) == []
+
+        refused = new.tool("restore", "--data", "third", BUCKET)
+        listed = new.tool("backup", "--list", BUCKET).stdout.splitlines()
+        new.stop()
+    assert "several shops" in refused.stderr
+    assert len(listed) == 2
+    assert all(line in refused.stderr for line in listed)
+
+
+@needs_minio
+def test_a_frozen_bucket_delays_no_order_and_loses_none(tmp_path, minio):
+    extra = f"{OPERATOR}[timing]\nlog_kept = 20\n{minio.settings(seconds=1)}"
+    with temporary_cluster(
+        tmp_path / "old", ONE_SERVER, console=True, extra=extra
+    ) as old:
+        old.start_all()
+        with RetryingClient("ada", old.balancers) as ada:
+            ada.sign_up()
+            wait_until_uploaded(old)
+            with minio.frozen():
+                orders = set()
+                while lag(old) < 5:
+                    orders.add(buy(ada) if len(orders) < 50 else min(orders))
+            wait_until_uploaded(old)
+        # The replicas have kept their logs, so the chain goes on.
+        assert len(old.tool("backup", "--list", BUCKET).stdout.splitlines()) == 1
+        old.kill("all")
+
+    with temporary_cluster(tmp_path / "new", ONE_SERVER, extra=extra) as new:
+        restore(new, BUCKET)
+        assert orders_of(new, "ada") == orders
+
+
+@needs_minio
+@pytest.mark.parametrize(
+    ("changes", "message"),
+    [
+        ({"bucket": "s3://absent"}, "NoSuchBucket for s3://absent. Create the bucket"),
+        ({"access_key": "other"}, "Check [backup] access_key and secret_key."),
+        ({"secret_key": "another secret"}, "Check [backup] access_key and secret_key."),
+        ({"endpoint": "http://127.0.0.1:9"}, "Connection refused. Check [backup] endp"),
+        ({"secret_key": None}, "or the variable CARTNET_BACKUP_SECRET_KEY."),
+        ({}, "s3://backups/my/shop has no complete backup."),
+    ],
+)
+def test_a_wrong_setting_is_named(tmp_path, minio, changes, message):
+    extra = minio.settings(**changes)
+    with temporary_cluster(tmp_path / "shop", ONE_SERVER, extra=extra) as cluster:
+        done = cluster.tool("restore", changes.get("bucket", BUCKET))
+
+    assert (done.returncode, len(done.stderr.splitlines())) == (1, 1)
+    assert message in done.stderr
+
+
+def test_a_server_without_the_encryption_key_does_not_start(tmp_path):
+    extra = f"[backup]\nbucket = file://{tmp_path}\n"
+    with temporary_cluster(tmp_path / "shop", ONE_SERVER, extra=extra) as cluster:
+        assert "needs [backup] encryption_key" in cluster.failed_start()
+
+
+def test_restore_to_the_moment_before_a_bad_import(tmp_path):
+    address, extra = folder_settings(tmp_path)
+    with temporary_cluster(
+        tmp_path / "old", ONE_SERVER, console=True, extra=extra
+    ) as old:
+        old.start_all()
+        with operator(old) as staff, RetryingClient("ada", old.balancers) as ada:
+            ada.sign_up()
+            order, price = buy(ada), staff.item("A")["price"]
+            wait_until_uploaded(old)
+            before = datetime.now(UTC).isoformat()
+            (old.folder / "cheap.csv").write_text("sku,price\nA,1\nB,1\nC,1\n")
+            imported = old.tool("import-catalog", "cheap.csv")
+            assert staff.item("A")["price"] == 1, imported.stderr
+            buy(ada)
+            wait_until_uploaded(old)
+        old.stop()
+
+    with temporary_cluster(tmp_path / "new", ONE_SERVER, extra=extra) as new:
+        assert "The shop is as it was at " in restore(new, address, "--until", before)
+        assert orders_of(new, "ada") == {order}
+        with operator(new) as staff:
+            assert staff.item("A")["price"] == price != 1
+
+
+def test_the_backup_follows_failovers_and_outlives_its_uploader(tmp_path):
+    address, extra = folder_settings(tmp_path)
+    groups = {"lb": 1, "s1": 3, "it": 3}
+    with temporary_cluster(tmp_path / "old", groups, console=True, extra=extra) as old:
+        old.operator_password = lambda: PASSWORD
+        old.start_each()
+        old.start("console", "--role", "console", "--admin", "none")
+        old.wait_until_leads("it0")
+        with old.crowd(2) as crowd:
+            wait_until_uploaded(old)
+            for name in old.leader("s1"), "it0":
+                old.kill(name)
+                crowd.wait_for_progress()
+                wait_until_uploaded(old)
+            os.kill(*uploaders(old, old.leader("it")), signal.SIGKILL)
+            crowd.wait_for_progress()
+        wait_until_uploaded(old)
+        assert "the uploader has failed: it was killed by signal 9" in old.logs()
+
+    with temporary_cluster(tmp_path / "new", ONE_SERVER, extra=extra) as new:
+        restore(new, address)
+        for shopper in crowd.shoppers:
+            assert orders_of(new, shopper.customer.user) == shopper.orders.keys()
