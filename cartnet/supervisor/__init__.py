@@ -6,6 +6,7 @@ Read in this order::
     in_process.py          runs replicas in this process's reactor
     health.py              reports missing shards, backups and certificate expiry
     certificate_expiry.py  warns before certificates expire
+    disk_space.py          measures the free space on a disk
     shop_section_check.py  warns while the hosts' [shop] sections differ
     child_processes.py     runs each replica in a child process
     child.py               the entry point of a child process
