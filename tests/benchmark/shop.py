@@ -156,18 +156,25 @@ class Shop:
 
     Implements :class:`~tests.benchmark.work.System`.
 
-    :param replicas: the number of replicas of each shard. The other groups have three.
+    :param replicas: the number of replicas of each shard.
+    :param others: the number of replicas of the other groups.
     """
 
     workloads = tuple(STEPS)
 
     def __init__(
-        self, folder: Path, sizes: Sizes, name: str, source: Path, replicas: int = 3
+        self,
+        folder: Path,
+        sizes: Sizes,
+        name: str,
+        source: Path,
+        replicas: int = 3,
+        others: int = 3,
     ) -> None:
         self.name, self.sizes, self._source = name, sizes, source
         self._environment = {"PYTHONPATH": str(source)}
         shards = {f"s{n + 1}": replicas for n in range(sizes.shards)}
-        self._cluster = ProcessCluster(folder, {"lb": 3, **shards, "it": 3})
+        self._cluster = ProcessCluster(folder, {"lb": others, **shards, "it": others})
         self._cluster.environment = self._environment
         with checked_cluster(self._cluster):
             self._fill()

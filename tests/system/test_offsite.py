@@ -229,3 +229,92 @@ def test_the_backup_follows_failovers_and_outlives_its_uploader(tmp_path):
         restore(new, address)
         for shopper in crowd.shoppers:
             assert orders_of(new, shopper.customer.user) == shopper.orders.keys()
+
+
+def test_damage_in_the_bucket_is_named_and_nothing_is_restored(tmp_path):
+    address, extra = folder_settings(tmp_path)
+    with temporary_cluster(
+        tmp_path / "old", ONE_SERVER, console=True, extra=extra
+    ) as old:
+        old.start_all()
+        with operator(old) as staff, RetryingClient("ada", old.balancers) as ada:
+            ada.sign_up()
+            picture = upload(old, staff.session, small(1))
+            staff.call("change_item", {"item": "A", "picture": picture})
+            first = buy(ada)
+            wait_until_uploaded(old)
+            (chain,) = tmp_path.glob("bucket/*/0*")
+            earlier = set(chain.glob("0*"))
+            for _ in range(2):
+                buy(ada)
+                wait_until_uploaded(old)
+        old.stop()
+    gap = min(set(chain.glob("0*")) - earlier)
+
+    with temporary_cluster(tmp_path / "new", ONE_SERVER, extra=extra) as new:
+
+        def refusal():
+            done = new.tool("restore", address)
+            assert (done.returncode, list(new.folder.glob("db/*"))) == (1, [])
+            return done.stderr
+
+        new.configure(extra=extra.replace(ENCRYPTION_KEY, "00" * 32))
+        assert "was encrypted with another key" in refusal()
+        new.configure(extra=extra)
+        (chain / "base" / "00000001").rename(tmp_path / "part")
+        assert "/base/00000001 is missing" in refusal()
+        (tmp_path / "part").rename(chain / "base" / "00000001")
+        gap.write_bytes(gap.read_bytes()[:-1])
+        assert f"/{gap.name} is damaged" in refusal()
+        gap.unlink()
+        advice = re.search(rf"/{gap.name} is missing.* (--until \S+)$", refusal())
+        (stored,) = tmp_path.glob("bucket/pictures/*")
+        stored.unlink()
+
+        report = restore(new, address, *advice[1].split())
+        assert "The bucket lacks an intact copy of 1 picture" in report
+        assert orders_of(new, "ada") == {first}
+
+
+def test_a_restore_warns_of_a_shard_that_did_not_answer(tmp_path):
+    address, extra = folder_settings(tmp_path)
+    groups = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
+    with temporary_cluster(tmp_path / "old", groups, console=True, extra=extra) as old:
+        old.start_each()
+        old.start("console", "--role", "console", "--admin", "none")
+        wait_until_uploaded(old)
+        old.kill("s2r0")
+        with operator(old) as staff:
+            staff.call("change_item", {"item": "A", "price": 77})
+        eventually(lambda: lag(old) > 8, "the lag shows it", pause=0.2)
+        assert "off-site backup: s2 cannot be read" in old.logs()
+
+    with temporary_cluster(tmp_path / "new", groups, extra=extra) as new:
+        assert "Warning: Shard s2 did not answer after " in restore(new, address)
+        with operator(new) as staff:
+            assert staff.item("A")["price"] == 77
+
+
+def test_a_changed_key_is_reported_and_overwrites_nothing(tmp_path):
+    _, extra = folder_settings(tmp_path)
+    with temporary_cluster(
+        tmp_path / "old", ONE_SERVER, console=True, extra=extra
+    ) as old:
+        old.start_all()
+        with operator(old) as staff:
+            upload(old, staff.session, small(1))
+        old.stop()
+        old.start_all()
+        wait_until_uploaded(old)
+        old.stop()
+        files = (path for path in tmp_path.glob("bucket/**/*") if path.is_file())
+        before = {path: path.read_bytes() for path in files}
+        assert "another key" not in old.logs()
+
+        ini = old.folder / "cartnet.ini"
+        ini.write_text(ini.read_text().replace(ENCRYPTION_KEY, "00" * 32))
+        old.start_all()
+        eventually(lambda: "encrypted with another key" in old.logs(), "a warning")
+
+    assert before == {path: path.read_bytes() for path in before}
+    assert len(list(tmp_path.glob("bucket/pictures/*"))) == 2

@@ -76,20 +76,22 @@ class Cipher:
             aes = AESGCM(self._derive(b"object", salt))
             packed = aes.decrypt(_NONCE, stored[_HEADER_BYTES:], header + name.encode())
         except InvalidTag:
-            raise self._diagnose(name, header) from None
+            raise self._diagnose(name, stored) from None
         return zlib.decompress(packed)
 
-    def _diagnose(self, name: str, header: bytes) -> UnreadableObject:
-        if len(header) == _HEADER_BYTES and header.startswith(_FAMILY):
-            if not header.startswith(_FORMAT):
-                return UnreadableObject(
-                    f"The object {name} is damaged, or needs a later release."
-                )
-            if not header.startswith(_FORMAT + self._key_id):
-                return WrongKey(
-                    f"The object {name} was encrypted with another key. Set [backup]"
-                    " encryption_key to the key that the shop had then."
-                )
+    def is_foreign(self, stored: bytes) -> bool:
+        """Return whether an object was encrypted with another key."""
+        has_header = len(stored) >= _HEADER_BYTES and stored.startswith(_FORMAT)
+        return has_header and not stored.startswith(_FORMAT + self._key_id)
+
+    def _diagnose(self, name: str, stored: bytes) -> UnreadableObject:
+        if self.is_foreign(stored):
+            return WrongKey(
+                f"The object {name} was encrypted with another key. Set [backup]"
+                " encryption_key to the key that the shop had then."
+            )
+        if stored.startswith(_FAMILY) and not stored.startswith(_FORMAT):
+            return UnreadableObject(f"The object {name} needs a later release.")
         return UnreadableObject(f"The object {name} is damaged.")
 
     def _derive(self, purpose: bytes, salt: bytes | None = None) -> bytes:

@@ -100,6 +100,7 @@ class Uploader:
                 self._set_failure("base", _describe(error))
             else:
                 completed_at = self._clock.seconds()
+                await self._check_key(chain)
                 await self._prune(chain)
                 await self._watch(chain, started_at + 3600 * self._settings.hours)
                 if self._clock.seconds() - completed_at > CHAIN_RETRY_SECONDS_MAX:
@@ -145,6 +146,22 @@ class Uploader:
             return False
         self._report_progress()
         return True
+
+    async def _check_key(self, chain: Chain) -> None:
+        """Warn if the key has changed, since the owner's copy of it may be outdated."""
+        request, bucket = self._bucket.request, self._bucket.bucket
+        shop, _, own = chain.path.partition("/")
+        self._warnings["key"] = None
+        for earlier in reversed(await request(bucket.folders, shop)):
+            name = layout.contents_name(f"{shop}/{earlier}")
+            if earlier < own and (contents := await request(bucket.get, name)):
+                if self._bucket.cipher.is_foreign(contents):
+                    self._warnings["key"] = (
+                        "The previous backup was encrypted with another key. Check that"
+                        " your copy of cartnet.ini away from the server has the new"
+                        " [backup] encryption_key, and keep the old key too."
+                    )
+                return
 
     async def _prune(self, chain: Chain) -> None:
         bucket, days = self._bucket.bucket, self._settings.days

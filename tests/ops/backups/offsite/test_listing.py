@@ -1,0 +1,134 @@
+"""The choice of the chain to restore, and the deletion of old chains."""
+
+from __future__ import annotations
+
+import os
+
+import msgspec
+import pytest
+
+from cartnet.ops.backups.offsite import layout
+from cartnet.ops.backups.offsite.bucket import FolderBucket
+from cartnet.ops.backups.offsite.encryption import Cipher
+from cartnet.ops.backups.offsite.layout import BaseContents, Round, Segment
+from cartnet.ops.backups.offsite.listing import BucketReader
+from cartnet.ops.backups.offsite.pruning import prune
+from cartnet.ops.errors import ToolError
+
+SHOP, OTHER_SHOP = "a" * 16, f"{'a' * 16}_{'b' * 16}"
+CIPHER = Cipher(bytes(32))
+DAY = 86_400
+
+
+class Chains:
+    def __init__(self, folder):
+        self.folder = folder
+        self.bucket = FolderBucket(folder)
+        self.reader = BucketReader(self.bucket, CIPHER)
+
+    def add(self, *rounds, shop=SHOP, complete=True, cipher=CIPHER):
+        """Write a chain. Each round is given as its time and its last log index."""
+        path = f"{shop}/{layout.next_chain(self.bucket.folders(shop), os.urandom(4))}"
+
+        def put(name, value, time):
+            data = msgspec.json.encode(value)
+            self.bucket.put(name, cipher.encrypt(name, data, bytes(32), compress=True))
+            os.utime(self.folder / name, (time, time))
+
+        for number, (time, index) in enumerate(rounds, 1):
+            segments = {"it": Segment(index, [], {})}
+            new = Round(segments, time, follows_contents=complete and number > 1)
+            put(layout.round_name(path, number), new, time)
+        if complete:
+            time = rounds[0][0]
+            put(layout.contents_name(path), BaseContents("x", 0, 1, (), time), time)
+        return path
+
+    def refusal(self, *arguments):
+        with pytest.raises(ToolError) as caught:
+            self.reader.choose(*arguments)
+        return str(caught.value)
+
+
+@pytest.fixture
+def chains(tmp_path):
+    return Chains(tmp_path)
+
+
+def test_the_newest_complete_chain_that_begins_in_time_is_chosen(chains):
+    first, second = chains.add((100, 1), (200, 2)), chains.add((300, 2), (400, 3))
+    chains.add((500, 4), complete=False)
+
+    chosen = [chains.reader.choose("", until).path for until in (None, 300, 299, 100)]
+
+    assert chosen == [second, second, first, first]
+    assert "No backup goes back to that time" in chains.refusal("", 99)
+
+
+def test_several_shops_are_listed(chains):
+    ours, other = chains.add((100, 1)), chains.add((200, 1), shop=OTHER_SHOP)
+
+    lines = chains.refusal().splitlines()
+
+    assert "several shops" in lines[0]
+    addresses = [line.split()[0] for line in lines[1:]]
+    assert addresses == [f"{chains.bucket.url}/{each}" for each in (ours, other)]
+    assert chains.reader.choose(SHOP).path == ours
+
+
+@pytest.mark.parametrize(
+    "newer",
+    [[(200, 9)], [(5_000, 4)]],
+    ids=["while the first went on", "from an older copy of the files"],
+)
+def test_a_chain_of_a_copied_shop_is_not_chosen_silently(chains, newer):
+    original, copy = chains.add((100, 1), (1_000, 5)), chains.add(*newer)
+
+    assert "Two copies of this shop" in chains.refusal()
+    assert [chains.reader.choose(each).path for each in (original, copy)] == [
+        original,
+        copy,
+    ]
+
+
+def test_a_chain_that_has_lost_its_contents_does_not_pass_for_an_unfinished_one(chains):
+    older, newer = chains.add((100, 1)), chains.add((200, 2), (300, 3))
+    chains.bucket.delete([layout.contents_name(newer)])
+
+    refusal = chains.refusal()
+
+    assert f"{newer}/base/contents is missing" in refusal
+    assert older in refusal
+
+
+def test_a_changed_key_affects_only_the_older_chains(chains):
+    older = chains.add((100, 1), cipher=Cipher(b"x" * 32))
+    assert "encrypted with another key" in chains.refusal()
+
+    newer = chains.add((200, 2))
+
+    assert chains.reader.choose().path == newer
+    assert older in chains.refusal("", 150)
+
+
+def test_only_this_shops_old_chains_are_pruned(chains):
+    chains.add((0, 1), (DAY - 1, 2))
+    chains.add((5, 1), complete=False)
+    kept = [chains.add((10, 2), (DAY, 3)), current := chains.add((8 * DAY, 3))]
+    kept += [chains.add((0, 1)), chains.add((0, 1), shop=OTHER_SHOP)]
+    chains.bucket.put("pictures/old", b"")
+    os.utime(chains.folder / "pictures/old", (0, 0))
+
+    prune(chains.bucket, current, 7)
+
+    assert [each.path for each in chains.reader.chains()] == kept
+    assert chains.bucket.get("pictures/old") == b""
+
+
+def test_nothing_is_pruned_if_the_current_chain_is_gone(chains):
+    older, current = chains.add((0, 1)), chains.add((99 * DAY, 2))
+    chains.bucket.delete([layout.contents_name(current)])
+
+    prune(chains.bucket, current, 7)
+
+    assert chains.reader.choose().path == older
