@@ -5,11 +5,13 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
+from twisted.internet import reactor
 from twisted.internet.task import Clock
 from twisted.logger import Logger
 
 from cartnet.base import versions
 from cartnet.base.logs.audit import AuditRecord
+from cartnet.config.notifications import Mail
 from cartnet.config.shop import ShopConfig
 from cartnet.postgres.gateway.local_client import LocalClient
 from cartnet.replication.cluster.topology import Topology
@@ -22,6 +24,7 @@ from cartnet.shop.assembly.inventory_handlers import InventoryHandlers
 from cartnet.shop.assembly.router import Router
 from cartnet.shop.assembly.shard_handlers import ShardHandlers
 from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.shop.notifications.mail_check import MailChecker
 from cartnet.shop.search.sqlite_index import SqliteIndex
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.api.groups_fixture import STRANGER, FakePasswordFile
@@ -72,6 +75,7 @@ class Market:
         has_stripe: bool = False,
         version: int = versions.NEWEST,
         mail_link: MailLink | None = None,
+        mail: Mail | None = None,
     ) -> None:
         self.clock = Clock()
         self.caller = STRANGER
@@ -97,6 +101,7 @@ class Market:
         common: tuple[Any, ...] = (TIMEOUT, quiet(), self.broken.append)
         self.disk = MemoryDisk()
         self.clients: dict[str, Any] = {}
+        self.settings = SettingsCache(shop or ShopConfig())
         inventory = InventoryHandlers(
             self.groups["it"].members["it0"],
             self.environment,
@@ -108,8 +113,9 @@ class Market:
             shop=shop,
             has_stripe=has_stripe,
             search_index=SqliteIndex(self.disk, INDEX_PATH),
+            mail_checker=mail
+            and MailChecker(mail, self.settings, reactor, self.environment),
         )
-        self.settings = SettingsCache(shop or ShopConfig())
         self.calls = {"it": inventory}
         self._connect("it")
         for name in ("s1", "s2"):

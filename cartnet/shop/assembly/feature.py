@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.cache_tracker import ItemTracker
     from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.discounts.guess_limit import GuessLimit
+    from cartnet.shop.notifications.mail_check import MailChecker
     from cartnet.shop.notifications.subscriber_list import SubscriberList
     from cartnet.shop.orders.feed import OrderFeed
     from cartnet.shop.orders.shard_ids import ShardIds
@@ -83,6 +84,7 @@ class InInventory:
     :ivar has_stripe: Whether Stripe's keys are configured.
     :ivar search_index: None if this replica does not search.
     :ivar pictures: None if this replica keeps no pictures.
+    :ivar mail_checker: None if the shop sends no mail.
     """
 
     dispatcher: Dispatcher
@@ -94,6 +96,7 @@ class InInventory:
     has_stripe: bool
     search_index: Index | None
     pictures: PictureReplica | None
+    mail_checker: MailChecker | None
 
 
 @dataclass(frozen=True)

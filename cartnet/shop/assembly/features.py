@@ -48,6 +48,7 @@ from cartnet.shop.machines import common
 from cartnet.shop.notifications import calls as notifications_calls
 from cartnet.shop.notifications import machine as notifications_machine
 from cartnet.shop.notifications.handlers import SubscriberHandlers
+from cartnet.shop.notifications.mail_check_handler import MailCheckHandler
 from cartnet.shop.orders import calls as orders_calls
 from cartnet.shop.orders import machine as orders_machine
 from cartnet.shop.orders.feed_handlers import OffsetHandlers
@@ -264,7 +265,10 @@ FEATURES: Final = (
         "orders",
         notifications_calls.CALLS,
         inventory=notifications_machine.INVENTORY,
-        in_inventory=lambda i: SubscriberHandlers(i.dispatcher),
+        in_inventory=lambda i: (
+            SubscriberHandlers(i.dispatcher),
+            MailCheckHandler(i.dispatcher, i.mail_checker),
+        ),
     ),
     Feature(
         "catalogue",

@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.operator import InitialPasswordStore
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.api.leader_tasks import LeaderTask
+    from cartnet.shop.notifications.mail_check import MailChecker
     from cartnet.shop.pictures.replica import PictureReplica
     from cartnet.shop.search.schema import Index
 
@@ -57,6 +58,7 @@ class InventoryHandlers:
     :param has_stripe: Whether Stripe's keys are configured.
     :param pictures: This replica's copy of the pictures, if it keeps one.
     :param search_index: The storage of the search index. Without it, searches fail.
+    :param mail_checker: Sends test mails, if the shop has a mail server.
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
@@ -77,6 +79,7 @@ class InventoryHandlers:
         has_stripe: bool = False,
         search_index: Index | None = None,
         pictures: PictureReplica | None = None,
+        mail_checker: MailChecker | None = None,
     ) -> None:
         shop = shop or ShopConfig()
         self._clock = environment.clock
@@ -111,6 +114,7 @@ class InventoryHandlers:
             has_stripe=has_stripe,
             search_index=search_index,
             pictures=pictures,
+            mail_checker=mail_checker,
         )
         dispatcher.serve(GET_ORIGIN, self._get_first_version)
         for feature in FEATURES:

@@ -34,4 +34,7 @@ Read in this order::
     document_mail.py     the mail with an invoice or a credit note
     document_job.py      sends those mails
     reset_mail.py        mails password reset links
+    mail_check.py        sends a test mail
+    mail_advice.py       explains in plain words why it failed
+    mail_check_handler.py  lets staff send one, within a limit
 """

@@ -6,12 +6,13 @@ from typing import Final
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.addresses.calls import check_email
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.field_types import OrderId, SingleLine
-from cartnet.shop.api.marks import Logged
+from cartnet.shop.api.field_types import Email, OrderId, SingleLine
+from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.notifications import document_rules
-from cartnet.shop.notifications.results import Receivers, UndeliveredMails
+from cartnet.shop.notifications.results import MailCheck, Receivers, UndeliveredMails
 
 
 class ResumeSubscriberArgs(Arguments, frozen=True):
@@ -22,6 +23,16 @@ class OrderMailArgs(Arguments, frozen=True):
     """The mails of one order or, without ``order``, of all orders."""
 
     order: Logged[OrderId] | None = None
+
+
+class SendTestMailArgs(Arguments, frozen=True):
+    """Without ``to``, the mail goes to ``[mail] owner``, or else to ``[mail] from``."""
+
+    to: Email | None = None
+    by: Trusted[SingleLine] | None = None
+
+    def __post_init__(self) -> None:
+        check_email("to", self.to)
 
 
 class ReadRecipientArgs(Arguments, frozen=True):
@@ -75,6 +86,21 @@ RETRY_MAIL: Final = Call(
     audit="staff",
 )
 
+SEND_TEST_MAIL: Final = Call(
+    "send_test_mail",
+    SendTestMailArgs,
+    "staff",
+    "Send a test mail. While its `state` is `sending`, repeat the call with the same"
+    " idempotency key",
+    MailCheck,
+    http="POST /mail/test",
+    errors=("conflict", "rate_limited"),
+    right="settings",
+    group="inventory",
+    since=versions.V8,
+    audit="staff",
+)
+
 READ_RECIPIENT: Final = Call(
     "read_recipient",
     ReadRecipientArgs,
@@ -89,5 +115,6 @@ CALLS: Final = (
     RESUME_RECEIVER,
     LIST_UNDELIVERED_MAIL,
     RETRY_MAIL,
+    SEND_TEST_MAIL,
     READ_RECIPIENT,
 )

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Literal
+
 import msgspec
 
 
@@ -58,6 +60,20 @@ class UndeliveredMails(msgspec.Struct):
     """The newest 100 undelivered mails, newest first."""
 
     mails: tuple[UndeliveredMail, ...]
+
+
+class MailCheck(msgspec.Struct, frozen=True):
+    """The state of a test mail.
+
+    :ivar state: ``accepted`` by the mail server, ``failed``, or still ``sending``.
+    :ivar why: The error or the mail server's reply, if it failed.
+    :ivar advice: What that means and what to do about it, in plain words.
+    """
+
+    to: str
+    state: Literal["sending", "accepted", "failed"]
+    why: str | None = None
+    advice: str | None = None
 
 
 class Recipient(msgspec.Struct, frozen=True):

@@ -41,6 +41,7 @@ BODIES: dict[str, Any] = {
     "set_quantity": {"quantity": 2},
     "checkout": {},
     "quote": {},
+    "send_test_mail": {},
     "change_settings": {"expected_version": 0},
     "resolve_unmatched_payment": {"order": "s1-1", "reference": "r"},
     "put_discount": {"percent": "10"},

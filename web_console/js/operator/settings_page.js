@@ -14,6 +14,7 @@ import { checkoutSection } from "./settings_checkout.js";
 import { currencySection, detailsSection, stockSection } from "./settings_general.js";
 import { invoicesSection } from "./settings_invoices.js";
 import { legalSection } from "./settings_legal.js";
+import { mailSection } from "./settings_mail.js";
 import { paymentSection } from "./settings_payment.js";
 import { shippingSection } from "./settings_shipping.js";
 import { taxSection } from "./settings_tax.js";
@@ -40,6 +41,7 @@ const SECTIONS = {
   payment: paymentSection,
   invoices: invoicesSection,
   checkout: checkoutSection,
+  email: mailSection,
   legal: legalSection,
   withdrawal: withdrawalSection,
   stock: stockSection,

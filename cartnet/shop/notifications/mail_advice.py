@@ -1,0 +1,103 @@
+"""Explains to a shop's owner why a mail was not sent, and what to do about it."""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Final
+
+if TYPE_CHECKING:
+    from cartnet.config.notifications import Mail
+
+_PORTS: Final = "Port 587 usually needs tls = starttls, and port 465 tls = tls."
+
+_ADVICE: Final = (
+    # The shop's own descriptions come first, because a server's text may say anything.
+    (
+        r"^the server answers AUTH",
+        "The mail server refuses the login. Check [mail] user and password. Many"
+        " providers issue a separate password for programs.",
+    ),
+    (
+        r"^the server offers no AUTH",
+        "The mail server offers no login that cartnet can use. Turn on [mail] tls, or"
+        " remove user and password if the server needs none.",
+    ),
+    (
+        r"^the server does not offer STARTTLS",
+        "The mail server offers no encryption on port {port}. Check [mail] port and"
+        f" tls. {_PORTS}",
+    ),
+    (
+        r"^the address ",
+        "The mail cannot be sent to this address. Try another one.",
+    ),
+    (
+        r"^the server answers .*(STARTTLS|encryption (is )?required)",
+        "The mail server requires encryption. Set [mail] tls = starttls.",
+    ),
+    (
+        r"^the server answers .*(sender|verif|sandbox)",
+        "The mail server does not let the shop send as {sender}. Verify that address"
+        " or its domain with your mail provider, or correct [mail] from.",
+    ),
+    (
+        r"^the server answers .*(relay|authenticat)",
+        "The mail server does not let the shop send to this address without a login."
+        " Set [mail] user and password, or allow this machine to relay mail.",
+    ),
+    (
+        r"^the server answers .*the address is unknown",
+        "The mail server does not know the recipient. Check that address.",
+    ),
+    (
+        r"^the server answers .*a quota is exceeded",
+        "A sending limit is reached, or the recipient's mailbox is full. Check both"
+        " with your mail provider.",
+    ),
+    (
+        r"^the server answers [\w ]+? with 4",
+        "The mail server refuses the mail for now. Try again in a few minutes.",
+    ),
+    (
+        r"^the server answers",
+        "The mail server refuses the mail. Ask your mail provider about its reply.",
+    ),
+    (
+        r"certificate|VerificationError|Mismatch",
+        "The mail server's certificate is not valid for {server}. Set [mail] server to"
+        " the name that your mail provider gives.",
+    ),
+    (
+        r"DNS lookup failed",
+        "The name {server} cannot be found. Check [mail] server.",
+    ),
+    (
+        r"SSL routines|is not SMTP",
+        "Port {port} does not answer as a mail server with tls = {tls} would. Check"
+        f" [mail] port and tls. {_PORTS}",
+    ),
+    (
+        r"refused",
+        "Nothing accepts connections at {server}, port {port}. Check [mail] server and"
+        " port.",
+    ),
+)
+"""Pairs of a pattern for a failure's reason and its advice. The first match counts."""
+
+_NO_ANSWER: Final = (
+    "The mail server {server} does not answer on port {port}. Check [mail] server, port"
+    f" and tls. {_PORTS} Many hosting companies block the ports 25 and 465."
+)
+
+
+def advise(settings: Mail, reason: str) -> str:
+    """Return whole sentences about the text of ``Undelivered`` or ``MailRejected``."""
+    # The reply to RCPT may quote the sender's address, whatever the cause.
+    reason = reason.replace("[sender]", "")
+    matches = (text for pattern, text in _ADVICE if re.search(pattern, reason, re.I))
+    return next(matches, _NO_ANSWER).format(
+        server=settings.server,
+        port=settings.port,
+        tls=settings.tls,
+        sender=settings.sender,
+    )

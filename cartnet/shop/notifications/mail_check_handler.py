@@ -1,0 +1,88 @@
+"""Handles ``send_test_mail`` in the inventory's leader, which sends the order mails."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final
+
+from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.defer import TimeoutError as TimedOut
+from typing_extensions import override
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import observe
+from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.api.throttle import RateLimit, rate_limited
+from cartnet.shop.notifications import calls
+from cartnet.shop.notifications.results import MailCheck
+
+if TYPE_CHECKING:
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.notifications.mail_check import MailChecker
+
+TEST_MAILS_PER_HOUR_MAX: Final = 10
+"""The most test mails that one process sends in an hour, for all staff together."""
+
+
+class MailCheckHandler(Listener):
+    """Starts test mails, and remembers the latest ones by their idempotency keys.
+
+    A mail server may take longer than a request may, so the caller repeats its request
+    until the result is known. Nothing is stored: after a change of leader, the repeated
+    request sends another mail.
+
+    :param checker: None if the shop has no mail server.
+    """
+
+    def __init__(self, dispatcher: Dispatcher, checker: MailChecker | None) -> None:
+        self._dispatcher = dispatcher
+        self._checker = checker
+        self._clock = dispatcher.environment.clock
+        self._limit = RateLimit(
+            self._clock, count_max=TEST_MAILS_PER_HOUR_MAX, seconds=3600, keys_max=1
+        )
+        self._attempts: dict[tuple[str | None, str, str], Deferred[MailCheck]] = {}
+        dispatcher.serve(calls.SEND_TEST_MAIL, self._send_test_mail)
+        dispatcher.listeners.append(self)
+
+    @override
+    def stop(self) -> None:
+        for attempt in self._attempts.values():
+            attempt.cancel()
+            attempt.addErrback(lambda failure: failure.trap(CancelledError))
+
+    async def _send_test_mail(
+        self, context: RequestContext[calls.SendTestMailArgs]
+    ) -> MailCheck:
+        # Only the leader can make this read, so all callers share one limit.
+        await self._dispatcher.read_linearizable(context, lambda _: None)
+        if self._checker is None:
+            raise ApiError(
+                "conflict",
+                "The shop has no mail server. Add a [mail] section to cartnet.ini, and"
+                " restart cartnet.",
+            )
+        to = context.args.to or self._checker.default_recipient
+        by = context.args.by or "staff"
+        key = context.request.key, to, by
+        if key not in self._attempts:
+            self._admit()
+            self._attempts[key] = Deferred.fromCoroutine(self._checker.check(to, by))
+        # Leave the response half of the request's time to reach the caller.
+        until = context.deadline - self._dispatcher.request_timeout / 2
+        seconds = max(0.0, until - self._clock.seconds())
+        with suppress(TimedOut):
+            return await observe(self._attempts[key]).addTimeout(seconds, self._clock)
+        return MailCheck(to, "sending")
+
+    def _admit(self) -> None:
+        if (seconds := self._limit.seconds_to_wait("")) is not None:
+            raise rate_limited(
+                f"The shop sends at most {TEST_MAILS_PER_HOUR_MAX} test emails an hour."
+                " Try again later.",
+                seconds,
+            )
+        self._limit.count("")
+        if len(self._attempts) == TEST_MAILS_PER_HOUR_MAX:
+            del self._attempts[next(iter(self._attempts))]  # It is an hour old.
