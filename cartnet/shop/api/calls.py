@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from cartnet.base import versions
+from cartnet.replication.objects.group import group_id
 from cartnet.replication.rpc.arguments import (
     AddReplica,
     Cancel,
@@ -17,7 +19,7 @@ from cartnet.replication.rpc.arguments import (
 )
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.responses import OwnStatus
+from cartnet.shop.api.responses import OwnStatus, ShopId
 
 CANCEL: Final = Call(
     "cancel",
@@ -52,6 +54,18 @@ HEARTBEAT: Final = Call(
     "Get the replica's name, term, role and leader. Only replica ports serve it",
     OwnStatus,
     group="any",
+)
+
+GET_SHOP_ID: Final = Call(
+    "get_shop_id",
+    NoArguments,
+    "anyone",
+    "Get the random id that tells this shop from others. A restore changes it",
+    ShopId,
+    http="GET /shop/id",
+    group="inventory",
+    query=lambda tables, _: ShopId(group_id(tables)),
+    since=versions.V8,
 )
 
 
@@ -91,6 +105,7 @@ CALLS: Final = (
     PING,
     STATUS,
     HEARTBEAT,
+    GET_SHOP_ID,
     GET_ORIGIN,
     LIST_KNOWN_GROUPS,
     GET_VERSIONS,

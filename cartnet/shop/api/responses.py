@@ -15,6 +15,12 @@ class OwnStatus(msgspec.Struct):
     """A replica's status, as :mod:`cartnet.replication.replica.status` defines it."""
 
 
+class ShopId(msgspec.Struct):
+    """The id of the shop, which is null until it has started for the first time."""
+
+    id: str | None
+
+
 class LogTail(msgspec.Struct):
     """The last lines of a replica's log file."""
 

@@ -12,4 +12,5 @@ Read in this order::
     errors.py     turns errors into HTTP responses
     cookies.py    session cookies and origin checks
     proxies.py    trusted reverse proxies
+    connection_info.py  tells ``cartnet doctor`` what gets through a proxy
 """

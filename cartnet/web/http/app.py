@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Awaitable, Callable, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 from urllib.parse import quote, unquote, unquote_to_bytes
 
@@ -31,6 +32,7 @@ from cartnet.web.files.document_zip import DOCUMENTS_ZIP, ZipDownload
 from cartnet.web.files.order_export import OrderExport
 from cartnet.web.files.pictures import PictureHandlers
 from cartnet.web.files.sample import SAMPLE, SampleHandlers
+from cartnet.web.http.connection_info import CONNECTION, describe_connection
 from cartnet.web.http.cookies import Cookie, cookie_name, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of
 from cartnet.web.http.openapi import document
@@ -183,6 +185,8 @@ class HttpApp:
         self._add_route("GET", "/healthz", monitors.healthz)
         self._add_route("GET", "/readyz", monitors.readyz)
         self._add_route("GET", "/metrics", monitors.metrics)
+        server = environment.token_bytes(8).hex()
+        self._add_route("GET", CONNECTION, partial(describe_connection, server))
         app.handle_errors(HTTPException)(self._no_route)
         self._klein_resource: IResource = app.resource()
 

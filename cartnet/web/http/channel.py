@@ -125,6 +125,10 @@ class HttpRequest(server.Request):
         """Whether the client is still there."""
         return not self._disconnected
 
+    @property
+    def is_from_trusted_proxy(self) -> bool:
+        return self._services.proxies.is_trusted(getattr(self._peer, "host", ""))
+
     @override
     def isSecure(self) -> bool:
         """Return whether the client used HTTPS, directly or to a trusted proxy."""
