@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, assert_never
+from typing import TYPE_CHECKING, Any, assert_never
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.catalogue.cache import CatalogueCache
+    from cartnet.shop.notifications.mail_check import MailChecker
     from cartnet.shop.pictures.replica import PictureReplica
     from cartnet.shop.search.schema import Index
     from cartnet.shop.settings.cache import SettingsCache
@@ -28,6 +29,7 @@ if TYPE_CHECKING:
 def make_handlers(
     store: Store,
     configuration: Configuration,
+    reactor: Any,
     environment: Environment,
     clients: Mapping[str, Client],
     catalogue: CatalogueCache,
@@ -126,6 +128,23 @@ def make_handlers(
                 has_stripe=environment.stripe is not None,
                 search_index=search_index,
                 pictures=pictures,
+                mail_checker=_make_mail_checker(
+                    configuration, settings, reactor, environment
+                ),
             )
         case other:
             assert_never(other)
+
+
+def _make_mail_checker(
+    configuration: Configuration,
+    settings: SettingsCache,
+    reactor: Any,
+    environment: Environment,
+) -> MailChecker | None:
+    if configuration.mail is None:
+        return None
+    # Imported here because it is slow to import.
+    from cartnet.shop.notifications.mail_check import MailChecker
+
+    return MailChecker(configuration.mail, settings, reactor, environment)

@@ -132,6 +132,7 @@ class DatabaseGroups:
             self._calls[group.name] = self.clients[group.name].calls = make_handlers(
                 self._stores[group.name],
                 configuration,
+                reactor,
                 environment,
                 self.clients,
                 self._catalogue,

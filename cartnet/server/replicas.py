@@ -257,6 +257,7 @@ class ReplicaFactory:
             return make_handlers(
                 store,
                 configuration,
+                self._reactor,
                 environment,
                 clients,
                 catalogue,
