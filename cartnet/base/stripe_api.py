@@ -171,6 +171,9 @@ class StripeApi(Protocol):
     def list_problems(self) -> tuple[str, ...]:
         """Describe what this process has found wrong with the account's secrets."""
 
+    def list_key_refusals(self) -> tuple[str, ...] | None:
+        """Describe Stripe's refusals of the key; None until it has judged the key."""
+
     def create_session(self, session: NewSession) -> Deferred[Session]:
         """Create a session under a new idempotency key.
 

@@ -43,9 +43,11 @@ from cartnet.config.groups import (
 from cartnet.config.ini_text import decode, with_line_feeds
 from cartnet.config.listeners import check_address_conflicts, check_exposure
 from cartnet.config.notifications import (
+    Alerts,
     Mail,
     Webhook,
     list_subscribers,
+    parse_alerts,
     parse_mail,
     parse_webhooks,
 )
@@ -224,6 +226,7 @@ class Configuration:
     :ivar shop: the ``[shop]`` section.
     :ivar webhooks: the webhooks that receive order events.
     :ivar mail: the outgoing mail settings, or None.
+    :ivar alerts: the ``[alerts]`` section.
     :ivar stripe: the Stripe account that takes card payments, or None.
     :ivar fonts: further font files for the PDF files of invoices.
     :ivar backups: the settings for scheduled backups, or None.
@@ -277,6 +280,7 @@ class Configuration:
     shop: ShopConfig = field(default_factory=ShopConfig)
     webhooks: tuple[Webhook, ...] = ()
     mail: Mail | None = None
+    alerts: Alerts = field(default_factory=Alerts)
     stripe: StripeConfig | None = None
     backups: Backups | None = None
     offsite: Offsite | None = None
@@ -329,6 +333,7 @@ KEYS: Final = {
     "invoices": list_keys(Configuration, "invoices"),
     "backup": BACKUP_KEYS,
     "mail": list_keys(Mail, "mail"),
+    "alerts": list_keys(Alerts, "alerts"),
 }
 """The valid keys of each section that is always present, if only with defaults."""
 
@@ -402,7 +407,8 @@ def parse(
         timing=timing,
         shop=parse_shop(sections["shop"]),
         webhooks=parse_webhooks(sections),
-        mail=parse_mail(sections["mail"]),
+        mail=(mail := parse_mail(sections["mail"])),
+        alerts=parse_alerts(sections["alerts"], mail),
         stripe=_stripe(sections, variables or {}),
         backups=parse_backups(sections["backup"]),
         offsite=parse_offsite(sections["backup"], variables or {}),

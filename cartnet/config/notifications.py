@@ -1,4 +1,4 @@
-"""The ``[webhook:NAME]`` and ``[mail]`` sections: order event subscribers."""
+"""The ``[webhook:NAME]``, ``[mail]`` and ``[alerts]`` sections."""
 
 from __future__ import annotations
 
@@ -104,6 +104,20 @@ class Mail:
     owner: Annotated[str | None, Setting(_email_address)] = None
 
 
+@dataclass(frozen=True)
+class Alerts:
+    """The ``[alerts]`` section.
+
+    :ivar mail: the address that is told of problems, or None for the shop's owner.
+    :ivar ping: the URL that is requested each minute while all is well, or None.
+    """
+
+    mail: Annotated[str | None, Setting(_email_address)] = None
+    ping: Annotated[str | None, Setting(Section.url, mask_secret)] = field(
+        default=None, repr=False
+    )
+
+
 def list_subscribers(
     webhooks: tuple[Webhook, ...], mail: Mail | None
 ) -> tuple[str, ...]:
@@ -141,3 +155,16 @@ def parse_mail(section: Section) -> Mail | None:
             "password", "the SMTP password is sent unencrypted, because tls = none"
         )
     return mail if section.has("port") else replace(mail, port=_PORTS[mail.tls])
+
+
+def parse_alerts(section: Section, mail: Mail | None) -> Alerts:
+    """Parse ``[alerts]``.
+
+    :raises cartnet.config.sections.ConfigurationError: if a value is invalid.
+    """
+    alerts = Alerts(**parse_fields(Alerts, section))
+    if alerts.mail is not None and mail is None:
+        section.reject(
+            "mail", "There is no mail server. Set [mail] server, or remove this line."
+        )
+    return alerts

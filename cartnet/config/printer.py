@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.config.notifications import PREFIX
+from cartnet.config.notifications import PREFIX, Alerts
 from cartnet.config.settings import format_fields
 
 if TYPE_CHECKING:
@@ -37,6 +37,8 @@ def to_ini(configuration: Configuration) -> str:
         sections.append(_section("backup", backup))
     if configuration.mail is not None:
         sections.append(_settings("mail", configuration.mail))
+    if configuration.alerts != Alerts():
+        sections.append(_settings("alerts", configuration.alerts))
     if configuration.stripe is not None:
         sections.append(_settings("stripe", configuration.stripe))
     return "\n".join(sections)

@@ -31,7 +31,7 @@ A configuration that uses the placeholder as its secret is rejected.
 SECRET_KEYS: Final = frozenset(
     {"secret", "other_secret", "password", "metrics_token", "engine"}
     | {"secret_key", "publishable_key", "api_key", "webhook_secret"}
-    | {"access_key", "encryption_key"}
+    | {"access_key", "encryption_key", "ping"}
 )
 """The keys whose values never appear in an error, even if the key is misspelt."""
 

@@ -1,4 +1,4 @@
-"""Background jobs: invoice numbers, withdrawals, notifications, payments, backups.
+"""Background jobs: invoices, withdrawals, notifications, payments, backups, alerts.
 
 Except for password reset mails, the jobs run only in the process that leads the
 inventory group.
@@ -6,6 +6,7 @@ inventory group.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -105,7 +106,39 @@ def make_leader_jobs(
         )
     if health is not None:
         jobs += health.leader_tasks()
+        if configuration.subscriber_names or configuration.alerts.ping:
+            jobs.append(
+                _make_alert_job(
+                    configuration, settings, reactor, environment, store, health, logger
+                )
+            )
     return TaskGroup(*jobs)
+
+
+def _make_alert_job(
+    configuration: Configuration,
+    settings: SettingsCache,
+    reactor: Any,
+    environment: Environment,
+    store: Store,
+    health: ProcessHealth,
+    logger: Logger,
+) -> LeaderTask:
+    # Imported here because they are slow to import.
+    from cartnet.shop.notifications.mail import Mailer
+    from cartnet.shop.notifications.ping import Ping
+    from cartnet.supervisor.alerts.job import AlertJob
+    from cartnet.supervisor.alerts.mail import AlertMailer
+
+    mail, alerts, clock = configuration.mail, configuration.alerts, environment.clock
+    send_mail = ping = None
+    if mail is not None and (to := alerts.mail or mail.owner):
+        mailer = Mailer(replace(mail, owner=to), reactor, clock)
+        send_mail = AlertMailer(mailer, to, settings).send
+    if alerts.ping is not None:
+        ping = Ping(alerts.ping, reactor, clock, logger).send
+    timeout = configuration.timing.request_timeout
+    return AlertJob(health, store, send_mail, ping, environment, timeout, logger)
 
 
 def _make_mail_sender(
@@ -173,7 +206,6 @@ def _make_notification_job(
     from cartnet.shop.notifications.subscribers import (
         NotificationJob,
         make_subscribers,
-        make_suspension_alert,
     )
     from cartnet.shop.orders.feed import OrderFeed
 
@@ -193,8 +225,5 @@ def _make_notification_job(
         request_timeout=timeout,
         logger=logger,
         on_fatal_error=on_fatal_error,
-        on_suspended=make_suspension_alert(
-            configuration.mail, settings, reactor, environment, logger
-        ),
     )
     return NotificationJob(subscribers, feed, mail_feed, make_delivery)

@@ -39,6 +39,7 @@ from cartnet.supervisor.certificate_expiry import certificate_expiries, expiry_w
 from cartnet.supervisor.child import command
 from cartnet.supervisor.child_processes import ChildProcessSupervisor
 from cartnet.supervisor.cluster import Cluster
+from cartnet.supervisor.disk_space import DiskMonitor
 from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.in_process import InProcessSupervisor
 from cartnet.supervisor.membership_admin import MembershipAdmin, warn_on_member_mismatch
@@ -162,7 +163,7 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
         logger,
     )
     _run_while_open(check.start, check.stop, groups, reactor)
-    cluster = _make_cluster_view(
+    cluster = health.cluster = _make_cluster_view(
         plan, environment, supervisor, visible_clients, membership, health.shard_map
     )
     launcher = None
@@ -213,6 +214,7 @@ def _make_process_health(
     """Assemble this process's health checks, without starting the backup schedule."""
     configuration, topology = plan.configuration, plan.configuration.topology
     shard_map = schedule = uploads = None
+    folders = [configuration.data]
     if configuration.engine is None:
         clients = group_clients(
             configuration, environment, "admin", membership=membership
@@ -235,8 +237,17 @@ def _make_process_health(
         from cartnet.ops.backups.schedule import BackupSchedule
 
         schedule = BackupSchedule(configuration, reactor, environment, logger)
+        folders.append(configuration.backups.folder)
+    if may_lead:
+        # The host's web server may run in another process, which sends no alerts.
+        plan = replace(plan, console=plan.console or configuration.console_listen)
     return ProcessHealth(
-        environment, shard_map, schedule, uploads, partial(certificate_expiries, plan)
+        environment,
+        shard_map,
+        schedule,
+        uploads,
+        partial(certificate_expiries, plan),
+        DiskMonitor(folders, environment),
     )
 
 

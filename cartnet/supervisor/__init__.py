@@ -4,9 +4,12 @@ Read in this order::
 
     interfaces.py          the Supervisor and HostedReplica protocols
     in_process.py          runs replicas in this process's reactor
-    health.py              reports missing shards, backups and certificate expiry
+    health.py              adds the state of a process to its statuses
     certificate_expiry.py  warns before certificates expire
     disk_space.py          measures the free space on a disk
+    maintenance.py         merges all hosts' backups and certificates
+    problems.py            the list of problems, derived from the statuses
+    alerts/                mails the problems, and pings while there are none
     shop_section_check.py  warns while the hosts' [shop] sections differ
     child_processes.py     runs each replica in a child process
     child.py               the entry point of a child process

@@ -5,14 +5,22 @@ from __future__ import annotations
 import shutil
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from cartnet.replication.replica.status import DiskStatus
+
 if TYPE_CHECKING:
+    from collections.abc import Iterable
     from pathlib import Path
+
+    from cartnet.base.environment import Environment
 
 DISK_FREE_PERCENT_MIN: Final = 10
 """A disk is low on space if less than this share of it is free."""
 
 DISK_FREE_BYTES_ENOUGH: Final = 20 * 1024**3
 """A disk with this much free space is never low, however large it is."""
+
+DISK_CACHED_SECONDS: Final = 5.0
+"""How long a measurement is reported before the next one is started."""
 
 
 class DiskSpace(NamedTuple):
@@ -49,6 +57,41 @@ def measure_disk(folder: Path) -> DiskSpace:
     usage = shutil.disk_usage(folder)
     # The total leaves out the blocks that are reserved for root, as df's Use% does.
     return DiskSpace(usage.free, usage.used + usage.free)
+
+
+class DiskMonitor:
+    """Keeps the latest measurement for each of a process's folders.
+
+    It measures on demand and in a thread, so a status never waits for a disk.
+    """
+
+    def __init__(self, folders: Iterable[Path], environment: Environment) -> None:
+        self._environment = environment
+        self._due_at = dict.fromkeys(folders, float("-inf"))
+        self._latest: dict[Path, DiskStatus] = {}
+
+    def statuses(self) -> tuple[DiskStatus, ...]:
+        """Return the latest measurements, and start those that are due."""
+        now = self._environment.clock.seconds()
+        for folder, due_at in self._due_at.items():
+            if due_at <= now:
+                self._due_at[folder] = float("inf")
+                measuring = self._environment.in_thread(_try_measuring, folder)
+                measuring.addCallback(self._on_measured, folder)
+        return tuple(self._latest.values())
+
+    def _on_measured(self, status: DiskStatus | None, folder: Path) -> None:
+        self._due_at[folder] = self._environment.clock.seconds() + DISK_CACHED_SECONDS
+        if status is not None:
+            self._latest[folder] = status
+
+
+def _try_measuring(folder: Path) -> DiskStatus | None:
+    try:
+        name = bytes(folder.absolute()).decode(errors="replace")
+        return DiskStatus(name, *measure_disk(folder))
+    except OSError:
+        return None  # The replica or the backup that uses the folder reports that.
 
 
 def _format(size: int) -> str:

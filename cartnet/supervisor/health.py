@@ -7,18 +7,24 @@ from typing import TYPE_CHECKING, Final, Protocol
 
 from msgspec.structs import replace
 
-from cartnet.replication.replica.status import CertificateStatus
+from cartnet.replication.replica.status import CertificateStatus, Status
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
     from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.replica.status import BackupStatus, OffsiteStatus, Status
+    from cartnet.replication.replica.status import (
+        BackupStatus,
+        DeliveryFailure,
+        OffsiteStatus,
+    )
     from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.settings.calls import FileDifferences
     from cartnet.shop.shards.follower import ShardMap
     from cartnet.supervisor.certificate_expiry import Expiry
+    from cartnet.supervisor.cluster import Cluster
+    from cartnet.supervisor.disk_space import DiskMonitor
     from cartnet.supervisor.shop_section_check import ShopSectionCheck
 
 CERTIFICATES_CACHED_SECONDS: Final = 10.0
@@ -50,7 +56,7 @@ class OffsiteBackup(Protocol):
 
 @dataclass
 class ProcessHealth:
-    """This process's checks for missing shards, backups and certificate expiry.
+    """This process's checks of its shards, backups, certificates and disks.
 
     :ivar shard_map: this process's copy of the shard map, which also detects missing
         shards. None on PostgreSQL, which has its own check.
@@ -58,6 +64,8 @@ class ProcessHealth:
     :ivar uploads: the off-site backup, or None if this process never uploads it.
     :ivar read_expiries: reads the expiry dates of this process's certificate files.
     :ivar shop_section: compares this process's ``[shop]`` section with the others'.
+    :ivar cluster: this process's view of all replicas.
+    :ivar deliveries: the failing deliveries, while this process sends them.
     """
 
     environment: Environment
@@ -65,21 +73,16 @@ class ProcessHealth:
     schedule: Schedule | None
     uploads: OffsiteBackup | None
     read_expiries: Callable[[], Sequence[Expiry]]
+    disks: DiskMonitor
     shop_section: ShopSectionCheck | None = None
+    cluster: Cluster | None = None
+    deliveries: tuple[DeliveryFailure, ...] = ()
     _certificates: tuple[CertificateStatus, ...] = ()
     _read_at: float = float("-inf")
 
     def not_ready(self) -> str | None:
         """Return why this process should get no traffic, or None."""
         return None if self.shard_map is None else self.shard_map.reason()
-
-    def backups(self) -> BackupStatus | None:
-        """Return the state of this process's scheduled backups, if it has any."""
-        return None if self.schedule is None else self.schedule.status()
-
-    def offsite(self) -> OffsiteStatus | None:
-        """Return the state of the off-site backup, if this process uploads it now."""
-        return None if self.uploads is None else self.uploads.status()
 
     def leader_tasks(self) -> list[LeaderTask]:
         """Return new tasks for this process's share of an inventory leader's work."""
@@ -94,15 +97,20 @@ class ProcessHealth:
         now = self.environment.clock.seconds()
         if now - self._read_at >= CERTIFICATES_CACHED_SECONDS:
             self._read_at = now
-            self._certificates = tuple(
-                CertificateStatus(
+            # A file that has become unreadable has not been renewed.
+            found = {
+                (each.kind, each.name): each
+                for each in self._certificates
+                if each.kind != "authority"  # Its replacement has another name.
+            }
+            for each in self.read_expiries():
+                found[each.kind, each.name] = CertificateStatus(
                     each.kind,
                     each.name,
                     int(each.expires_at.timestamp()),
                     each.is_near(self.environment.wall()),
                 )
-                for each in self.read_expiries()
-            )
+            self._certificates = tuple(found.values())
         return self._certificates
 
     def add_to_status(self, status: Status) -> Status:
@@ -112,14 +120,29 @@ class ProcessHealth:
         """
         if status.state != "alive":
             return status
+        stripe = self.environment.stripe
         return replace(
             status,
             not_ready=status.not_ready or self.not_ready(),
-            backups=self.backups(),
-            offsite=self.offsite(),
+            backups=None if self.schedule is None else self.schedule.status(),
+            offsite=None if self.uploads is None else self.uploads.status(),
             certificates=tuple(
                 each
                 for each in self.certificates()
                 if each.kind != "replica" or each.name in (status.name, "console")
             ),
+            disks=self.disks.statuses(),
+            deliveries=self.deliveries,
+            stripe_refusals=() if stripe is None else stripe.list_key_refusals(),
         )
+
+    def own_status(self) -> Status:
+        """Return this process's health as the status of ``console``, in no group.
+
+        The process may have no live replica to report it.
+        """
+        assert self.cluster is not None
+        status = self.add_to_status(Status("console", "", "", "alive"))
+        # Replicas report the same disks, together with their host.
+        disks = () if self.cluster.local_names else status.disks
+        return replace(status, certificates=self.certificates(), disks=disks)

@@ -71,8 +71,11 @@ def test_separate_console_reports_backups_and_certificates(
             notice = page.get_by_role("region", name="Needs attention")
             indicator = page.locator('[data-light="backups"]')
             expect(notice).to_contain_text("daily: Not a directory (host of lb0)")
-            expect(notice).to_contain_text("Certificate of s1r0 expires in 9 days")
+            expect(notice).to_contain_text("certificate of s1r0 expires in 9 days")
             expect(indicator).to_have_attribute("data-tone", "bad")
+            expect(page.locator('[data-light="offsite"]')).to_contain_text(
+                "No off-site backup"
+            )
             page.get_by_text("All certificates").click()
             expect(page.get_by_text("Authority CN=cartnet test")).to_be_visible()
             assert violations(page) == []
@@ -97,3 +100,35 @@ def test_separate_console_reports_backups_and_certificates(
         cluster.stop()
         assert good.exists()
         assert len([*daily.iterdir()]) == 2
+
+
+def test_offsite_backup(chromium: Browser, tmp_path: Path) -> None:
+    """The page shows that the bucket fails, and then that it is up to date."""
+    bucket = tmp_path / "bucket"
+    bucket.write_text("a file is in the folder's place")
+    extra = f"[backup]\nbucket = file://{bucket}\nencryption_key = {'5a' * 32}\n"
+    groups = {"lb": 1, "s1": 1, "it": 1}
+    with temporary_cluster(
+        tmp_path / "shop", groups, console=True, extra=extra
+    ) as cluster:
+        cluster.start_all()
+        with (
+            cluster.operator() as operator,
+            open_browsers(chromium, cluster) as browsers,
+        ):
+            page = open_page(browsers, ShopHelper(cluster, operator))
+            notice = page.get_by_role("region", name="Needs attention")
+            indicator = page.locator('[data-light="offsite"]')
+            expect(notice).to_contain_text(f"{bucket} is not up to date")
+            expect(indicator).to_have_attribute("data-tone", "bad")
+            expect(page.locator('a[data-view="cluster"]')).to_have_attribute(
+                "title", "1 problem"
+            )
+            assert violations(page) == []
+
+            bucket.unlink()
+            bucket.mkdir()
+
+            expect(indicator).to_have_attribute("data-tone", "ok")
+            expect(notice).to_be_hidden()
+        cluster.stop()

@@ -11,9 +11,11 @@ from playwright.sync_api import Browser, Page, expect
 
 from cartnet.config.configuration import load
 from cartnet.shop.notifications.mail_layout import MailMessage
-from cartnet.shop.notifications.mail_texts import owner_mail, suspension_mail
+from cartnet.shop.notifications.mail_texts import owner_mail
+from cartnet.shop.notifications.tables import AlertRow
 from cartnet.shop.orders.results import Order
 from cartnet.shop.settings.cache import SettingsCache
+from cartnet.supervisor.alerts.mail import alert_mail
 from tests.browser.browsers import (
     UNREPLICATED,
     Browsers,
@@ -162,5 +164,6 @@ def test_links_in_the_owners_email_open_their_pages(
     page = follow_link(owner_mail(settings, SENDER, placed))
     expect(page.get_by_role("button", name="Cancel order")).to_be_visible()
 
-    page = follow_link(suspension_mail(settings, SENDER, "webhook", "refused", 0))
-    expect(page.get_by_role("table", name="Recipients")).to_be_visible()
+    alert = AlertRow("disk", "", "The disk is full.", None, began_at=0)
+    page = follow_link(alert_mail(settings, SENDER, [alert], 0))
+    expect(page.get_by_role("region", name="Backups and certificates")).to_be_visible()

@@ -78,6 +78,25 @@ class CertificateStatus(msgspec.Struct, frozen=True):
     expiring: bool
 
 
+class DiskStatus(msgspec.Struct, frozen=True):
+    """The space on the disk that holds one of a process's folders."""
+
+    folder: str
+    free_bytes: int
+    total_bytes: int
+
+
+class DeliveryFailure(msgspec.Struct, frozen=True):
+    """A webhook or mail subscriber that does not get what is sent to it.
+
+    :ivar suspended: nothing more is sent to it until staff resume it.
+    """
+
+    name: str
+    reason: str
+    suspended: bool = False
+
+
 class Status(msgspec.Struct, frozen=True):
     """The status of one replica.
 
@@ -107,9 +126,12 @@ class Status(msgspec.Struct, frozen=True):
     :ivar removed: the replica is no longer a member, and may be stopped.
     :ivar not_ready: why it cannot serve every request although it runs, such as "the
         database is read-only"; None if it can.
-    :ivar backups: the scheduled backups of its process. Like ``certificates`` and
-        ``offsite``, they are reported only to the cluster's own processes.
+    :ivar backups: the scheduled backups of its process. They and the later fields are
+        reported only to the cluster's own processes.
     :ivar offsite: the off-site backup, if this replica's process uploads it.
+    :ivar deliveries: the failing deliveries, if this replica's process sends them.
+    :ivar stripe_refusals: sentences about Stripe's refusals of the process's key; None
+        until Stripe has accepted or refused it.
     """
 
     name: str
@@ -144,6 +166,9 @@ class Status(msgspec.Struct, frozen=True):
     backups: BackupStatus | None = None
     certificates: tuple[CertificateStatus, ...] = ()
     offsite: OffsiteStatus | None = None
+    disks: tuple[DiskStatus, ...] = ()
+    deliveries: tuple[DeliveryFailure, ...] = ()
+    stripe_refusals: tuple[str, ...] | None = ()
 
 
 class Heartbeat(msgspec.Struct, frozen=True):

@@ -1,10 +1,11 @@
-"""Log commands for order feed subscribers and undelivered mail."""
+"""Log commands for order feed subscribers, undelivered mail and alerts."""
 
 from __future__ import annotations
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
+from cartnet.shop.notifications.tables import AlertRow
 
 
 class UpdateSubscriber(Command, frozen=True, tag="note_receiver"):
@@ -110,3 +111,12 @@ class RemoveDocumentMail(Command, frozen=True, tag="remove_document_mail"):
 
     order: str
     document: str
+
+
+class ReplaceAlerts(Command, frozen=True, tag="replace_alerts"):
+    """Store the current alerts, and delete all others."""
+
+    since = versions.V8
+    locks = (Lock.ALL_SUBSCRIBERS,)
+
+    alerts: tuple[AlertRow, ...]

@@ -82,22 +82,11 @@ class FeedSubscriber(Protocol):
         """
 
 
-class SuspensionAlert(Protocol):
-    """Reports that deliveries to a subscriber have been suspended."""
-
-    def __call__(
-        self, subscriber: str, reason: str
-    ) -> Coroutine[Deferred[Any], Any, None]:
-        """Send the report on a best-effort basis."""
-
-
 class SubscriberDelivery:
     """Delivers events to one subscriber, from its recorded position, until stopped.
 
     :param store: the inventory group's store, which records the subscriber's progress.
     :param on_fatal_error: called with an unexpected failure, to stop the replica.
-    :param on_suspended: called with the subscriber's name and the reason when retries
-        end.
     """
 
     def __init__(
@@ -109,7 +98,6 @@ class SubscriberDelivery:
         request_timeout: float,
         logger: Logger,
         on_fatal_error: Callable[[Failure], None],
-        on_suspended: SuspensionAlert,
     ) -> None:
         self._subscriber = subscriber
         self._store = store
@@ -119,7 +107,6 @@ class SubscriberDelivery:
         self._request_timeout = request_timeout
         self._logger = logger
         self._on_fatal_error = on_fatal_error
-        self._on_suspended = on_suspended
         self._stopped = False
         self._mails: MailQueue | None = None
         self._batch_events_max = WEBHOOK_BATCH_EVENTS_MAX
@@ -264,12 +251,9 @@ class SubscriberDelivery:
             else "did not accept an event",
             why=why,
         )
-        recorded = await self._record(
+        return await self._record(
             SubscriberRow(progress.name, progress.place, since, why, stopped)
         )
-        if stopped:
-            await self._on_suspended(progress.name, why)
-        return recorded
 
     async def _read_progress(self) -> tuple[SubscriberRow | None, str | None]:
         name = self._subscriber.name

@@ -10,6 +10,7 @@ from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.notifications import (
+    alert_rules,
     document_rules,
     mail_limit,
     rules,
@@ -26,6 +27,7 @@ from cartnet.shop.notifications.commands import (
     UpdateSubscriber,
 )
 from cartnet.shop.notifications.tables import (
+    AlertRow,
     DocumentMailRow,
     RecentMailRow,
     SubscriberRow,
@@ -78,7 +80,7 @@ def _apply(
 
 
 INVENTORY: Final = Part(
-    (SubscriberRow, UndeliveredMailRow, RecentMailRow, DocumentMailRow),
-    rules=(_apply,),
+    (SubscriberRow, UndeliveredMailRow, RecentMailRow, DocumentMailRow, AlertRow),
+    rules=(_apply, alert_rules.replace_alerts),
     opening_rules=(_update_subscriber,),
 )

@@ -400,25 +400,6 @@ def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | N
     )
 
 
-def suspension_mail(
-    shop: SettingsCache, owner: str, subscriber: str, reason: str, at: int
-) -> MailMessage:
-    """Return the mail telling the shop's owner that a subscriber has been suspended."""
-    text = (
-        f"{subscriber} is not accepting events: "
-        f"{isolate_bidi(reason)}\n\nDeliveries to it have been suspended, but "
-        "nothing is lost. Once it works again, resume it under API tokens on "
-        "the operator's page, and it will receive everything that it has "
-        "missed."
-    )
-    blocks: list[Block] = [
-        text,
-        *shop_link(shop, "Open API tokens", "/operator#/programs"),
-    ]
-    title = f"{subscriber} has been suspended"
-    return MailMessage(owner, title, blocks, at, owner_letterhead(shop))
-
-
 def password_reset_mail(
     shop: SettingsCache, to: str, username: str, link: str, at: int
 ) -> MailMessage:

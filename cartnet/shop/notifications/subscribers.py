@@ -3,42 +3,28 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
-
-from twisted.internet.defer import Deferred
-from twisted.internet.defer import TimeoutError as TimedOut
+from typing import TYPE_CHECKING, Any
 
 from cartnet.config.notifications import CUSTOMERS, OWNER
-from cartnet.shop.notifications.errors import MailRejected, Undelivered, describe_error
 from cartnet.shop.notifications.mail import Mailer, MailSubscriber
 from cartnet.shop.notifications.mail_texts import (
     customer_mail,
     owner_mail,
-    suspension_mail,
 )
 from cartnet.shop.notifications.webhook import WebhookSubscriber
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from twisted.logger import Logger
-
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
-    from cartnet.config.notifications import Mail
     from cartnet.shop.notifications.delivery import (
         FeedSubscriber,
         SubscriberDelivery,
-        SuspensionAlert,
     )
     from cartnet.shop.notifications.mail_logo import LogoCache
     from cartnet.shop.orders.feed import OrderFeed
     from cartnet.shop.settings.cache import SettingsCache
-
-ALERT_SECONDS_MAX: Final = 60.0
-"""The timeout for mailing the shop's owner that a subscriber is suspended. The
-subscriber cannot be resumed until that attempt ends.
-"""
 
 
 def make_subscribers(
@@ -67,42 +53,6 @@ def make_subscribers(
                 MailSubscriber(OWNER, compose, mailer, settings.when_loaded)
             )
     return subscribers
-
-
-def make_suspension_alert(
-    mail: Mail | None,
-    settings: SettingsCache,
-    reactor: Any,
-    environment: Environment,
-    logger: Logger,
-) -> SuspensionAlert:
-    """Return a function that mails the shop's owner when a subscriber is suspended.
-
-    The function makes only one attempt, since the operator's web page shows the
-    suspension too.
-    """
-
-    async def warn(subscriber: str, reason: str) -> None:
-        if mail is None or mail.owner is None:
-            return
-        at = int(environment.wall())
-        message = suspension_mail(settings, mail.owner, subscriber, reason, at)
-        sending = Mailer(mail, reactor, environment.clock).send(
-            message, f"given-up.{at}"
-        )
-        try:
-            await Deferred.fromCoroutine(sending).addTimeout(
-                ALERT_SECONDS_MAX, environment.clock
-            )
-        except (MailRejected, Undelivered, TimedOut) as error:
-            logger.warn(
-                "deliveries to {receiver} are suspended, and the mail that "
-                "tells the shop's owner could not be sent: {why}",
-                receiver=subscriber,
-                why=describe_error(error),
-            )
-
-    return warn
 
 
 class NotificationJob:

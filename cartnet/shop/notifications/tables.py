@@ -1,4 +1,4 @@
-"""Tables for order feed subscribers, and for queued, undelivered and recent mail."""
+"""Tables for order feed subscribers, for mail, and for alerts."""
 
 from __future__ import annotations
 
@@ -107,3 +107,24 @@ class DocumentMailRow(msgspec.Struct, frozen=True, gc=False):
     why: str | None = None
     due_at: int = 0
     failed: int = 0
+
+
+@stored("alerts", "kind", "subject")
+class AlertRow(msgspec.Struct, frozen=True, gc=False):
+    """A problem that has lasted long enough for a mail (since version 8).
+
+    It is kept until its end has been mailed.
+
+    :ivar text: The description of the problem when it began.
+    :ivar reporter: The replica that reported it, if only its host can tell its end.
+    :ivar ended_at: Null while it lasts.
+    :ivar mailed: 1 if its beginning has been mailed.
+    """
+
+    kind: str
+    subject: str
+    text: str
+    reporter: str | None
+    began_at: int
+    ended_at: int | None = None
+    mailed: int = 0

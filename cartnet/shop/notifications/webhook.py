@@ -49,7 +49,7 @@ class WebhookSubscriber:
     ) -> None:
         self.name = f"{PREFIX}{webhook.name}"
         self._secret = webhook.secret
-        self._url, self._authorization = _split_credentials(webhook.url)
+        self._url, self._authorization = split_credentials(webhook.url)
         self._wall = wall
         agent = Agent(
             reactor,
@@ -83,7 +83,7 @@ class WebhookSubscriber:
             ) from None
         except Exception as error:
             # Errors of name resolution, sockets, TLS and HTTP have no common base.
-            cause = _cause(error)
+            cause = unwrap_error(error)
             if isinstance(cause, CancelledError):
                 raise cause from None
             raise Undelivered(describe_error(cause)) from None
@@ -100,7 +100,7 @@ class WebhookSubscriber:
         raise Undelivered(reason, retry_after=seconds)
 
 
-def _split_credentials(url: str) -> tuple[str, dict[bytes | str, bytes | str]]:
+def split_credentials(url: str) -> tuple[str, dict[bytes | str, bytes | str]]:
     """Move ``user:password@`` from a URL into a header for Basic authentication."""
     match = _USERINFO.match(url, url.index("://") + 3)
     if match is None:
@@ -144,7 +144,7 @@ class _DiscardBody(Protocol):
         self.transport.loseConnection()
 
 
-def _cause(error: Exception) -> Exception:
+def unwrap_error(error: Exception) -> Exception:
     """Unwrap the error that Twisted wraps when a request fails part-way."""
     reasons = getattr(error, "reasons", None)
     return reasons[0].value if reasons else error

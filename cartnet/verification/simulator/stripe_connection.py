@@ -42,6 +42,9 @@ class StripeConnection:
     def list_problems(self) -> tuple[str, ...]:
         return ()
 
+    def list_key_refusals(self) -> tuple[str, ...] | None:
+        return ()
+
     def create_session(self, session: NewSession) -> Deferred[Session]:
         stripe = self._stripe
         return self._request(stripe.attempt, stripe.create_session, session)

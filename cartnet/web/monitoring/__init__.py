@@ -7,7 +7,6 @@ Read in this order::
     observer.py       polls all replicas
     report.py         the state of the cluster at one moment
     groups.py         summarises the replicas of one group
-    maintenance.py    the state of backups and certificates
     stock_check.py    whether stock is conserved
     load.py           this console's call rate and latency
     timeline.py       derives events from consecutive reports

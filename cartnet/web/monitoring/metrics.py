@@ -120,12 +120,23 @@ class _ReportCollector:
         self._report = report
 
     def collect(self) -> Iterable[Metric]:
+        yield self._problem_gauge()
         yield from self._group_gauges()
         yield from self._shard_gauges()
         yield from self._replica_gauges()
         yield from self._console_gauges()
         yield from self._backup_gauges()
         yield from self._certificate_gauges()
+
+    def _problem_gauge(self) -> Metric:
+        gauge = GaugeMetricFamily(
+            "cartnet_problem",
+            "1 for each current problem; absent while there is none.",
+            labels=["kind", "subject"],
+        )
+        for problem in self._report.problems:
+            gauge.add_metric([problem.kind, problem.subject], 1)
+        return gauge
 
     def _group_gauges(self) -> Iterable[Metric]:
         groups = self._report.groups

@@ -13,15 +13,16 @@ from cartnet.base.limits import OBSERVE_TIMEOUT_SECONDS
 from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.replica.status import Status, not_alive
 from cartnet.supervisor.cluster import demote_stale_leaders
+from cartnet.supervisor.maintenance import (
+    merge_backups,
+    merge_certificates,
+    merge_offsite,
+)
+from cartnet.supervisor.problems import find_problems
 from cartnet.web.monitoring.groups import (
     GroupSummariser,
     reasons_not_ready,
     replica_reports,
-)
-from cartnet.web.monitoring.maintenance import (
-    merge_backups,
-    merge_certificates,
-    merge_offsite,
 )
 from cartnet.web.monitoring.report import ClusterReport, Conservation
 from cartnet.web.monitoring.stock_check import ConservationPoller
@@ -266,17 +267,14 @@ class ClusterObserver:
         ]
         replicas = replica_reports(statuses, groups, self._cluster.local_names)
         not_ready = reasons_not_ready(replicas)
-        backups = [(each.name, each.backups) for each in statuses]
-        offsite = [each.offsite for each in statuses]
-        certificates = [one for each in statuses for one in each.certificates]
         if self._health is not None:
-            if (own := self._health.not_ready()) and own not in not_ready:
-                not_ready += (own,)
-            backups.append(("console", self._health.backups()))
-            offsite.append(self._health.offsite())
-            certificates += self._health.certificates()
+            own = self._health.own_status()
+            if own.not_ready and own.not_ready not in not_ready:
+                not_ready += (own.not_ready,)
+            statuses.append(own)
+        now = self._wall()
         return ClusterReport(
-            at=self._wall(),
+            at=now,
             chaos=self._cluster.chaos,
             cluster=topology.cluster,
             groups=groups,
@@ -285,10 +283,13 @@ class ClusterObserver:
             load=self._load.report(),
             timeline=(),
             not_ready=not_ready,
-            backups=merge_backups(backups, self._wall()),
-            offsite=merge_offsite(offsite, self._wall()),
-            certificates=merge_certificates(certificates),
+            backups=merge_backups([(s.name, s.backups) for s in statuses], now),
+            offsite=merge_offsite([s.offsite for s in statuses], now),
+            certificates=merge_certificates(
+                each for status in statuses for each in status.certificates
+            ),
             shards=shards,
+            problems=find_problems(statuses, shards, now).problems,
             shop_differences=self._health.shop_differences() if self._health else None,
         )
 

@@ -8,6 +8,8 @@ import msgspec
 
 from cartnet.replication.replica.status import CertificateStatus, Status
 from cartnet.shop.settings.calls import FileDifferences
+from cartnet.supervisor.maintenance import BackupReport, OffsiteReport
+from cartnet.supervisor.problems import Problem
 from cartnet.supervisor.shard_admin import ShardSuggestion, ShardSummary
 
 Quorum = Literal["full", "reduced", "lost"]
@@ -118,44 +120,6 @@ class LoadReport(msgspec.Struct, frozen=True):
     loop_delay_ms: float = 0.0
 
 
-class BackupReport(msgspec.Struct, frozen=True):
-    """The state of scheduled backups on all reachable hosts.
-
-    :ivar last_good_at: when the newest good backup was made, in Unix seconds. It and
-        the next three fields are None if there is none.
-    :ivar last_good_by: a replica on the host that has the file, or ``console``.
-    :ivar overdue: there is no good backup, or the next one is late.
-    :ivar failures: why the last attempt failed, for each host where it did.
-    :ivar warnings: messages about files that are not good backups of this shop.
-    """
-
-    last_good_at: float | None
-    last_good_file: str | None
-    last_good_by: str | None
-    age_seconds: int | None
-    overdue: bool
-    failures: tuple[str, ...]
-    warnings: tuple[str, ...]
-
-
-class OffsiteReport(msgspec.Struct, frozen=True):
-    """The state of the off-site backup.
-
-    :ivar lag_seconds: the time since the bucket was last known to have every write;
-        None until the inventory's current leader has completed a chain.
-    :ivar overdue: the bucket has been lagging for minutes longer than it should.
-    :ivar chain: the path in the bucket of the chain that is being written, or None.
-    :ivar failure: why an upload is failing, or None.
-    """
-
-    bucket: str
-    lag_seconds: int | None
-    overdue: bool
-    chain: str | None
-    failure: str | None
-    warnings: tuple[str, ...]
-
-
 class Event(msgspec.Struct, frozen=True):
     """One event on the cluster's timeline.
 
@@ -190,6 +154,7 @@ class ClusterReport(msgspec.Struct, frozen=True):
     :ivar shards: every shard; none on PostgreSQL. A lost shard is not in ``groups``.
     :ivar shop_differences: how other processes' ``[shop]`` sections differ from this
         console's. None if they agree, or if the settings have been saved.
+    :ivar problems: everything that needs the operator's attention at this moment.
     """
 
     at: float
@@ -206,6 +171,7 @@ class ClusterReport(msgspec.Struct, frozen=True):
     certificates: tuple[CertificateStatus, ...] = ()
     shards: tuple[ShardSummary, ...] = ()
     shop_differences: FileDifferences | None = None
+    problems: tuple[Problem, ...] = ()
 
 
 class ShardsReport(msgspec.Struct, frozen=True):

@@ -72,7 +72,6 @@ class DeliveryTests(SynchronousTestCase):
         self.addCleanup(self.market.stop)
         self.session = self.market.log_in("s1", "ann")
         self.subscriber = FakeSubscriber()
-        self.suspensions: list[tuple[str, str]] = []
         self.delivery = self.start_delivery()
         self.market.run(1)
 
@@ -92,13 +91,9 @@ class DeliveryTests(SynchronousTestCase):
             TIMEOUT,
             quiet(),
             market.broken.append,
-            self.on_suspended,
         )
         self.addCleanup(delivery.stop)
         return delivery
-
-    async def on_suspended(self, subscriber: str, reason: str) -> None:
-        self.suspensions.append((subscriber, reason))
 
     def order(self, count: int = 1) -> None:
         for _ in range(count):
@@ -214,7 +209,6 @@ class DeliveryTests(SynchronousTestCase):
         self.subscriber.rejection = None
         self.market.run(600)
         self.assertEqual(self.subscriber.tries, tries)
-        self.assertEqual(self.suspensions, [("webhook:books", "gone")])
 
         self.market.ask("resume_receiver", self.market.operator, name="webhook:books")
         self.market.run(2)
@@ -228,7 +222,6 @@ class DeliveryTests(SynchronousTestCase):
         self.market.run(30)
         self.assertEqual(self.subscriber.tries, 1)
         self.assertEqual((self.state()["stopped"], self.state()["waiting"]), (True, 2))
-        self.assertEqual(len(self.suspensions), 1)
 
         self.subscriber.error = None
         self.market.ask("resume_receiver", self.market.operator, name="webhook:books")

@@ -96,13 +96,9 @@ class MailQueueCase(SynchronousTestCase):
             TIMEOUT,
             quiet(),
             market.broken.append,
-            self.on_suspended,
         )
         self.addCleanup(delivery.stop)
         return delivery
-
-    async def on_suspended(self, subscriber: str, reason: str) -> None:
-        self.market.broken.append(reason)
 
     def write(self, order: Order) -> MailMessage | None:
         message = customer_mail(SettingsCache(ShopConfig()), order)

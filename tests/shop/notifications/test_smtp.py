@@ -31,7 +31,6 @@ from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mail import Mailer
 from cartnet.shop.notifications.mail_layout import Letterhead, MailMessage
 from cartnet.shop.notifications.reset_mail import ResetMailer
-from cartnet.shop.notifications.subscribers import make_suspension_alert
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.memory import counting_bytes, memory_seams, quiet
 from tests.shop.notifications.smtp_server import SmtpServer
@@ -178,21 +177,6 @@ class MessageTests(SmtpTestCase):
         self.assertEqual(mail.recipient, "jörg@example.org")
         self.assertEqual(mail.options, ["SMTPUTF8"])
         self.assertIn("To: jörg@example.org\r\n".encode(), mail.content)
-
-    async def test_suspension_alert(self) -> None:
-        """The owner's alert names the suspended subscriber and the reason."""
-        mail = replace(self.settings, owner="me@shop")
-        shop = SettingsCache(ShopConfig())
-        environment = memory_seams(self.clock, counting_bytes())
-
-        await make_suspension_alert(mail, shop, reactor, environment, quiet())(
-            "webhook:books", "gone"
-        )
-
-        [received] = self.server.received
-        self.assertEqual(received.recipient, "me@shop")
-        self.assertIn("webhook:books has been suspended", received.message["Subject"])
-        self.assertIn("is not accepting events: gone", received.body())
 
 
 class ReplyTests(SmtpTestCase):

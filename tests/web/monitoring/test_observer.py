@@ -151,9 +151,11 @@ class ObserverTests(SynchronousTestCase):
                 "timeline",
                 "not_ready",
                 "backups",
+                "offsite",
                 "certificates",
                 "shards",
                 "shop_differences",
+                "problems",
             ],
         )
         replica = event["replicas"][2]

@@ -324,11 +324,12 @@ class OperatorPage {
 /**
  * Summarise cluster problems as `[tone, text]` for the Cluster tab. Returns null if there are none.
  */
-function clusterProblem({ groups, replicas }) {
+function clusterProblem({ groups, replicas, problems = [] }) {
   const stopped = groups.filter(({ alive, majority }) => alive < majority);
   if (stopped.length) return ["bad", `no majority: ${stopped.map(({ name }) => name).join(", ")}`];
   const down = replicas.filter(({ state }) => state !== "alive");
-  return down.length ? ["warn", `unavailable: ${down.map(({ name }) => name).join(", ")}`] : null;
+  if (down.length) return ["warn", `unavailable: ${down.map(({ name }) => name).join(", ")}`];
+  return problems.length ? ["warn", plural(problems.length, "problem")] : null;
 }
 
 new OperatorPage();

@@ -1,8 +1,7 @@
-// The age of the last good backup and the expiry dates of the certificates.
+// The state of the scheduled and off-site backups, and the expiry dates of the certificates.
 
 import { h, setChildren } from "../lib/dom.js";
 import { formatDateTime, plural } from "../lib/format.js";
-import { icon } from "./icons.js";
 import { Indicator } from "./indicators.js";
 import { formatDuration } from "./numbers.js";
 
@@ -14,13 +13,13 @@ const KINDS = {
   admin: "Admin port certificate",
 };
 
-/** The backup and certificate indicators (`element`), and a `notice` that lists their problems. */
+/** The backup and certificate indicators. */
 export class MaintenanceStatus {
-  #problems = "";
   #certificates = "";
 
   constructor() {
     this.backupIndicator = new Indicator("backups");
+    this.offsiteIndicator = new Indicator("offsite");
     this.certificateIndicator = new Indicator("certificates");
     this.list = h("ul", { class: "small wrap-anywhere" });
     this.details = h(
@@ -34,14 +33,15 @@ export class MaintenanceStatus {
       "section",
       { class: "card", "aria-label": "Backups and certificates" },
       this.backupIndicator.element,
+      this.offsiteIndicator.element,
       this.certificateIndicator.element,
     );
-    this.notice = h("section", { "aria-labelledby": "upkeep-title", hidden: true });
   }
 
   show(report) {
     const { at, certificates = [] } = report;
     this.backupIndicator.show(...backupStatus(report));
+    this.offsiteIndicator.show(...offsiteStatus(report));
     this.certificateIndicator.element.hidden = !certificates.length;
     if (certificates.length) this.certificateIndicator.show(...certificateStatus(report));
     const lines = certificates.map((each) => describe(each, at));
@@ -52,48 +52,7 @@ export class MaintenanceStatus {
         lines.map((line) => h("li", {}, line)),
       );
     }
-    const messages = listProblems(report);
-    if (messages.join() === this.#problems) return;
-    this.#problems = messages.join();
-    this.notice.hidden = !messages.length;
-    setChildren(
-      this.notice,
-      h(
-        "div",
-        { class: "notice warn" },
-        icon("warning"),
-        h(
-          "div",
-          { class: "stack-s wrap-anywhere" },
-          h("p", { class: "title", id: "upkeep-title" }, "Needs attention"),
-          messages.map((line) => h("p", {}, line)),
-        ),
-      ),
-    );
   }
-}
-
-/** Return one sentence for each problem with backups or certificates. */
-function listProblems({ at, backups, certificates = [] }) {
-  const messages = [];
-  if (backups) {
-    messages.push(...backups.failures.map((reason) => `Scheduled backups are failing: ${reason}.`));
-    if (backups.overdue && backups.last_good_at !== null) {
-      messages.push(
-        `A backup is overdue: the last good one was made ${formatDateTime(backups.last_good_at)}.`,
-      );
-    }
-    messages.push(...backups.warnings.map((warning) => `${warning}.`));
-  }
-  const expiring = certificates.filter((each) => each.expiring);
-  // Certificates that were made together expire together, so name only the first few.
-  messages.push(...expiring.slice(0, 3).map((each) => describe(each, at)));
-  if (expiring.length > 3) {
-    messages.push(
-      `Also renew ${plural(expiring.length - 3, "more certificate")}: see "All certificates".`,
-    );
-  }
-  return messages;
 }
 
 function backupStatus({ backups }) {
@@ -118,6 +77,26 @@ function backupStatus({ backups }) {
     `${failing ? "The last attempt failed. " : ""}${backups.last_good_file}, on the host of ${
       backups.last_good_by
     }.`,
+  ];
+}
+
+function offsiteStatus({ offsite }) {
+  if (!offsite) {
+    return [
+      "unknown",
+      "No off-site backup",
+      "No running server uploads to a bucket. Turn it on with [backup] bucket in cartnet.ini.",
+    ];
+  }
+  const { bucket, lag_seconds: lag, overdue, failure } = offsite;
+  const detail = `${failure ? "The last attempt failed. " : ""}Bucket: ${bucket}`;
+  if (lag === null) {
+    return [overdue || failure ? "bad" : "unknown", "Off-site backup: no upload yet", detail];
+  }
+  return [
+    overdue || failure ? "bad" : "ok",
+    `Off-site backup: complete as of ${formatDuration(lag)} ago`,
+    detail,
   ];
 }
 

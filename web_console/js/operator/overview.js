@@ -9,6 +9,7 @@ import { digestStatus, Indicator, stockStatus } from "./indicators.js";
 import { MaintenanceStatus } from "./maintenance.js";
 import { usesPostgres } from "./model.js";
 import { formatMilliseconds, formatRate } from "./numbers.js";
+import { ProblemList } from "./problems.js";
 import { capitalise, describeQuorum, groupName, voterCount } from "./quorum.js";
 import { quorumBar } from "./quorum_bar.js";
 import { linePath, maxValue } from "./scale.js";
@@ -29,6 +30,7 @@ export class Overview {
     this.health = h("div", { class: "health" });
     this.upgrade = new UpgradeNotice();
     this.clocks = new ClockNotice();
+    this.problems = new ProblemList();
     this.maintenance = new MaintenanceStatus();
     this.shards = new Shards(model);
     this.tiles = [
@@ -64,7 +66,7 @@ export class Overview {
       { class: "stack-l" },
       this.health,
       this.shards.notice,
-      this.maintenance.notice,
+      this.problems.element,
       this.upgrade.element,
       this.clocks.element,
       h(
@@ -105,6 +107,7 @@ export class Overview {
     this.#drawHealth(report);
     this.upgrade.show(report.groups);
     this.clocks.show(report.groups);
+    this.problems.show(report.problems);
     this.maintenance.show(report);
     this.shards.show(report);
     for (const tile of this.tiles) tile.show(this.model);

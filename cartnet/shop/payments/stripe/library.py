@@ -117,6 +117,13 @@ class StripeLibrary:
     def list_problems(self) -> tuple[str, ...]:
         return self._problems.describe()
 
+    def list_key_refusals(self) -> tuple[str, ...] | None:
+        # Anyone can send a webhook request with a wrong signature.
+        refusals = tuple(
+            each for each in self.list_problems() if each != problems.REJECTED_WEBHOOK
+        )
+        return refusals if refusals or self._granted else None
+
     def create_session(self, session: NewSession) -> Deferred[Session]:
         def create() -> stripe.checkout.Session:
             # The library draws a key for each call, and keeps it for its own retry.

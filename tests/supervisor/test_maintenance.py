@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from cartnet.replication.replica.status import BackupStatus, CertificateStatus
-from cartnet.web.monitoring.maintenance import merge_backups, merge_certificates
+from cartnet.supervisor.maintenance import merge_backups, merge_certificates
 
 DAY = 86_400
 NOW = 100 * DAY

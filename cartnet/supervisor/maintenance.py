@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.web.monitoring.report import BackupReport, OffsiteReport
+import msgspec
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -23,6 +23,44 @@ OFFSITE_GRACE_SECONDS: Final = 300
 """The off-site backup counts as overdue if a round is this late. A shop on PostgreSQL
 has only bases, which get the grace period of scheduled backups.
 """
+
+
+class BackupReport(msgspec.Struct, frozen=True):
+    """The state of scheduled backups on all reachable hosts.
+
+    :ivar last_good_at: when the newest good backup was made, in Unix seconds. It and
+        the next three fields are None if there is none.
+    :ivar last_good_by: a replica on the host that has the file, or ``console``.
+    :ivar overdue: there is no good backup, or the next one is late.
+    :ivar failures: why the last attempt failed, for each host where it did.
+    :ivar warnings: messages about files that are not good backups of this shop.
+    """
+
+    last_good_at: float | None
+    last_good_file: str | None
+    last_good_by: str | None
+    age_seconds: int | None
+    overdue: bool
+    failures: tuple[str, ...]
+    warnings: tuple[str, ...]
+
+
+class OffsiteReport(msgspec.Struct, frozen=True):
+    """The state of the off-site backup.
+
+    :ivar lag_seconds: the time since the bucket was last known to have every write;
+        None until the inventory's current leader has completed a chain.
+    :ivar overdue: the bucket has been lagging for minutes longer than it should.
+    :ivar chain: the path in the bucket of the chain that is being written, or None.
+    :ivar failure: why an upload is failing, or None.
+    """
+
+    bucket: str
+    lag_seconds: int | None
+    overdue: bool
+    chain: str | None
+    failure: str | None
+    warnings: tuple[str, ...]
 
 
 def merge_backups(

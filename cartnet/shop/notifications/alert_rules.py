@@ -1,0 +1,25 @@
+"""The inventory group's record of the problems that the owner is told about."""
+
+from __future__ import annotations
+
+from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.notifications.commands import ReplaceAlerts
+from cartnet.shop.notifications.tables import AlertRow
+
+
+def all_alerts(tables: Tables) -> list[AlertRow]:
+    if group.version(tables) < ReplaceAlerts.since:
+        return []
+    return tables.select(AlertRow, "TRUE ORDER BY kind, subject")
+
+
+def replace_alerts(
+    tables: Tables, index: int, now: int, command: ReplaceAlerts
+) -> None:
+    kept = {(alert.kind, alert.subject) for alert in command.alerts}
+    for alert in all_alerts(tables):
+        if (alert.kind, alert.subject) not in kept:
+            tables.remove(alert)
+    for alert in command.alerts:
+        tables.put(alert)

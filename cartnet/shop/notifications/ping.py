@@ -1,0 +1,110 @@
+"""Requests the URL of a heartbeat monitor, such as Healthchecks or Uptime Kuma."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+import treq
+from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.defer import TimeoutError as TimedOut
+from twisted.internet.error import ConnectingCancelledError
+from twisted.internet.protocol import Protocol, connectionDone
+from twisted.web.client import Agent, HTTPConnectionPool
+from typing_extensions import override
+
+import cartnet
+from cartnet.shop.notifications.errors import describe_error
+from cartnet.shop.notifications.webhook import split_credentials, unwrap_error
+
+if TYPE_CHECKING:
+    from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
+    from twisted.python.failure import Failure
+
+PING_SECONDS_MAX: Final = 10.0
+"""The timeout for one request of ``[alerts] ping``."""
+
+_IGNORED: Final = (b"OK (not found)", b"OK (rate limited)")
+"""The bodies with which healthchecks.io ignores a ping, although the status is 200."""
+
+_BODY_BYTES_MAX: Final = 64
+
+
+class Ping:
+    """Sends GET requests, and logs when they begin to fail and when they work again.
+
+    Whoever knows the URL can hide an outage, so it is never logged.
+    """
+
+    def __init__(
+        self, url: str, reactor: Any, clock: IReactorTime, logger: Logger
+    ) -> None:
+        self._url, self._headers = split_credentials(url)
+        self._headers["User-Agent"] = f"cartnet/{cartnet.__version__}"
+        pool = HTTPConnectionPool(reactor, persistent=False)
+        self._http = treq.client.HTTPClient(Agent(reactor, pool=pool))
+        self._clock = clock
+        self._logger = logger
+        self._failure: str | None = None
+
+    async def send(self) -> None:
+        """Make one request."""
+        requesting = Deferred.fromCoroutine(self._request())
+        try:
+            failure = await requesting.addTimeout(PING_SECONDS_MAX, self._clock)
+        except TimedOut:
+            failure = f"no answer within {PING_SECONDS_MAX:g} s"
+        if failure is not None and failure != self._failure:
+            self._logger.warn("[alerts] ping has failed: {why}", why=failure)
+        elif failure is None and self._failure is not None:
+            self._logger.info("[alerts] ping works again")
+        self._failure = failure
+
+    async def _request(self) -> str | None:
+        """Return why the monitor did not count the ping, or None if it did."""
+        try:
+            response = await self._http.get(
+                self._url, headers=self._headers, allow_redirects=False, unbuffered=True
+            )
+        except ValueError:
+            return "its URL is not valid"  # The error would quote a part of it.
+        except Exception as error:
+            # Errors of name resolution, sockets, TLS and HTTP have no common base.
+            cause = unwrap_error(error)
+            if isinstance(cause, CancelledError | ConnectingCancelledError):
+                raise CancelledError from None
+            return describe_error(cause)
+        reader = _BodyReader()
+        response.deliverBody(reader)
+        body = await reader.finished
+        if not 200 <= response.code < 300:
+            return f"the monitor answers with status {response.code}; check the URL"
+        if body.strip() in _IGNORED:
+            return f"the monitor answers {body.strip().decode()}; check the URL"
+        return None
+
+
+class _BodyReader(Protocol):
+    """Reads the beginning of a response's body, and closes the connection."""
+
+    transport: Any
+
+    def __init__(self) -> None:
+        self._body = b""
+        self._is_cancelled = False
+        self.finished: Deferred[bytes] = Deferred(self._cancel)
+
+    def _cancel(self, _: object) -> None:
+        self._is_cancelled = True
+        self.transport.stopProducing()
+
+    @override
+    def dataReceived(self, data: bytes) -> None:
+        self._body = (self._body + data)[:_BODY_BYTES_MAX]
+        if len(self._body) == _BODY_BYTES_MAX:
+            self.transport.stopProducing()
+
+    @override
+    def connectionLost(self, reason: Failure = connectionDone) -> None:
+        if not self._is_cancelled:
+            self.finished.callback(self._body)

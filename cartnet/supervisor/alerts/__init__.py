@@ -1,0 +1,12 @@
+"""Mails the owner when a problem begins and ends, and pings while there is none.
+
+The inventory's leader does this, and stores what it has mailed in the inventory. While
+that group is down, nothing is mailed, and the missing pings are the alert.
+
+Read in this order::
+
+    job.py         the periodic check
+    tracker.py     decides when a problem has begun, and when it has ended
+    deliveries.py  finds the webhooks and mails that are not being delivered
+    mail.py        the mail about problems
+"""

@@ -1,0 +1,171 @@
+"""The periodic check that mails problems, and pings while there are none."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final, TypeVar
+
+from twisted.internet.defer import CancelledError, Deferred
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import observe, pause, with_timeout
+from cartnet.replication.replica.status import DeliveryFailure
+from cartnet.shop.api.errors import timed_out
+from cartnet.shop.notifications.alert_rules import all_alerts
+from cartnet.shop.notifications.commands import ReplaceAlerts
+from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.supervisor.alerts.deliveries import failing_deliveries
+from cartnet.supervisor.alerts.tracker import AlertTracker
+from cartnet.supervisor.problems import find_problems
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Sequence
+
+    from twisted.logger import Logger
+
+    from cartnet.base.environment import Environment
+    from cartnet.replication.objects.store import Store
+    from cartnet.shop.notifications.tables import AlertRow
+    from cartnet.supervisor.health import ProcessHealth
+    from cartnet.supervisor.problems import Findings
+
+CHECK_SECONDS: Final = 10.0
+"""The interval at which the inventory's leader looks for problems."""
+
+CHECKS_PER_MINUTE: Final = 6
+"""The number of checks between two pings, and between two attempts to send a mail."""
+
+ALERT_MAIL: Final = "mail about problems"
+"""The name under which the operator's page shows that the alerts cannot be sent."""
+
+T = TypeVar("T")
+
+
+class AlertJob:
+    """Looks for problems while this process leads the inventory group.
+
+    A mail is recorded after it was sent, so a leader that dies in between causes a
+    repeat. If the alerts cannot be stored, they are still mailed and kept in memory.
+
+    :param send_mail: None if no address gets alerts. They are then only logged.
+    """
+
+    def __init__(
+        self,
+        health: ProcessHealth,
+        store: Store,
+        send_mail: Callable[[Sequence[AlertRow], int], Awaitable[None]] | None,
+        ping: Callable[[], Awaitable[None]] | None,
+        environment: Environment,
+        request_timeout: float,
+        logger: Logger,
+    ) -> None:
+        self._health = health
+        self._store = store
+        self._send_mail = send_mail
+        self._ping = ping
+        self._environment = environment
+        self._request_timeout = request_timeout
+        self._logger = logger
+        self._loop: Deferred[None] | None = None
+        self._reset()
+
+    def _reset(self) -> None:
+        self._tracker: AlertTracker | None = None
+        self._stored: tuple[AlertRow, ...] | None = None
+        self._mail_failure: DeliveryFailure | None = None
+        self._checks = self._mail_due = 0
+        # A server that crashes soon after each start must not ping.
+        self._ping_due = CHECKS_PER_MINUTE
+
+    def on_elected(self) -> None:
+        """Start checking."""
+        self._reset()
+        self._loop = Deferred.fromCoroutine(self._run())
+        self._loop.addErrback(lambda failure: failure.trap(CancelledError))
+
+    def on_step_down(self) -> None:
+        """Stop checking. The next leader continues from the stored alerts."""
+        loop, self._loop = self._loop, None
+        if loop is not None:
+            loop.cancel()
+            self._health.deliveries = ()
+
+    async def _run(self) -> None:
+        while True:
+            await pause(self._environment.clock, CHECK_SECONDS)
+            try:
+                await self._check()
+            except CancelledError:
+                raise
+            except ApiError:
+                continue  # The store cannot be read, so nothing has ended. Do not ping.
+            except Exception:
+                self._logger.failure("the check for problems has failed")
+
+    async def _check(self) -> None:
+        self._checks += 1
+        if self._tracker is None:
+            stored = await self._with_timeout(self._store.read(all_alerts))
+            self._tracker = AlertTracker(stored)
+            self._stored = self._tracker.alerts
+        tracker = self._tracker
+        findings = await self._find_problems()
+        for alert in tracker.update(findings, int(self._environment.wall())):
+            if alert.ended_at is None:
+                self._logger.warn("a problem has begun: {text}", text=alert.text)
+            else:
+                self._logger.info("a problem has ended: {text}", text=alert.text)
+        await self._save(tracker.alerts)
+        await self._mail(tracker)
+        await self._save(tracker.alerts)
+        is_well = not findings.present and not tracker.alerts
+        if self._ping is not None and is_well and self._checks >= self._ping_due:
+            self._ping_due = self._checks + CHECKS_PER_MINUTE
+            await self._ping()
+
+    async def _find_problems(self) -> Findings:
+        health, cluster, now = self._health, self._health.cluster, self._store.now()
+        assert cluster is not None
+        reading = self._store.read(lambda tables: failing_deliveries(tables, now))
+        failures = await self._with_timeout(reading)
+        health.deliveries = (*failures, *filter(None, [self._mail_failure]))
+        # The query would mistake a cancellation for a replica that does not respond.
+        querying = Deferred.fromCoroutine(cluster.statuses(cluster.topology.names))
+        statuses = [*await observe(querying), health.own_status()]
+        shards = cluster.shards.known()
+        findings = find_problems(statuses, shards, self._environment.wall())
+        # No mail can report this. The alerts that wait for it stop the pings.
+        findings.present.pop(("mail", ALERT_MAIL), None)
+        return findings
+
+    async def _mail(self, tracker: AlertTracker) -> None:
+        alerts = tracker.unmailed()
+        if self._send_mail is None:
+            tracker.record_mailed(each for each in alerts if each.ended_at is not None)
+            return
+        if not alerts or self._checks < self._mail_due:
+            return
+        try:
+            await self._send_mail(alerts, int(self._environment.wall()))
+        except (MailRejected, Undelivered) as error:
+            failure = DeliveryFailure(ALERT_MAIL, str(error))
+            if failure != self._mail_failure:
+                self._logger.warn("cannot mail the problems: {why}", why=failure.reason)
+            self._mail_failure = failure
+            self._mail_due = self._checks + CHECKS_PER_MINUTE
+        else:
+            self._mail_failure = None
+            tracker.record_mailed(alerts)
+
+    async def _save(self, alerts: tuple[AlertRow, ...]) -> None:
+        """Store the alerts if they have changed. The next check repeats a failure."""
+        if alerts != self._stored and self._store.version >= ReplaceAlerts.since:
+            self._stored = None  # A proposal that times out may still be applied.
+            with suppress(ApiError):
+                await self._with_timeout(self._store.propose(ReplaceAlerts(alerts)))
+                self._stored = alerts
+
+    def _with_timeout(self, request: Deferred[T]) -> Deferred[T]:
+        clock = self._environment.clock
+        return with_timeout(clock, self._request_timeout, request, timed_out)

@@ -1,0 +1,110 @@
+"""Decides when a problem has lasted long enough for a mail, and when it has ended."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.shop.notifications.tables import AlertRow
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+
+    from cartnet.supervisor.problems import Findings, Key
+
+CHECKS_TO_BEGIN: Final = 18
+"""An alert begins once this many more checks have found its problem than have not.
+
+So an election or a restart is not mailed, but a replica that keeps crashing is.
+"""
+
+CHECKS_TO_END: Final = 30
+"""An alert ends once this many checks in a row have ruled its problem out."""
+
+_CHECKS_EARLY: Final = 3
+"""A change that is this close to being due shares the mail of one that is due."""
+
+_TEXT_CHARACTERS_MAX: Final = 2000
+
+
+@dataclass
+class _Streak:
+    since: int
+    checks: int = 0
+
+
+class AlertTracker:
+    """The alerts of one leader, beginning with those that its predecessor stored.
+
+    A new leader counts its checks from zero, which can only delay a mail.
+    """
+
+    def __init__(self, stored: Iterable[AlertRow]) -> None:
+        self._alerts = {(each.kind, each.subject): each for each in stored}
+        self._beginning: dict[Key, _Streak] = {}
+        self._ending: dict[Key, _Streak] = {}
+
+    @property
+    def alerts(self) -> tuple[AlertRow, ...]:
+        return tuple(self._alerts[key] for key in sorted(self._alerts))
+
+    def update(self, findings: Findings, now: int) -> list[AlertRow]:
+        """Count one check, and return the alerts that it begins or ends."""
+        return [*self._begin(findings, now), *self._end(findings, now)]
+
+    def _begin(self, findings: Findings, now: int) -> Iterable[AlertRow]:
+        for key in findings.present:
+            if key not in self._alerts:
+                self._beginning.setdefault(key, _Streak(now)).checks += 1
+        for key, streak in list(self._beginning.items()):
+            if key not in findings.present:
+                streak.checks -= 1
+                if streak.checks == 0:
+                    del self._beginning[key]
+        present = {k: s for k, s in self._beginning.items() if k in findings.present}
+        for key in _due(present, CHECKS_TO_BEGIN):
+            problem, since = findings.present[key], self._beginning.pop(key).since
+            text = problem.text[:_TEXT_CHARACTERS_MAX]
+            self._alerts[key] = AlertRow(*key, text, problem.reporter, since)
+            yield self._alerts[key]
+
+    def _end(self, findings: Findings, now: int) -> Iterable[AlertRow]:
+        for key, alert in self._alerts.items():
+            if key in findings.present:
+                # It may be back before its end was mailed, or be on another host now.
+                reporter = findings.present[key].reporter
+                self._alerts[key] = replace(alert, ended_at=None, reporter=reporter)
+            if alert.ended_at is None and findings.rules_out(key, alert.reporter):
+                self._ending.setdefault(key, _Streak(now)).checks += 1
+            else:
+                self._ending.pop(key, None)
+        for key in _due(self._ending, CHECKS_TO_END):
+            since = self._ending.pop(key).since
+            self._alerts[key] = replace(self._alerts[key], ended_at=since)
+            yield self._alerts[key]
+
+    def unmailed(self) -> list[AlertRow]:
+        """Return the alerts whose beginning or end is due to be mailed.
+
+        If a problem goes before its beginning can be mailed, only its end is.
+        """
+        return [
+            alert
+            for key, alert in sorted(self._alerts.items())
+            if alert.ended_at is not None or not (alert.mailed or key in self._ending)
+        ]
+
+    def record_mailed(self, alerts: Iterable[AlertRow]) -> None:
+        for alert in alerts:
+            if alert.ended_at is None:
+                self._alerts[alert.kind, alert.subject] = replace(alert, mailed=1)
+            else:
+                del self._alerts[alert.kind, alert.subject]
+
+
+def _due(streaks: Mapping[Key, _Streak], checks: int) -> list[Key]:
+    if all(each.checks < checks for each in streaks.values()):
+        return []
+    return [key for key in streaks if streaks[key].checks >= checks - _CHECKS_EARLY]

@@ -1,0 +1,276 @@
+"""The list of problems, derived from the statuses of all replicas.
+
+The operator's page, ``/metrics`` and the alerts all get theirs from
+:func:`find_problems`.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import msgspec
+
+from cartnet.config.notifications import PREFIX
+from cartnet.replication.cluster.address import split
+from cartnet.supervisor.disk_space import DiskSpace
+from cartnet.supervisor.maintenance import merge_backups, merge_offsite
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from cartnet.replication.replica.status import CertificateStatus, Status
+    from cartnet.supervisor.shard_admin import ShardSummary
+
+DISK_RECOVERED_FACTOR: Final = 1.25
+"""A low disk has recovered once it has this many times the minimum of free space."""
+
+
+class Kind(NamedTuple):
+    """The texts that all problems of one kind share.
+
+    :ivar title: a part of a mail's subject.
+    """
+
+    title: str
+    advice: str
+
+
+KINDS: Final = {
+    "group": Kind(
+        "a part of the shop is down",
+        "Start the group's replicas, and check the network between them. If it has "
+        "stopped, see docs/repair.md.",
+    ),
+    "replica": Kind(
+        "a replica is not working", "Check the host, and read the replica's log."
+    ),
+    "disk": Kind(
+        "a disk is filling up",
+        "Delete files or enlarge the disk. A replica stops when its disk is full.",
+    ),
+    "stripe": Kind("Stripe refuses the key", ""),
+    "mail": Kind(
+        "mail is not being delivered",
+        "Check [mail] in cartnet.ini, and your account at the mail provider.",
+    ),
+    "webhook": Kind(
+        "a webhook is failing",
+        "Check the program that receives it. Its events are kept and sent again.",
+    ),
+    "suspended": Kind(
+        "deliveries are suspended",
+        "Nothing is lost. Once the recipient works again, resume it under API tokens "
+        "on the operator's page.",
+    ),
+    "backup": Kind(
+        "backups are failing", "Check the backup folder, and read the host's log."
+    ),
+    "backup_warning": Kind("the backups need a look", ""),
+    "offsite": Kind(
+        "the off-site backup is failing",
+        "Run cartnet doctor, which tries the bucket. Until the uploads continue, the "
+        "newest orders exist only on your servers.",
+    ),
+    "offsite_warning": Kind("the off-site backup needs a look", ""),
+    "certificate": Kind(
+        "a certificate expires", "Renew it as docs/deployment.md describes."
+    ),
+}
+"""The kinds of problem, most urgent first. Their names are labels in ``/metrics``."""
+
+Key = tuple[str, str]
+"""The kind and subject that identify a problem for as long as it lasts."""
+
+
+class Problem(msgspec.Struct, frozen=True):
+    """Something that needs the operator's attention.
+
+    :ivar subject: what has the problem, such as a replica's name. It is empty if the
+        shop has only one such thing.
+    :ivar text: sentences that say what is wrong.
+    :ivar advice: what to do about any problem of this kind; empty if ``text`` says so.
+    :ivar reporter: the replica that reported it, if only its host can tell its end.
+    """
+
+    kind: str
+    subject: str
+    text: str
+    advice: str
+    reporter: str | None = None
+
+
+class Findings:
+    """The current problems, and what is known about the end of earlier ones."""
+
+    def __init__(self) -> None:
+        self.present: dict[Key, Problem] = {}
+        self.undecided: set[Key] = set()
+        self.silent_replicas: set[str] = set()
+
+    @property
+    def problems(self) -> tuple[Problem, ...]:
+        """The problems, most urgent first."""
+        kinds = list(KINDS)
+        return tuple(sorted(self.present.values(), key=lambda p: kinds.index(p.kind)))
+
+    def add(
+        self, kind: str, subject: str, text: str, reporter: str | None = None
+    ) -> None:
+        """Add a problem, unless another replica has reported it already."""
+        problem = Problem(kind, subject, text, KINDS[kind].advice, reporter)
+        self.present.setdefault((kind, subject), problem)
+
+    def rules_out(self, key: Key, reporter: str | None) -> bool:
+        """Return whether a problem is known to be absent, and not just unreported."""
+        return not (
+            key in self.present
+            or key in self.undecided
+            or reporter in self.silent_replicas
+        )
+
+
+def find_problems(
+    statuses: Sequence[Status], shards: Iterable[ShardSummary], now: float
+) -> Findings:
+    """Return the problems at the Unix time ``now``.
+
+    :param statuses: those of all members, and the asking process's own.
+    """
+    unused = {shard.name for shard in shards if not shard.in_use}
+    members = [each for each in statuses if each.group and each.group not in unused]
+    findings = Findings()
+    _check_groups(findings, members)
+    _check_replicas(findings, members)
+    _check_backups(findings, statuses, now)
+    _check_offsite(findings, statuses, now)
+    for status in statuses:
+        _check_disks(findings, status)
+        _check_certificates(findings, status, now)
+        _check_deliveries(findings, status)
+    _check_stripe(findings, statuses)
+    return findings
+
+
+def _check_groups(findings: Findings, members: Iterable[Status]) -> None:
+    groups: dict[str, list[Status]] = defaultdict(list)
+    for status in members:
+        groups[status.group].append(status)
+    for name, statuses in groups.items():
+        if reason := next((each.stopped for each in statuses if each.stopped), None):
+            findings.add("group", name, f"The group {name} has stopped: {reason}.")
+        elif any(each.role == "leader" or each.leader for each in statuses):
+            continue
+        elif len(groups) > 1:
+            findings.add("group", name, f"The group {name} has no leader.")
+        else:  # A shop on PostgreSQL has only balancers.
+            findings.add("group", name, "No balancer can reach the database.")
+
+
+def _check_replicas(findings: Findings, members: Iterable[Status]) -> None:
+    for status in members:
+        replica = f"The replica {status.name} at {status.address}"
+        if status.state != "alive":
+            findings.silent_replicas.add(status.name)
+            detail = f" and waits for its disk: {status.waits}" if status.waits else ""
+            text = f"{replica} is {status.state}{detail}."
+            findings.add("replica", status.name, text)
+        elif status.not_ready:
+            text = f"{replica} is not ready: {status.not_ready}."
+            findings.add("replica", status.name, text)
+
+
+def _check_backups(findings: Findings, statuses: Sequence[Status], now: float) -> None:
+    reported = {each.name: each.backups for each in statuses if each.backups}
+    report = merge_backups(reported.items(), now)
+    if report is None:
+        return
+    sentences = [f"Scheduled backups are failing: {why}." for why in report.failures]
+    if report.age_seconds is None:
+        sentences.append("There is no good backup yet.")
+    elif report.overdue:
+        age = _format_duration(report.age_seconds)
+        sentences.append(f"A backup is overdue: the last good one is {age} old.")
+    if sentences:
+        failing = next((name for name in reported if reported[name].failure), None)
+        findings.add("backup", "", " ".join(sentences), failing)
+    if report.warnings:
+        warning = next(name for name in reported if reported[name].warnings)
+        findings.add("backup_warning", "", f"{'. '.join(report.warnings)}.", warning)
+
+
+def _check_offsite(findings: Findings, statuses: Sequence[Status], now: float) -> None:
+    report = merge_offsite([each.offsite for each in statuses], now)
+    if report is None:
+        return
+    if report.lag_seconds is None:  # A new leader has not completed its first upload.
+        findings.undecided |= {("offsite", ""), ("offsite_warning", "")}
+    if report.overdue or report.failure:
+        text = f"The off-site backup in {report.bucket} is not up to date."
+        if report.overdue and report.lag_seconds is not None:
+            text += f" It is {_format_duration(report.lag_seconds)} behind."
+        findings.add("offsite", "", f"{text} {report.failure or ''}".strip())
+    if report.warnings:
+        text = f"Off-site backup in {report.bucket}: {' '.join(report.warnings)}"
+        findings.add("offsite_warning", "", text)
+
+
+def _check_disks(findings: Findings, status: Status) -> None:
+    for disk in status.disks:
+        host = split(status.address)[0] if status.address else "the web server"
+        subject = f"{host}:{disk.folder}"
+        space = DiskSpace(disk.free_bytes, disk.total_bytes)
+        if space.is_low:
+            text = f"The disk of {disk.folder} on {host} has only {space.describe()}."
+            findings.add("disk", subject, text, status.name)
+        elif space.free_bytes < DISK_RECOVERED_FACTOR * space.free_bytes_min:
+            findings.undecided.add(("disk", subject))
+
+
+def _check_certificates(findings: Findings, status: Status, now: float) -> None:
+    for each in status.certificates:
+        if each.expiring:
+            subject, text = f"{each.kind} {each.name}", _describe_expiry(each, now)
+            findings.add("certificate", subject, text, status.name)
+
+
+def _describe_expiry(certificate: CertificateStatus, now: float) -> str:
+    what = {
+        "replica": "The certificate of",
+        "authority": "The certificate authority",
+        "console": "The web server's certificate",
+        "admin": "The admin port's certificate",
+    }.get(certificate.kind, "The certificate")
+    left = certificate.expires_at - now
+    when = f"expires in {_format_duration(left)}" if left > 0 else "has expired"
+    return f"{what} {certificate.name} {when}."
+
+
+def _check_deliveries(findings: Findings, status: Status) -> None:
+    for each in status.deliveries:
+        is_webhook = each.name.startswith(PREFIX)
+        kind, subject = "webhook" if is_webhook else "mail", each.name
+        name = f"The webhook {subject.removeprefix(PREFIX)}"
+        name = name if is_webhook else subject.capitalize()
+        reason = each.reason.removesuffix(".")
+        if each.suspended:
+            findings.add("suspended", subject, f"{name} is suspended: {reason}.")
+            findings.undecided.add((kind, subject))
+        else:
+            findings.add(kind, subject, f"{name} is not being delivered: {reason}.")
+
+
+def _check_stripe(findings: Findings, statuses: Sequence[Status]) -> None:
+    for status in statuses:
+        if status.stripe_refusals:
+            findings.add("stripe", "", " ".join(status.stripe_refusals), status.name)
+    # Most processes never call Stripe, so one that has done so is enough.
+    if all(each.stripe_refusals is None for each in statuses if each.state == "alive"):
+        findings.undecided.add(("stripe", ""))
+
+
+def _format_duration(seconds: float) -> str:
+    for unit, length in (("days", 86_400), ("hours", 3600), ("minutes", 60)):
+        if seconds >= 2 * length:
+            return f"{int(seconds // length)} {unit}"
+    return f"{int(seconds)} seconds"

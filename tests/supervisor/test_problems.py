@@ -1,0 +1,174 @@
+"""The list of problems, and what is known about their end."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from msgspec.structs import replace
+from twisted.internet.defer import Deferred
+from twisted.internet.task import Clock
+
+from cartnet.replication.replica.status import (
+    BackupStatus,
+    CertificateStatus,
+    DeliveryFailure,
+    DiskStatus,
+    OffsiteStatus,
+    Status,
+)
+from cartnet.supervisor.disk_space import DiskMonitor, DiskSpace, measure_disk
+from cartnet.supervisor.problems import KINDS, find_problems
+from cartnet.supervisor.shard_admin import ShardSummary
+
+DAY, GB = 86_400, 10**9
+NOW = 100 * DAY
+UPLOADING = OffsiteStatus("s3://shop", 5, NOW - DAY, NOW - 3)
+
+
+def cluster(**changes):
+    """Return the statuses of three hosts, with some replicas' fields changed."""
+    return [
+        replace(
+            Status(name, f"10.0.0.{name[-1]}:5000", name[:2], "alive", leader="any"),
+            **changes.get(name, {}),
+        )
+        for name in ("it0", "it1", "it2", "s1r0", "s1r1", "s1r2")
+    ]
+
+
+def find(**changes):
+    return find_problems(cluster(**changes), (), NOW)
+
+
+def disk(free_gb):
+    return {"disks": (DiskStatus("/db", int(free_gb * GB), 100 * GB),)}
+
+
+EXAMPLES = {
+    "group": ({"stopped": "no data"}, "The group it has stopped: no data."),
+    "replica": ({"state": "dead"}, "The replica it1 at 10.0.0.1:5000 is dead."),
+    "disk": (disk(9), "The disk of /db on 10.0.0.1 has only 9.0 GB of 100.0 GB free."),
+    "stripe": ({"stripe_refusals": ("It has expired.",)}, "It has expired."),
+    "mail": (
+        {"deliveries": (DeliveryFailure("mail to customers", "refused"),)},
+        "Mail to customers is not being delivered: refused.",
+    ),
+    "webhook": (
+        {"deliveries": (DeliveryFailure("webhook:ERP", "refused"),)},
+        "The webhook ERP is not being delivered: refused.",
+    ),
+    "suspended": (
+        {"deliveries": (DeliveryFailure("webhook:ERP", "gone", suspended=True),)},
+        "The webhook ERP is suspended: gone.",
+    ),
+    "backup": (
+        {"backups": BackupStatus(DAY, NOW - 3 * DAY)},
+        "A backup is overdue: the last good one is 3 days old.",
+    ),
+    "backup_warning": (
+        {"backups": BackupStatus(DAY, NOW, warnings=("x is damaged",))},
+        "x is damaged (host of it1).",
+    ),
+    "offsite": (
+        {"offsite": replace(UPLOADING, uploaded_at=NOW - 600)},
+        "The off-site backup in s3://shop is not up to date. It is 10 minutes behind.",
+    ),
+    "offsite_warning": (
+        {"offsite": replace(UPLOADING, warnings=("No pruning.",))},
+        "Off-site backup in s3://shop: No pruning.",
+    ),
+    "certificate": (
+        {"certificates": (CertificateStatus("replica", "it1", NOW - 1, True),)},
+        "The certificate of it1 has expired.",
+    ),
+}
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_each_kind_is_found_and_documented(kind):
+    fields, text = EXAMPLES[kind]
+    manual = (Path(__file__).parents[2] / "docs" / "monitoring.md").read_text("utf-8")
+
+    [problem] = find(it1=fields).problems
+
+    assert (problem.kind, problem.text) == (kind, text)
+    assert find().rules_out((kind, problem.subject), problem.reporter)
+    assert f"| `{kind}` |" in manual
+
+
+def test_group_without_leader():
+    lost = {name: {"leader": None} for name in ("it0", "it1", "it2")}
+
+    assert list(find(**lost).present) == [("group", "it")]
+
+
+def test_unused_shard_has_no_problems():
+    statuses = cluster(s1r0={"state": "dead"})
+    lost = ShardSummary("s1", "lost", (), in_use=False)
+
+    assert not find_problems(statuses, [lost], NOW).problems
+
+
+def test_replicas_of_one_host_share_a_disk():
+    findings = find(it1=disk(1), s1r1=disk(1), it2=disk(1))
+
+    assert [p.subject for p in findings.problems] == ["10.0.0.1:/db", "10.0.0.2:/db"]
+
+
+@pytest.mark.parametrize(
+    ("kind", "later"),
+    [
+        ("disk", {"state": "unreachable"}),
+        ("disk", disk(11)),
+        ("certificate", {"state": "dead"}),
+        ("backup_warning", {"state": "dead"}),
+        ("offsite", {"offsite": OffsiteStatus("s3://shop", 5, started_at=NOW)}),
+        ("webhook", EXAMPLES["suspended"][0]),
+    ],
+)
+def test_unknown_is_not_over(kind, later):
+    [problem] = find(it1=EXAMPLES[kind][0]).problems
+    key = kind, problem.subject
+
+    findings = find(it1=later)
+
+    assert key not in findings.present
+    assert not findings.rules_out(key, problem.reporter)
+
+
+def test_stripe_key_is_unknown_until_it_is_accepted():
+    restarted = [replace(each, stripe_refusals=None) for each in cluster()]
+    assert not find_problems(restarted, (), NOW).rules_out(("stripe", ""), "it0")
+
+    restarted[1] = replace(restarted[1], stripe_refusals=())
+    assert find_problems(restarted, (), NOW).rules_out(("stripe", ""), "it0")
+
+
+def test_large_disk_needs_no_tenth():
+    assert not DiskSpace(100 * GB, 4000 * GB).is_low
+    assert DiskSpace(20 * GB, 4000 * GB).is_low
+
+
+def test_folder_need_not_exist(tmp_path):
+    assert measure_disk(tmp_path / "new" / "daily").total_bytes > 0
+
+
+def test_hanging_disk_takes_one_thread():
+    clock, threads = Clock(), []
+
+    def in_thread(*_):
+        threads.append(Deferred())
+        return threads[-1]
+
+    environment = SimpleNamespace(clock=clock, in_thread=in_thread)
+    monitor, measured = DiskMonitor([Path("db")], environment), DiskStatus("db", 1, 2)
+    assert monitor.statuses() == ()
+    threads[0].callback(measured)
+
+    for _ in range(3):
+        clock.advance(60)
+        assert monitor.statuses() == (measured,)
+
+    assert len(threads) == 2

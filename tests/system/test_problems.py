@@ -1,0 +1,316 @@
+"""Each problem, provoked for real, gives one mail at its start and one at its end."""
+
+from __future__ import annotations
+
+import sys
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from shutil import disk_usage
+from threading import Thread
+
+import pytest
+
+from cartnet.tools.certificates import create_missing
+from tests.fake_stripe.server import FakeStripe
+from tests.shop.notifications.smtp_server import SmtpServer
+from tests.system.clusters import free_ports, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.line_clients import LineClient
+from tests.system.probes import metrics
+from tests.system.test_full_disk import mount_namespace_command
+from tests.system.test_mail import SMALL, engine, mail_section, place_orders
+from tests.system.test_receivers import SECRET, ScriptedWebhook
+from tests.system.test_tls import REQUIRED
+
+__all__ = ["engine"]
+
+HURRY = """
+import runpy, sys
+from cartnet.ops.backups import schedule
+from cartnet.supervisor import disk_space, health
+from cartnet.supervisor.alerts import job
+job.CHECK_SECONDS = 0.2
+schedule.CHECK_SECONDS = 1
+disk_space.DISK_CACHED_SECONDS = health.CERTIFICATES_CACHED_SECONDS = 0.2
+_, _, *sys.argv = sys.argv
+runpy.run_path(sys.argv[0], run_name="__main__")
+"""
+"""A wrapper that makes a minute of checks take little more than a second."""
+
+OWNER = "owner@shop.test"
+
+
+class Owner:
+    """The owner's mailbox and heartbeat monitor.
+
+    :ivar pings: for each ping, the number of alerts that had been mailed before it.
+    """
+
+    def __init__(self):
+        self.smtp, self.pings = SmtpServer(), []
+        owner = self
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_GET(self):
+                owner.pings.append(len(owner.alerts()))
+                self.send_response(200)
+                self.end_headers()
+
+            def log_message(self, *_):
+                pass
+
+        self.monitor = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        Thread(target=self.monitor.serve_forever, daemon=True).start()
+        self.ini = (
+            f"{mail_section(self.smtp.port)}owner = {OWNER}\n"
+            f"[alerts]\nping = http://127.0.0.1:{self.monitor.server_port}/t0ken\n"
+        )
+
+    def alerts(self):
+        mails = list(self.smtp.received)
+        return [mail for mail in mails if b"Message-ID: <alert." in mail.content]
+
+    def titles(self):
+        return [mail.message["Subject"].partition(": ")[2] for mail in self.alerts()]
+
+    def wait_for_ping(self):
+        count = len(self.pings)
+        eventually(lambda: len(self.pings) > count, "a ping")
+
+    def expect_start(self, title, text):
+        [mail] = eventually(self.alerts, "the first mail", pause=0.1)
+        assert self.titles() == [f"Problem: {title}"], mail.body()
+        assert text in mail.body()
+        return mail
+
+    def expect_end(self, title):
+        """Wait for the pings, which continue only after the second mail."""
+        self.wait_for_ping()
+        self.wait_for_ping()
+        assert self.titles() == [f"Problem: {title}", f"Resolved: {title}"]
+        assert 1 not in self.pings
+
+
+@pytest.fixture
+def owner():
+    owner = Owner()
+    yield owner
+    owner.smtp.stop()
+    owner.monitor.shutdown()
+    owner.monitor.server_close()
+
+
+@pytest.fixture
+def shop(tmp_path, owner):
+    """Return a function that configures a cluster whose alerts go to the owner."""
+
+    @contextmanager
+    def configure(extra="", groups=SMALL, engine=""):
+        with temporary_cluster(
+            tmp_path / "shop",
+            groups,
+            console=True,
+            engine=engine,
+            extra=owner.ini + extra,
+        ) as cluster:
+            yield cluster
+            cluster.stop()
+            assert "t0ken" not in cluster.logs()
+
+    return configure
+
+
+def start(cluster, name="all", *options, wrapper=()):
+    return cluster.start(
+        name, *options, wrapper=[*wrapper, sys.executable, "-c", HURRY]
+    )
+
+
+def listed(cluster):
+    return {key[1:] for key in metrics(cluster) if key[0] == "cartnet_problem"}
+
+
+def wait_seconds(cluster, seconds):
+    """Let a server run for some time, to show that something does not happen."""
+    with LineClient(cluster.balancers[-1]) as line:
+        until = line.call("status")["uptime_seconds"] + seconds
+        eventually(lambda: line.call("status")["uptime_seconds"] > until, "time", 0.2)
+
+
+def test_dead_host(shop, owner, engine):
+    """A host of three dies, the others restart, and then it returns."""
+    groups = {"lb": 3} if engine else {"lb": 3, "s1": 3, "it": 3}
+    with shop("[shard:s1]\n" if engine else "", groups, engine) as cluster:
+
+        def start_host(n):
+            names = [name for name in cluster.addresses if name.endswith(str(n))]
+            replicas = [word for name in names for word in ("--replica", name)]
+            start(cluster, f"h{n}", *replicas, "--admin", "none")
+            return names
+
+        first, *_ = [start_host(n) for n in range(3)]
+        owner.wait_for_ping()
+        # On PostgreSQL, the first host to start may have mailed about the others.
+        owner.smtp.received.clear()
+        owner.pings.clear()
+
+        cluster.kill("h0")
+        mail = owner.expect_start("a replica is not working", "lb0 at 127.0.0.1")
+        assert all(f"replica {name} " in mail.body() for name in first)
+        start(cluster, "web", "--role", "console")
+        dead = {("replica", name) for name in first}
+        eventually(lambda: listed(cluster) == dead, "a web server lists them")
+        cluster.stop("web", "h1", "h2")
+        start_host(1), start_host(2)
+        eventually(lambda: cluster.out("h2").count("serving") == 2, "h2 serves")
+        wait_seconds(cluster, 5)
+        start_host(0)
+
+        owner.expect_end("a replica is not working")
+
+
+def test_dead_inventory_stops_the_pings(shop, owner):
+    """Nothing can be mailed then, but the web server still lists the problem."""
+    with shop() as cluster:
+        start(cluster)
+        owner.wait_for_ping()
+
+        cluster.admin_command("kill it0")
+        eventually(lambda: ("group", "it") in listed(cluster), "it is listed")
+        count = len(owner.pings)
+        wait_seconds(cluster, 4)
+        assert len(owner.pings) == count
+
+        cluster.admin_command("start it0")
+        owner.wait_for_ping()
+        assert owner.titles() == []
+
+
+def test_failing_backup(shop, owner):
+    with shop("[backup]\nfolder = daily\n") as cluster:
+        (cluster.folder / "daily").write_text("a file is in the folder's place")
+        start(cluster)
+        owner.expect_start("backups are failing", "daily: Not a directory")
+        assert listed(cluster) == {("backup", "")}
+
+        (cluster.folder / "daily").unlink()
+
+        owner.expect_end("backups are failing")
+
+
+def test_failing_offsite_backup(shop, owner, tmp_path):
+    bucket = tmp_path / "bucket"
+    bucket.write_text("a file is in the folder's place")
+    extra = f"[backup]\nbucket = file://{bucket}\nencryption_key = {'5a' * 32}\n"
+    with shop(extra) as cluster:
+        start(cluster)
+        owner.expect_start("the off-site backup is failing", str(bucket))
+        assert listed(cluster) == {("offsite", "")}
+
+        bucket.unlink()
+        bucket.mkdir()
+
+        owner.expect_end("the off-site backup is failing")
+
+
+def test_filling_disk(shop, owner):
+    unshare = mount_namespace_command()
+    if unshare is None:
+        pytest.skip("this user may not mount a small file system")
+    with shop() as cluster:
+        data = cluster.folder / "db"
+        data.mkdir()
+        mount = f'mount -t tmpfs -o size=64m,mode=700 none {data} && exec "$@"'
+        process = start(cluster, wrapper=[*unshare, "sh", "-c", mount, "sh"])
+        owner.wait_for_ping()
+        inside = Path(f"/proc/{process.pid}/root{data}")
+
+        (inside / "ballast").write_bytes(bytes(disk_usage(inside).free - 5 * 2**20))
+        owner.expect_start("a disk is filling up", "MB of 67.1 MB free")
+        assert listed(cluster) == {("disk", f"127.0.0.1:{data}")}
+        (inside / "ballast").unlink()
+
+        owner.expect_end("a disk is filling up")
+
+
+def test_expiring_certificates(shop, owner):
+    """The mail goes to ``[alerts] mail``, and a restart does not repeat it."""
+    with shop("mail = admin@shop.test\n") as cluster:
+        path = cluster.folder / "cartnet.ini"
+        path.write_text(path.read_text().replace("test\n", f"test\n{REQUIRED}", 1))
+        folder, names = cluster.folder / "certs", [*cluster.addresses, "console"]
+        create_missing(folder, "test", names, 10)
+        start(cluster)
+        mail = owner.expect_start("a certificate expires", "s1r0 expires in 9 days")
+        assert mail.recipient == "admin@shop.test"
+        wait_seconds(cluster, 1)
+        cluster.stop()
+        start(cluster)
+        cluster.wait_until_serving()
+        wait_seconds(cluster, 5)
+
+        create_missing(folder, "test", names, 365, renew=True)
+
+        owner.expect_end("a certificate expires")
+
+
+@pytest.mark.parametrize(
+    ("status", "title"),
+    [(500, "a webhook is failing"), (410, "deliveries are suspended")],
+)
+def test_webhook(shop, owner, status, title):
+    [port] = free_ports(1)
+    webhook = ScriptedWebhook(port)
+    webhook.statuses = [status] * 100
+    extra = f"[webhook:erp]\nurl = http://127.0.0.1:{port}/\nsecret = {SECRET}\n"
+    try:
+        with shop(extra) as cluster:
+            start(cluster)
+            owner.wait_for_ping()
+            place_orders(cluster, "ann@example.org")
+            owner.expect_start(title, f"it answers with status {status}")
+            assert [subject for _, subject in listed(cluster)] == ["webhook:erp"]
+
+            webhook.statuses = []
+            with cluster.operator() as operator:
+                operator.call("resume_receiver", {"name": "webhook:erp"})
+
+            owner.expect_end(title)
+    finally:
+        webhook.end()
+
+
+def test_broken_mail_stops_the_pings(shop, owner):
+    """The owner learns afterwards what the problem was."""
+    with shop() as cluster:
+        start(cluster)
+        owner.wait_for_ping()
+        owner.smtp.replies["MAIL", "a@shop.test"] = "451 4.3.0 The queue is full"
+        place_orders(cluster, "ann@example.org")
+        eventually(lambda: ("mail", "mail to customers") in listed(cluster), "listed")
+        count = len(owner.pings)
+        eventually(lambda: ("mail", "mail about problems") in listed(cluster), "tried")
+        assert len(owner.pings) <= count + 1  # One may have been under way.
+
+        owner.smtp.replies.clear()
+
+        owner.wait_for_ping()
+        assert owner.titles()[-1] == "Resolved: mail is not being delivered"
+        assert "The queue is full" in owner.alerts()[-1].body()
+        assert listed(cluster) == set()
+
+
+def test_refused_stripe_key(shop, owner):
+    with (
+        FakeStripe() as stripe,
+        shop(f"[shop]\nurl = https://shop.test\n{stripe.ini}") as cluster,
+    ):
+        stripe.expired_keys.add(stripe.secret_key)
+        start(cluster)
+        owner.expect_start("Stripe refuses the key", "secret key has expired")
+        assert listed(cluster) == {("stripe", "")}
+
+        stripe.expired_keys.clear()
+
+        owner.expect_end("Stripe refuses the key")
