@@ -22,5 +22,6 @@ Read in this order::
     pictures.py         the picture store
     search_index.py     the tables from which searches are answered
     bulk.py             reads and writes whole tables, for ``cartnet copy``
+    inspection.py       reads the state of the server, for ``cartnet doctor``
     gateway/            a stateless balancer in front of the database
 """

@@ -71,7 +71,7 @@ class ConnectionPool:
         """Run a blocking set-up job in a thread, then open the pool to other jobs."""
 
         def run_job() -> float:
-            with self._connect() as connection:
+            with connect(self._target) as connection:
                 pid = connection.execute(BACKEND_PID).fetchone()
                 if pid == (connection.info.backend_pid,):  # There is no pooler.
                     connection.execute(configure(local=False))
@@ -153,7 +153,7 @@ class ConnectionPool:
                 return idle
         try:
             # Name resolution and psycopg's connect both block, so use a thread.
-            raw = await self._in_thread(self._connect)
+            raw = await self._in_thread(connect, self._target)
         except psycopg.OperationalError as error:
             # Only libpq's message tells why it rejected a host.
             kind = (
@@ -184,18 +184,20 @@ class ConnectionPool:
             self._lent.remove(connection)
         return connection
 
-    def _connect(self) -> psycopg.Connection[Any]:
-        return psycopg.connect(
-            self._target,
-            target_session_attrs="read-write",  # Of several hosts, pick the primary.
-            autocommit=True,  # Jobs send BEGIN themselves.
-            prepare_threshold=None,  # Prepared statements break behind a pooler.
-            connect_timeout=DATABASE_CONNECT_SECONDS_MAX,
-            # Notice quickly when the server's host has vanished.
-            tcp_user_timeout=1_000 * DATABASE_SILENCE_SECONDS_MAX,
-            keepalives_idle=1,
-            keepalives_interval=1,
-            keepalives_count=DATABASE_SILENCE_SECONDS_MAX,
-            application_name="cartnet",
-            client_encoding="UTF8",  # Regardless of the database's own encoding.
-        )
+
+def connect(target: str) -> psycopg.Connection[Any]:
+    """Open a connection to the primary that a libpq URL names. This blocks."""
+    return psycopg.connect(
+        target,
+        target_session_attrs="read-write",  # Of several hosts, pick the primary.
+        autocommit=True,  # Jobs send BEGIN themselves.
+        prepare_threshold=None,  # Prepared statements break behind a pooler.
+        connect_timeout=DATABASE_CONNECT_SECONDS_MAX,
+        # Notice quickly when the server's host has vanished.
+        tcp_user_timeout=1_000 * DATABASE_SILENCE_SECONDS_MAX,
+        keepalives_idle=1,
+        keepalives_interval=1,
+        keepalives_count=DATABASE_SILENCE_SECONDS_MAX,
+        application_name="cartnet",
+        client_encoding="UTF8",  # Regardless of the database's own encoding.
+    )

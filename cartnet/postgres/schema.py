@@ -54,11 +54,7 @@ def create(topology: groups.Topology, connection: Connection[Any]) -> None:
     :raises LostSchema: if a group would start empty in a shop that already exists.
     """
     cursor = connection.cursor()
-    if _version(connection, topology.inventory):
-        _check_shards(topology, connection)
-        _check_complete(topology, connection)
-    elif any(_has_customers(connection, shard) for shard in topology.shards):
-        _check_complete(topology, connection)
+    check(topology, connection)
     # Create the inventory last, so that its presence implies that all shards exist.
     for group in (topology.balancers, *topology.shards, topology.inventory):
         version = _version(connection, group)
@@ -78,6 +74,19 @@ def create(topology: groups.Topology, connection: Connection[Any]) -> None:
                     break  # Another process has done the rest meanwhile.
                 for statement in step:
                     cursor.execute(statement)
+
+
+def check(topology: groups.Topology, connection: Connection[Any]) -> int:
+    """Return the format version of the shop in the database, or 0 if there is none.
+
+    It changes nothing, and raises the same exceptions as :func:`create`.
+    """
+    version = _version(connection, topology.inventory)
+    if version:
+        _check_shards(topology, connection)
+    if version or any(_has_customers(connection, shard) for shard in topology.shards):
+        _check_complete(topology, connection)
+    return version
 
 
 def shards(connection: Connection[Any]) -> set[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from typing_extensions import override
 
@@ -19,9 +19,15 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.base.environment import Environment
+    from cartnet.base.stripe_api import StripeApi
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group, Topology
     from cartnet.replication.rpc.handshake import Purpose
+
+STRIPE_TEST_MODE: Final = (
+    "Stripe is in test mode, so card payments bring in no money. Set [stripe]"
+    " secret_key to a live key before you open the shop."
+)
 
 
 class GroupClients(Mapping[str, GroupClient]):
@@ -132,9 +138,23 @@ def with_stripe(
 
     :raises StartError: if the secret key or Stripe's library is missing.
     """
-    stripe = configuration.stripe
-    if stripe is None:
+    if configuration.stripe is None:
         return environment
+    stripe = open_stripe(configuration, reactor, logger)
+    if not stripe.livemode:
+        warn(logger, STRIPE_TEST_MODE)
+    return replace(environment, stripe=stripe)
+
+
+def open_stripe(
+    configuration: Configuration, reactor: Any, logger: Logger
+) -> StripeApi:
+    """Return the account that ``[stripe]`` names, without making a request.
+
+    :raises StartError: if the secret key or Stripe's library is missing.
+    """
+    stripe = configuration.stripe
+    assert stripe is not None
     if stripe.secret_key is None:
         raise StartError(
             f"{configuration.source}: [stripe] needs secret_key, or the environment "
@@ -147,13 +167,6 @@ def with_stripe(
             f"[stripe] needs Stripe's library ({error}): run pip install '.[stripe]' "
             "in cartnet's source directory"
         ) from None
-    library = StripeLibrary(
+    return StripeLibrary(
         stripe.secret_key, stripe.webhook_secret, stripe.api_base, reactor, logger
     )
-    if not library.livemode:
-        warn(
-            logger,
-            "Stripe is in test mode, so card payments bring in no money. Set [stripe]"
-            " secret_key to a live key before you open the shop.",
-        )
-    return replace(environment, stripe=library)

@@ -45,7 +45,7 @@ def encode_address(address: str) -> str:
         or _ENCODED_WORD.search(local)
     ):
         raise ValueError("the part before the @ is not valid")
-    encoded = f"{local}@{_encode_domain(domain)}"
+    encoded = f"{local}@{encode_domain(domain)}"
     if (
         len(local.encode()) > LOCAL_PART_BYTES_MAX
         or len(encoded.encode()) > ADDRESS_BYTES_MAX
@@ -77,7 +77,8 @@ def mailbox_key(address: str) -> str:
     return f"{user}@{'gmail.com' if domain == 'googlemail.com' else domain}"
 
 
-def _encode_domain(domain: str) -> str:
+def encode_domain(domain: str) -> str:
+    """Return a domain name in ASCII, or raise ValueError if it is invalid."""
     try:
         if not domain.isascii():
             # Folds case and width as browsers do, but keeps ß and ς.
