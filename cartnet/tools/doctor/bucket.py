@@ -1,0 +1,150 @@
+"""Checks the off-site backup. It writes and deletes only an object of its own."""
+
+from __future__ import annotations
+
+import os
+import time  # noqa: TID251 (commands use the real system)
+from contextlib import suppress
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+
+from cartnet.ops.backups.offsite import layout
+from cartnet.ops.backups.offsite.bucket import (
+    BucketError,
+    open_bucket,
+    require_settings,
+)
+from cartnet.ops.backups.offsite.encryption import Cipher, UnreadableObject
+from cartnet.ops.backups.offsite.listing import BucketReader, format_time
+from cartnet.ops.errors import ToolError
+from cartnet.tools.doctor.findings import Finding, Level, failed, ok, warning
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from cartnet.config.configuration import Configuration
+    from cartnet.ops.backups.offsite.bucket import Bucket
+
+PROBES: Final = "doctor"
+"""The folder of the probe objects, which no shop's id can be mistaken for."""
+
+
+def check_bucket(configuration: Configuration) -> Iterator[Finding]:
+    settings = configuration.offsite
+    if settings is None:
+        yield warning(
+            "bucket",
+            "There is no off-site backup, so the loss of this server could be the end"
+            " of the shop. Set [backup] bucket.",
+        )
+        return
+    try:
+        require_settings(settings)
+        bucket = open_bucket(settings)
+    except ToolError as error:
+        yield failed("bucket", str(error))
+        return
+    yield (probed := _probe(bucket))
+    if configuration.engine is None and _shares_disk(bucket, configuration.data):
+        yield warning(
+            "bucket",
+            "Its folder is on the same disk as the shop's data. Mount a share there, or"
+            " use an S3 bucket.",
+        )
+    assert settings.encryption_key is not None
+    reader = BucketReader(bucket, Cipher(settings.encryption_key))
+    try:
+        yield _check_newest(reader, settings.hours)
+    except BucketError as error:
+        if probed.level is Level.OK:
+            yield failed("backup", str(error))
+
+
+def _probe(bucket: Bucket) -> Finding:
+    """Do everything that the uploader does, to an object with a new random name."""
+    token = os.urandom(16).hex()  # noqa: TID251 (commands use the real system)
+    name, data = f"{PROBES}/{token}", b"cartnet doctor wrote this. You can delete it.\n"
+    step = "write"
+
+    def is_listed() -> bool:
+        return name in {each.name for each in bucket.objects(PROBES)}
+
+    try:
+        bucket.put(name, data)
+        step = "read"
+        if bucket.get(name) != data:
+            raise BucketError("It came back changed, or not at all. Use another store.")
+        step = "list"
+        if not is_listed():
+            raise BucketError("The listing omits it. Use another store.")
+        step = "delete"
+        bucket.delete([name])
+        if is_listed():
+            raise BucketError("It is still there. Allow the key to delete objects.")
+    except BucketError as error:
+        text = f"cartnet cannot {step} a test object. {error}"
+        if step != "write" and not _delete(bucket, name):
+            text += f" Delete {bucket.url}/{name} yourself."
+        return failed("bucket", text)
+    return ok("bucket", f"cartnet can write, read, list and delete in {bucket.url}.")
+
+
+def _delete(bucket: Bucket, name: str) -> bool:
+    with suppress(BucketError):
+        bucket.delete([name])
+        return True
+    return False
+
+
+def _shares_disk(bucket: Bucket, data: Path) -> bool:
+    with suppress(OSError):
+        if bucket.url.startswith("file://"):
+            folder = Path(bucket.url.removeprefix("file://"))
+            return folder.stat().st_dev == data.stat().st_dev
+    return False
+
+
+def _check_newest(reader: BucketReader, hours: int) -> Finding:
+    """Decrypt the description and the last round of the newest complete chain."""
+    newest = sorted(_newest_chains(reader.bucket))
+    chains = reader.chains(newest[-1][1]) if newest else []
+    if chains and chains[0].problem:
+        return failed(
+            "backup", f"The newest backup cannot be read. {chains[0].problem}"
+        )
+    if not chains or chains[0].contents is None:
+        return warning(
+            "backup",
+            "The bucket has no backup yet. The shop uploads one when it starts.",
+        )
+    chain, made_at = chains[0], chains[0].contents.time
+    try:
+        if chain.rounds:
+            reader.read_round(chain.path, chain.rounds)
+    except UnreadableObject as error:
+        return failed(
+            "backup",
+            f"The newest backup cannot be read to its end. {error} Restart the shop,"
+            " which uploads a new one.",
+        )
+    text = (
+        "The key decrypts the newest backup, whose last change is from"
+        f" {format_time(chain.last_time)}."
+    )
+    if time.time() - made_at > 2 * hours * 3600:
+        advice = "A newer one is overdue. Start the shop, or look at its log."
+        return warning("backup", f"{text} {advice}")
+    if len(newest) > 1:
+        text += f" The bucket has {len(newest)} shops: see cartnet backup --list."
+    return ok("backup", text)
+
+
+def _newest_chains(bucket: Bucket) -> Iterator[tuple[float, str]]:
+    """Yield the time and path of each shop's newest complete chain, without the key."""
+    for shop in filter(layout.SHOP.fullmatch, bucket.folders("")):
+        for name in filter(layout.CHAIN.fullmatch, reversed(bucket.folders(shop))):
+            path = f"{shop}/{name}"
+            stored = {one.name: one.stored_at for one in bucket.objects(f"{path}/base")}
+            if (at := stored.get(layout.contents_name(path))) is not None:
+                yield at, path
+                break

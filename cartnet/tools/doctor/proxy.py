@@ -1,0 +1,98 @@
+"""Checks what gets through the proxy at the public address."""
+
+from __future__ import annotations
+
+from http import HTTPStatus
+from typing import TYPE_CHECKING, Final
+
+from cartnet.tools.doctor.findings import Finding, failed, ok
+from cartnet.tools.doctor.http import describe
+
+if TYPE_CHECKING:
+    from cartnet.tools.doctor.http import WebServer
+    from cartnet.web.http.connection_info import ConnectionInfo
+
+_UPGRADE: Final = {
+    "Connection": "Upgrade",
+    "Upgrade": "websocket",
+    "Sec-WebSocket-Version": "13",
+    "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ==",  # The example of RFC 6455.
+}
+
+
+def check_headers(info: ConnectionInfo, host: str, *, is_https: bool) -> Finding:
+    """Check that cartnet learns the browser's host, scheme and address."""
+    is_host_kept = info.host.lower().removesuffix(":443" if is_https else ":80") == host
+    lacks_scheme = is_https and not info.is_secure
+    if is_host_kept and not lacks_scheme and not info.is_proxied:
+        return ok("headers", "There is no proxy, so none are needed.")
+    faults = []
+    if not is_host_kept:
+        faults.append(
+            "The proxy changes the Host header, so nobody can log in or order. Make it"
+            " pass that header on, with its port."
+        )
+    if not info.is_proxy_trusted:
+        faults.append(
+            "cartnet does not trust the proxy, so it ignores what the proxy says about"
+            " each customer's address and HTTPS. Add the proxy's address to [console]"
+            " proxies (127.0.0.1 for this machine), and restart cartnet."
+        )
+    elif lacks_scheme:
+        faults.append(
+            "cartnet does not learn that customers use HTTPS, so nobody can log in or"
+            " order. Make the proxy set X-Forwarded-Proto."
+        )
+    if not info.has_forwarded_for:
+        faults.append(
+            "cartnet does not learn customers' addresses, so its rate limits cannot"
+            " tell them apart. Make the proxy set X-Forwarded-For."
+        )
+    if faults:
+        return failed("headers", " ".join(faults))
+    return ok("headers", "The proxy passes on the host, the scheme and the address.")
+
+
+def check_websocket(server: WebServer, origin: str) -> Finding:
+    """Open a WebSocket as the shop's pages do."""
+    try:
+        status = server.get("/ws", {**_UPGRADE, "Origin": origin}).status
+    except OSError as error:
+        outcome = describe(error)
+    else:
+        if status == HTTPStatus.SWITCHING_PROTOCOLS:
+            return ok("websockets", "They get through.")
+        outcome = f"status {status}"
+        if status == HTTPStatus.FORBIDDEN:
+            return failed(
+                "websockets",
+                f"They are refused ({outcome}). Correct the headers first, and check"
+                " that the proxy does not block /ws.",
+            )
+    return failed(
+        "websockets",
+        f"They do not get through ({outcome}), so pages are slow to update. Make the"
+        " proxy use HTTP/1.1, and pass on the headers Upgrade and Connection.",
+    )
+
+
+def check_metrics(
+    server: WebServer, *, is_local: bool, info: ConnectionInfo
+) -> Finding:
+    """Check that strangers cannot read ``/metrics``.
+
+    :param is_local: whether the address itself is one that only this machine reaches.
+    """
+    if is_local and not info.is_proxied and info.host == server.host:
+        return ok("metrics", "Only this machine can reach this address.")
+    try:
+        response = server.get("/metrics")
+    except OSError:  # Some proxies block a path by closing the connection.
+        response = None
+    if response and response.status == HTTPStatus.OK and b"cartnet_" in response.body:
+        return failed(
+            "metrics",
+            "Anyone can read /metrics, because cartnet takes the proxy's requests for"
+            " local ones. Make the proxy pass on Host and set X-Forwarded-For.",
+        )
+    return ok("metrics", "/metrics is closed to the public.")

@@ -1,0 +1,117 @@
+"""Checks the shop on this machine, through its web server."""
+
+from __future__ import annotations
+
+import socket
+import ssl
+from contextlib import suppress
+from functools import partial
+from http import HTTPStatus
+from typing import TYPE_CHECKING, NamedTuple
+from urllib.parse import urlsplit
+
+import msgspec
+
+from cartnet.replication.cluster.endpoint_strings import parse_endpoint
+from cartnet.shop.api.responses import ShopId
+from cartnet.tools.doctor.findings import (
+    Finding,
+    failed,
+    ok,
+    sentence,
+    skipped,
+    warning,
+)
+from cartnet.tools.doctor.http import WebServer, connect_tcp, connect_unix, describe
+from cartnet.web.http.connection_info import CONNECTION, ConnectionInfo
+from cartnet.web.http.routes import PREFIX
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from cartnet.config.configuration import Configuration
+
+
+class _Error(msgspec.Struct):
+    code: str
+    message: str
+
+
+class ErrorResponse(msgspec.Struct):
+    """The body of a cartnet web server's error responses."""
+
+    error: _Error
+
+
+class Identity(NamedTuple):
+    """The ids of a web server and of its shop. The shop's is None during an outage."""
+
+    server: str
+    shop: str | None
+
+
+def local_server(configuration: Configuration) -> WebServer | None:
+    """Return the web server at ``[console] listen``, if that names an address."""
+    listen = configuration.console_listen
+    if listen is None:
+        return None
+    endpoint = parse_endpoint(listen)
+    if endpoint.kind == "unix":
+        path = listen.split(":")[1].removeprefix("address=")
+        return WebServer("localhost", partial(connect_unix, path))
+    if not (port := endpoint.port):
+        return None
+    url = urlsplit(endpoint.local_url(port))
+
+    def connect() -> socket.socket:
+        connection = connect_tcp(url.hostname or "", port)
+        if not endpoint.encrypted:
+            return connection
+        # Its certificate is for the public name, and no secret is sent.
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        return context.wrap_socket(connection)
+
+    return WebServer(url.netloc, connect)
+
+
+def identify(server: WebServer) -> Identity | None:
+    """Return None unless a cartnet web server of this release answers."""
+    with suppress(OSError):
+        if info := server.get(CONNECTION).decode(ConnectionInfo):
+            shop = server.get(f"{PREFIX}/shop/id").decode(ShopId)
+            return Identity(info.server, shop.id if shop else None)
+    return None
+
+
+def check_shop(configuration: Configuration) -> Iterator[Finding]:
+    server = local_server(configuration)
+    if server is None:
+        yield skipped("shop", "[console] listen names no web server on this machine.")
+        return
+    try:
+        response = server.get("/readyz")
+    except (ConnectionRefusedError, FileNotFoundError):
+        yield warning("shop", "It is not running on this machine. Start it.")
+        return
+    except OSError as error:
+        yield failed(
+            "shop",
+            f"Its web server at {server.host} does not answer: {describe(error)}. Look"
+            f" at the log in {configuration.logs}.",
+        )
+        return
+    if response.status == HTTPStatus.OK and "X-Request-Id" in response.headers:
+        yield ok("shop", "It is running and ready.")
+    elif refusal := response.decode(ErrorResponse):
+        yield failed(
+            "shop",
+            f"It is running, but not ready. {sentence(refusal.error.message)} Look at"
+            f" the log in {configuration.logs}.",
+        )
+    else:
+        yield failed(
+            "shop",
+            f"Another program answers at {server.host}. Stop it, or change [console]"
+            " listen.",
+        )
