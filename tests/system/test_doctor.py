@@ -13,6 +13,7 @@ import pytest
 from cartnet.config.configuration import load, parse
 from cartnet.tools.doctor.address import check_address
 from cartnet.tools.doctor.bucket import check_bucket
+from cartnet.tools.doctor.shop import check_shop
 from cartnet.tools.doctor.storage import check_database
 from tests.fake_stripe.server import TEST_KEY, FakeStripe
 from tests.replication.rpc.tls.authorities import root, trust
@@ -72,6 +73,7 @@ def test_a_healthy_shop(tmp_path, request, smtp, engine):
             extra=f"[console]\nlisten = tcp:{port}:interface=127.0.0.1\n"
             f"[shop]\nurl = http://127.0.0.1:{port}\n"
             f"{mail_section(smtp)}{stripe.ini}{minio.settings()}"
+            f"[alerts]\nping = http://127.0.0.1:{port}/healthz?token=private\n"
         )
         cluster.start("all")
         cluster.wait_for_output("all", "serving")
@@ -90,11 +92,29 @@ def test_a_healthy_shop(tmp_path, request, smtp, engine):
         assert ("database" in passed) == bool(url)
         assert not [line for line in found if line.startswith("FAILED")]
         assert done.returncode == ("FAILED" in done.stdout)
-        assert smtp.recipients() == ["ann@shop.test"]
+        assert "skipped alerts [alerts] ping was not requested" in words(done.stdout)
+        assert "private" not in done.stdout
+        subjects = [mail.message["Subject"] for mail in smtp.received]
+        assert subjects.count("cartnet: Test email") == 1
         with cluster.operator() as operator:
             assert operator.call("get_shop_id")["id"]
             operator.call("send_test_mail", {"to": "bob@shop.test"})
             eventually(lambda: "bob@shop.test" in smtp.recipients(), "the test mail")
+
+
+def test_a_shop_with_problems(tmp_path):
+    with temporary_cluster(tmp_path / "shop", SINGLE, console=True) as cluster:
+        cluster.start_all()
+        cluster.wait_for_output("all", "serving")
+        configuration = load(cluster.folder / "cartnet.ini")
+        cluster.admin_command("kill s1r0")
+
+        def found():
+            return lines(check_shop(configuration))
+
+        expected = "FAILED problems A replica is not working (s1r0)."
+        eventually(lambda: expected in found(), "the dead replica", pause=0.2)
+        eventually(lambda: "running, but not ready" in found(), "the lost shard")
 
 
 def test_a_stopped_shop_with_wrong_keys(tmp_path, smtp):
@@ -115,6 +135,7 @@ def test_a_stopped_shop_with_wrong_keys(tmp_path, smtp):
         "FAILED stripe Stripe's secret key has expired",
         "warning stripe Stripe is in test mode",
         "warning bucket There is no off-site backup",
+        "warning alerts Nobody would notice",
     ):
         assert expected in words(done.stdout)
     assert "sk_test" not in done.stdout

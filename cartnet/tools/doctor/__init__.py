@@ -9,10 +9,10 @@ Read in this order::
     runner.py    runs the checks side by side, within a time limit
     command.py   lists the checks, and prints their findings without secrets
     http.py      makes requests to one address of a web server
-    shop.py      the shop on this machine
+    shop.py      the shop on this machine, and the problems that it reports
     address.py   the public address: its name, its certificate and its shop
     proxy.py     the headers, WebSockets and metrics at that address
-    services.py  the mail server and Stripe
+    services.py  the mail server, Stripe and the alerts
     bucket.py    the off-site backup
     storage.py   the folders on this machine, and PostgreSQL
 """

@@ -67,6 +67,7 @@ def _list_checks(
             partial(bucket.check_bucket, configuration),
             "Check [backup] endpoint, and that a firewall lets this machine reach it.",
         ),
+        Check("alerts", partial(services.check_alerts, configuration)),
     ]
 
 

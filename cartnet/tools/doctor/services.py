@@ -1,4 +1,4 @@
-"""Checks the mail server and Stripe."""
+"""Checks the mail server, Stripe and the alerts."""
 
 from __future__ import annotations
 
@@ -59,9 +59,7 @@ def check_mail(
         else:
             yield failed("mail", f"{result.advice} Details: {result.why}")
     if mail.owner is None:
-        yield warning(
-            "mail", "Nobody is told of new orders or of problems. Set [mail] owner."
-        )
+        yield warning("mail", "Nobody is told of new orders. Set [mail] owner.")
 
 
 def check_stripe(configuration: Configuration, reactor: Any) -> Iterator[Finding]:
@@ -103,3 +101,20 @@ async def _find_problems(stripe: StripeApi) -> tuple[str, ...]:
     except StripeRefusedError as error:
         return (f"Stripe refuses a request. {sentence(error)} Check [stripe].",)
     return stripe.list_problems()
+
+
+def check_alerts(configuration: Configuration) -> Iterator[Finding]:
+    mail, alerts = configuration.mail, configuration.alerts
+    if mail is not None and (alerts.mail or mail.owner) is None:
+        yield warning("alerts", "Nobody is mailed about problems. Set [alerts] mail.")
+    if alerts.ping is None:
+        yield warning(
+            "alerts",
+            "Nobody would notice if this server died. Set [alerts] ping to the URL of a"
+            " monitoring service.",
+        )
+    else:
+        yield skipped(
+            "alerts",
+            "[alerts] ping was not requested, because that would say that all is well.",
+        )

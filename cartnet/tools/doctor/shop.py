@@ -11,9 +11,11 @@ from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import urlsplit
 
 import msgspec
+from prometheus_client.parser import text_string_to_metric_families
 
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.shop.api.responses import ShopId
+from cartnet.supervisor.problems import KINDS
 from cartnet.tools.doctor.findings import (
     Finding,
     failed,
@@ -114,4 +116,27 @@ def check_shop(configuration: Configuration) -> Iterator[Finding]:
             "shop",
             f"Another program answers at {server.host}. Stop it, or change [console]"
             " listen.",
+        )
+        return
+    yield from _list_problems(server)
+
+
+def _list_problems(server: WebServer) -> Iterator[Finding]:
+    """Repeat the running shop's own list of problems, which covers all its hosts."""
+    response = server.get("/metrics")
+    is_open = response.status == HTTPStatus.OK
+    families = text_string_to_metric_families(response.body.decode() if is_open else "")
+    gauge = next((each for each in families if each.name == "cartnet_problem"), None)
+    if gauge is None:
+        yield skipped("problems", "Only the operator's page can list them here.")
+        return
+    if not gauge.samples:
+        yield ok("problems", "The shop reports none.")
+    for sample in gauge.samples:
+        kind, subject = sample.labels["kind"], sample.labels["subject"]
+        title = KINDS[kind].title if kind in KINDS else kind
+        text = sentence(f"{title} ({subject})" if subject else title)
+        is_mild = kind == "certificate" or kind.endswith("_warning")
+        yield (warning if is_mild else failed)(
+            "problems", f"{text} The operator's page says what to do."
         )

@@ -6,6 +6,7 @@ import socket
 from dataclasses import replace
 
 import msgspec
+import pytest
 from aiosmtpd.smtp import AuthResult
 from twisted.internet.defer import Deferred
 
@@ -33,6 +34,7 @@ REFUSALS = (
 )
 
 
+@pytest.mark.full
 class AdviceTests(test_smtp.SmtpTestCase):
     certificate = test_smtp.SecurityTests.certificate
 
