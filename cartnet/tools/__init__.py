@@ -22,5 +22,6 @@ Read in this order::
     line_client.py         connects that client to a balancer
     http_client.py         connects that client to a console
     audit.py               writes a command to the audit log
+    doctor/                cartnet doctor
     backup/                cartnet backup, restore, recover and copy
 """

@@ -239,6 +239,24 @@ def make_parser() -> argparse.ArgumentParser:
     tool.set_defaults(run=subcommands.run_config)
 
     tool = tools.add_parser(
+        "doctor",
+        parents=[common, data],
+        help="try the public address, mail, Stripe, the bucket and the disks",
+        description="Try what the configuration names, and say what to do about each "
+        "failure. Run it in the shop's folder, as the shop's user. It sends one test "
+        "mail. The exit status is 1 if a check has failed, and 0 if there are only "
+        "warnings.",
+    )
+    mail = tool.add_mutually_exclusive_group()
+    mail.add_argument(
+        "--mail-to",
+        metavar="ADDRESS",
+        help="the recipient of the test mail [default: [mail] owner, or else from]",
+    )
+    mail.add_argument("--no-mail", action="store_true", help="send no test mail")
+    tool.set_defaults(run=subcommands.run_doctor)
+
+    tool = tools.add_parser(
         "import-catalog",
         parents=[common, data, console],
         help="import items from a CSV file (id,name,price,stock), a spreadsheet or "

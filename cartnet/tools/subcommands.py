@@ -278,6 +278,12 @@ def run_config(parsed: argparse.Namespace, configuration: Configuration) -> int:
     return 0
 
 
+def run_doctor(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.tools.doctor import command
+
+    command.run(configuration, parsed.mail_to, no_mail=parsed.no_mail)
+
+
 def run_import_catalog(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.tools import catalogue
 
