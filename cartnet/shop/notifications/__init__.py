@@ -13,6 +13,7 @@ Read in this order::
     document_rules.py    the queue of invoices and credit notes to be mailed
     subscriber_rules.py  the subscribers' progress in the state machine
     mail_limit.py        the hourly limit on mails about unpaid orders
+    alert_rules.py       the problems that the owner has been told about
     machine.py           lists the tables, and passes each command to its rule
     handlers.py          handles subscriber and mail calls in the inventory
     subscriber_list.py   registers the configured subscribers in the log
@@ -20,6 +21,7 @@ Read in this order::
     subscribers.py       creates the configured subscribers
     delivery.py          sends the order feed to one subscriber
     webhook.py           sends an event as a signed POST
+    ping.py              requests the URL of a heartbeat monitor
     mail_texts.py        the subjects and texts of mails
     payment_mails.py     the owner's mails about disputes and failed payments
     mail_parts.py        the letterheads, links and dates that mails share
