@@ -11,11 +11,15 @@ from setuptools.command.build_py import build_py as setuptools_build_py
 
 HERE = Path(__file__).resolve().parent
 # A path in the repository -> its place inside the installed package.
-EXTRA = {"web_console": "web_console", "cartnet.ini": "cartnet.ini"}
+EXTRA = {
+    "web_console": "web_console",
+    "cartnet.ini": "cartnet.ini",
+    "deploy/cartnet.service": "deploy/cartnet.service",
+}
 
 
 class build_py(setuptools_build_py):
-    """Ship the top-level web_console/ and cartnet.ini inside the wheel, in cartnet/."""
+    """Ship the files of EXTRA inside the wheel, in cartnet/."""
 
     def _extra(self) -> Iterator[tuple[Path, Path]]:
         for source, target in EXTRA.items():

@@ -6,7 +6,7 @@ from pathlib import Path
 
 
 def resource(name: str) -> Path:
-    """Return the path of ``cartnet.ini`` or ``web_console`` in a wheel or checkout.
+    """Return the path of a data file, such as ``cartnet.ini``, in a wheel or checkout.
 
     :raises FileNotFoundError: if the installation is incomplete.
     """

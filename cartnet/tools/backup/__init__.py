@@ -6,6 +6,7 @@ The shared steps, in reading order::
     working_copy.py    working copies of the groups' tables, and their checks
     file_reader.py     reads a group's tables from replica files
     file_writer.py     writes replica files for a new cluster
+    ownership.py       gives the files that root writes to the service's user
     picture_sources.py reads all pictures from folders or PostgreSQL
     database.py        reads and writes a shop in PostgreSQL
     taken_names.py     settles the usernames that two shards have held

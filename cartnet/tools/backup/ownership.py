@@ -1,0 +1,43 @@
+"""Gives the files that root creates in a service's folders to the service's user."""
+
+from __future__ import annotations
+
+import os
+import stat
+from contextlib import contextmanager, suppress
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from pathlib import Path
+
+
+@contextmanager
+def keeping_owners(*folders: Path) -> Iterator[None]:
+    """Afterwards, give root's files in each folder to the folder's owner.
+
+    Otherwise the service could not open what root has restored. systemd corrects the
+    owners only if that of the folder itself is wrong.
+    """
+    try:
+        yield
+    finally:
+        if os.geteuid() == 0:
+            for folder in folders:
+                with suppress(FileNotFoundError):
+                    _give_to_owner(folder.resolve())
+
+
+def _give_to_owner(folder: Path) -> None:
+    owner = folder.stat()
+    if owner.st_uid == 0:
+        return
+    # The owner controls these entries, so no link may lead root out of the folder.
+    for _, folders, files, parent in os.fwalk(folder):
+        for name in (*folders, *files):
+            with suppress(FileNotFoundError):
+                found = os.stat(name, dir_fd=parent, follow_symlinks=False)
+                is_linked = found.st_nlink > 1 and not stat.S_ISDIR(found.st_mode)
+                if found.st_uid == 0 and not is_linked:
+                    ids = owner.st_uid, owner.st_gid
+                    os.chown(name, *ids, dir_fd=parent, follow_symlinks=False)

@@ -1,0 +1,73 @@
+"""The text of the Caddyfile, with which Caddy obtains certificates and proxies."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.replication.cluster.address import join
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+_SITE: Final = """\
+# Caddy obtains and renews the certificate. The domain must point to this server, and
+# ports 80 and 443 must be open.
+%(domain)s {
+	reverse_proxy %(upstream)s
+%(tls)s}
+"""
+
+_HTTP_CHALLENGE_ONLY: Final = """\
+	tls {
+		issuer acme {
+			disable_tlsalpn_challenge
+		}
+	}
+"""
+
+_CHALLENGES: Final = """
+# The certificate authority may send its challenge to any of the hosts. Caddy answers
+# its own challenges first. These rules pass the others from host to host, once each.
+http://%(domain)s {
+%(hops)s	handle {
+		redir https://%(domain)s{uri} permanent
+	}
+}
+"""
+
+_HOP: Final = """\
+	@hop%(number)d {
+		path /.well-known/acme-challenge/*
+		header %(condition)s
+	}
+	handle @hop%(number)d {
+		reverse_proxy %(hosts)s {
+			header_up Challenge-Hop %(number)d
+			lb_policy first
+			lb_try_duration 5s
+			fail_duration 10s
+		}
+	}
+"""
+
+
+def render(domain: str, upstream: str, hosts: Sequence[str]) -> str:
+    """Return the Caddyfile, which is the same for all of a shop's hosts.
+
+    :param upstream: the URL of cartnet's web server on each host.
+    """
+    values = {"domain": domain, "upstream": upstream}
+    if len(hosts) == 1:
+        return _SITE % {**values, "tls": ""}
+    hops = "".join(_hop(index, hosts) for index in range(len(hosts)))
+    site = _SITE % {**values, "tls": _HTTP_CHALLENGE_ONLY}
+    return site + _CHALLENGES % {**values, "hops": hops}
+
+
+def _hop(index: int, hosts: Sequence[str]) -> str:
+    """Return the rule that sends a challenge to a host, or a later one if it's down."""
+    return _HOP % {
+        "number": index + 1,
+        "condition": f"Challenge-Hop {index}" if index else "!Challenge-Hop",
+        "hosts": " ".join(join(host, 80) for host in hosts[index:]),
+    }

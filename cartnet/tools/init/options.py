@@ -1,0 +1,107 @@
+"""The options of ``cartnet init``."""
+
+from __future__ import annotations
+
+import argparse
+from pathlib import Path
+from typing import Final
+
+from cartnet.replication.cluster.address import is_loopback, join, split
+
+HOSTS_MIN: Final = 3
+"""The fewest hosts of which a majority survives the loss of one."""
+
+HOSTS_MAX: Final = 9
+
+DESCRIPTION: Final = """\
+Write cartnet.ini, cartnet.service and Caddyfile for a public shop, and print the
+commands that remain. Existing files in FOLDER are kept.
+
+  cartnet init --domain shop.example --start /etc/cartnet
+      set up this server and open the shop
+  cartnet init --start /etc/cartnet
+      replace a lost server: if the folder has its cartnet.ini and there is no data
+      yet, restore the shop from its bucket first
+  cartnet init --domain shop.example --hosts 10.0.0.1,10.0.0.2,10.0.0.3 hosts
+      write one folder for each host, with its certificates
+"""
+
+
+def add_options(parser: argparse.ArgumentParser) -> None:
+    """Add the options of ``cartnet init`` to its parser."""
+    parser.add_argument(
+        "--domain",
+        type=parse_domain,
+        metavar="NAME",
+        help="the shop's domain name [default: from [shop] url in an existing file]",
+    )
+    either = parser.add_mutually_exclusive_group()
+    either.add_argument(
+        "--start",
+        action="store_true",
+        help="also run the remaining commands, which start or restart the service",
+    )
+    either.add_argument(
+        "--hosts",
+        type=parse_hosts,
+        default=(),
+        metavar="A,B,C",
+        help="the addresses at which the hosts reach each other",
+    )
+    parser.add_argument(
+        "--from",
+        dest="source",
+        type=Path,
+        metavar="FILE",
+        help="with --hosts: keep the settings in FILE, the cartnet.ini of a shop that "
+        "runs on the first host",
+    )
+    parser.add_argument("folder", type=Path, metavar="FOLDER")
+
+
+def parse_domain(text: str) -> str:
+    """Return the ASCII form of a domain name, which may be written as a URL."""
+    import idna
+
+    name = text.strip().lower().removeprefix("https://").removeprefix("http://")
+    name = name.removesuffix("/")
+    if any(each in name for each in "/:"):
+        raise argparse.ArgumentTypeError(
+            "The shop needs a domain of its own, without a port or a path. Write it as"
+            " shop.example."
+        )
+    try:
+        domain = idna.encode(name, uts46=True).decode().removesuffix(".")
+    except UnicodeError:
+        domain = ""
+    if "." not in domain or domain.rpartition(".")[2].isdigit():
+        raise argparse.ArgumentTypeError(
+            "This is not a public domain name. Write it as shop.example."
+        )
+    return domain
+
+
+def parse_hosts(text: str) -> tuple[str, ...]:
+    """Return the hosts in a list that is separated by commas, without brackets."""
+    hosts = tuple(each.strip().strip("[]").lower() for each in text.split(","))
+    if len(set(hosts)) < len(hosts) or not HOSTS_MIN <= len(hosts) <= HOSTS_MAX:
+        raise argparse.ArgumentTypeError(
+            f"A cluster needs {HOSTS_MIN} to {HOSTS_MAX} different hosts. Separate them"
+            " with commas, or omit --hosts for one server."
+        )
+    for host in hosts:
+        if not _is_reachable_host(host):
+            raise argparse.ArgumentTypeError(
+                f"Other hosts cannot connect to {host!r}. Give an IP address or a host"
+                " name, without a port."
+            )
+    return hosts
+
+
+def _is_reachable_host(host: str) -> bool:
+    try:
+        split(join(host, 1))
+    except ValueError:
+        return False
+    # An IPv6 zone, which follows a %, means something only on one machine.
+    return not is_loopback(host) and "%" not in host

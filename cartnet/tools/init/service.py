@@ -1,0 +1,153 @@
+"""The shell commands that install and start the service. Each can be repeated."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import subprocess
+import time  # noqa: TID251 (commands use the real system)
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+
+from cartnet.ops import ctl
+from cartnet.ops.backups.offsite.bucket import open_bucket, require_settings
+from cartnet.ops.backups.offsite.encryption import Cipher
+from cartnet.ops.backups.offsite.listing import BucketReader
+from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.address import split
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from cartnet.config.configuration import Configuration
+
+FOLDER: Final = Path("/etc/cartnet")
+"""The folder in which the unit file expects the configuration."""
+
+PROGRAM: Final = Path("/opt/cartnet/bin/cartnet")
+"""The ``cartnet`` command of the installation that the unit file runs."""
+
+START: Final = f"{PROGRAM} init --start {FOLDER}"
+
+CADDYFILE: Final = Path("/etc/caddy/Caddyfile")
+
+_START_SECONDS_MAX: Final = 60
+
+_PREPARE: Final = (
+    "systemd-sysusers --inline 'u cartnet - - /var/lib/cartnet'",
+    f"chown -R root:cartnet {FOLDER}",
+    f"chmod -R u=rwX,g=rX,o= {FOLDER}",
+)
+
+_START_CARTNET: Final = (
+    f"install -Cb -m 644 {FOLDER}/cartnet.service /etc/systemd/system/",
+    "systemctl enable cartnet",
+    "systemctl restart cartnet",
+)
+
+# Caddy's own file may have other sites, so it gets only an import.
+_IMPORT: Final = "import cartnet.caddyfile"
+_START_CADDY: Final = (
+    f"install -Cb -m 644 {FOLDER}/Caddyfile {CADDYFILE.parent}/cartnet.caddyfile",
+    f"grep -q '{_IMPORT}' {CADDYFILE} || printf '\\n{_IMPORT}\\n' >>{CADDYFILE}",
+    "systemctl reload-or-restart caddy",
+)
+
+
+def hosts_of(configuration: Configuration) -> tuple[str, ...]:
+    """Return the hosts of all replicas, in the order of the configuration."""
+    members = (
+        each for group in configuration.topology.groups for each in group.members
+    )
+    return tuple(dict.fromkeys(split(member.address)[0] for member in members))
+
+
+def list_commands(bucket: str | None, *, with_caddy: bool) -> list[str]:
+    """Return the commands that start the shop whose files are in :data:`FOLDER`.
+
+    :param bucket: the address of the backup to restore first, if any.
+    """
+    commands = list(_PREPARE)
+    if bucket is not None:
+        commands.append(
+            f"{PROGRAM} restore --config {FOLDER}/cartnet.ini {shlex.quote(bucket)}"
+        )
+    return [*commands, *_START_CARTNET, *(_START_CADDY if with_caddy else ())]
+
+
+def is_empty_server(configuration: Configuration) -> bool:
+    """Return whether the whole shop belongs on this server, which has no data yet."""
+    files = (configuration.data / f"{name}.db" for name in configuration.topology.names)
+    is_alone = configuration.engine is None and len(hosts_of(configuration)) == 1
+    return is_alone and not any(map(os.path.exists, files))
+
+
+def find_backup(configuration: Configuration) -> str | None:
+    """Return the bucket's address if it has a backup and this sole server has no data.
+
+    One of several hosts must start empty instead, and copy the data from the others.
+
+    :raises ToolError: if the bucket cannot be read. To start anyway could open an empty
+        shop in place of the real one.
+    """
+    settings = configuration.offsite
+    if settings is None or not is_empty_server(configuration):
+        return None
+    require_settings(settings)
+    assert settings.encryption_key is not None
+    chains = BucketReader(
+        open_bucket(settings), Cipher(settings.encryption_key)
+    ).chains()
+    has_backup = any(chain.contents or chain.problem for chain in chains)
+    return settings.bucket if has_backup else None
+
+
+def require_server(folder: Path) -> None:
+    """Raise ToolError unless the commands can work here, for the files in a folder."""
+    if folder.resolve() != FOLDER.resolve():
+        raise ToolError(
+            f"The service reads its files from {FOLDER}. Name that folder, or omit"
+            " --start."
+        )
+    if os.geteuid() != 0:
+        raise ToolError("Only root can install the service. Use sudo, or omit --start.")
+    if not PROGRAM.exists():
+        raise ToolError(
+            f"The service runs cartnet from {PROGRAM.parents[1]}, but it is not there."
+            " Install it as docs/deployment.md describes."
+        )
+
+
+def run_commands(commands: Iterable[str]) -> None:
+    """Show and run each command.
+
+    :raises ToolError: at the first one that fails.
+    """
+    for command in commands:
+        print(f"+ {command}", flush=True)
+        if subprocess.run(["/bin/sh", "-c", command], check=False).returncode != 0:
+            raise ToolError(
+                f"The last command has failed. Correct the cause, then run: {START}"
+            )
+
+
+def wait_until_running(configuration: Configuration) -> None:
+    """Wait for the admin port, because systemd does not report a start that fails.
+
+    :raises ToolError: if the port does not answer in time.
+    """
+    deadline = time.monotonic() + _START_SECONDS_MAX
+    while configuration.admin_listen is not None and not _answers(configuration):
+        if time.monotonic() > deadline:
+            raise ToolError(
+                "The service has not started. To see why, run: journalctl -u cartnet"
+            )
+        time.sleep(0.2)
+
+
+def _answers(configuration: Configuration) -> bool:
+    try:
+        _, has_succeeded = ctl.run(configuration, ["help"], None)
+    except ToolError:
+        return False
+    return has_succeeded
