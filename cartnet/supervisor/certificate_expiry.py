@@ -122,7 +122,7 @@ def _warning(expiry: Expiry, now: float) -> str:
         case "authority":
             return (
                 f"the authority {expiry.name} {when}, and with it every certificate"
-                " that it issued: replace it as docs/deployment.md describes"
+                " that it issued: replace it as docs/certificates.md describes"
             )
         case "replica":
             return f"the certificate of {expiry.name} {when}: renew it"

@@ -74,7 +74,7 @@ KINDS: Final = {
     ),
     "offsite_warning": Kind("the off-site backup needs a look", ""),
     "certificate": Kind(
-        "a certificate expires", "Renew it as docs/deployment.md describes."
+        "a certificate expires", "Renew it as docs/certificates.md describes."
     ),
 }
 """The kinds of problem, most urgent first. Their names are labels in ``/metrics``."""

@@ -23,5 +23,6 @@ Read in this order::
     http_client.py         connects that client to a console
     audit.py               writes a command to the audit log
     doctor/                cartnet doctor
+    init/                  cartnet init
     backup/                cartnet backup, restore, recover and copy
 """

@@ -8,6 +8,7 @@ from pathlib import Path
 from cartnet import __version__
 from cartnet.ops.option_types import integer_between, unix_time
 from cartnet.tools import catalogue_options, simulate_options, subcommands
+from cartnet.tools.init import options as init_options
 from cartnet.verification.live import options as live_options
 from cartnet.verification.offline.help import CHECK_DESCRIPTION, CHECK_EPILOG
 
@@ -72,6 +73,15 @@ def make_parser() -> argparse.ArgumentParser:
     parser.add_argument("--version", action="version", version=f"cartnet {__version__}")
     common, data, console = _shared_options()
     tools = parser.add_subparsers(required=True, metavar="TOOL")
+
+    tool = tools.add_parser(
+        "init",
+        help="set up a server for a public shop",
+        description=init_options.DESCRIPTION,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    init_options.add_options(tool)
+    tool.set_defaults(run=subcommands.run_init, misused=tool.error)
 
     tool = tools.add_parser(
         "ctl",

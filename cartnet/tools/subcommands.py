@@ -21,8 +21,16 @@ from cartnet.config.printer import to_ini
 from cartnet.ops import ctl
 from cartnet.ops.errors import ToolError
 from cartnet.tools import talk
+from cartnet.tools.backup.ownership import keeping_owners
 from cartnet.tools.operator_client import operator_password
 from cartnet.verification.live import options as live_options
+
+
+def run_init(parsed: argparse.Namespace) -> int:
+    from cartnet.tools.init import command
+
+    command.run(parsed, os.urandom)  # noqa: TID251 (commands use the real system)
+    return 0
 
 
 def run_ctl(parsed: argparse.Namespace, configuration: Configuration) -> int:
@@ -203,6 +211,7 @@ def run_restore(parsed: argparse.Namespace, configuration: Configuration) -> int
         parsed.misused("--until needs a bucket, because a file holds only one moment")
     with (
         _progress_cleared(),
+        keeping_owners(configuration.data, configuration.logs),
         audited(configuration.logs, _warn, "restore", file=parsed.file),
         _backup_file(parsed, configuration) as (path, notes),
     ):
@@ -256,8 +265,15 @@ def run_recover(parsed: argparse.Namespace, configuration: Configuration) -> int
         return bool(sys.stdin.readline().strip() == parsed.group)
 
     now_ms = int(1000 * time.time())
-    with audited(
-        configuration.logs, _warn, "recover", group=parsed.group, source=parsed.source
+    with (
+        keeping_owners(configuration.data, configuration.logs),
+        audited(
+            configuration.logs,
+            _warn,
+            "recover",
+            group=parsed.group,
+            source=parsed.source,
+        ),
     ):
         configuration = recover.with_added_shard(configuration, parsed.group)
         group = recover.require_leaderless_group(configuration, parsed.group)
