@@ -68,6 +68,7 @@ Date = Annotated[
     Meta(
         pattern=r"\A[0-9]{4}-[0-9]{2}-[0-9]{2}\Z",
         description="a date such as 2026-12-31",
+        extra_json_schema={"format": "date"},
     ),
 ]
 LedgerCursor = Annotated[

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Final
+from typing import Annotated, Final, Literal, get_args
 
 from cartnet.base import versions
-from cartnet.base.contact import CONTACT_FIELDS
 from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
@@ -50,12 +49,10 @@ ORDERS_PER_PAGE_DEFAULT: Final = 100
 
 InternalNote = Annotated[Note, Needs(versions.V7, "the internal note")]
 
-_REMOVABLE: Final = (
-    *[name for name in CONTACT_FIELDS if name not in ("name", "address")],
-    "billing_address",
-    "vat_id",
-)
-_Removals = Annotated[tuple[SingleLine, ...], at_most(len(_REMOVABLE), "field names")]
+_Removable = Literal["email", "phone", "note", "billing_address", "vat_id"]
+_Removals = Annotated[
+    tuple[_Removable, ...], at_most(len(get_args(_Removable)), "field names")
+]
 
 
 class ListOrdersArgs(Arguments, frozen=True):
@@ -163,8 +160,6 @@ class CorrectOrderArgs(Arguments, frozen=True):
 
     def __post_init__(self) -> None:
         check_email("contact.email", self.contact.email if self.contact else None)
-        if not set(self.remove) <= set(_REMOVABLE):
-            raise ValueError(f"remove can only name {', '.join(_REMOVABLE)}")
 
 
 class NoteOrderArgs(Arguments, frozen=True):

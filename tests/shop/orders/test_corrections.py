@@ -121,7 +121,7 @@ def test_correction_cannot_move_an_order_to_another_tax(shop):
         (("conflict", "address.country"), {"address": ADDRESS}),
         (("conflict", "address.region"), {"address": jersey}),
         (("bad_request", "contact.address"), {"contact": {"address": "Paris"}}),
-        (("bad_request", None), {"remove": ["postal_address"]}),
+        (("bad_request", "remove.0"), {"remove": ["postal_address"]}),
         (("bad_request", None), {"contact": {"email": "a..b@example.com"}}),
     ]:
         assert refusal(correct, shop, order, **args) == expected

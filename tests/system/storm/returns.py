@@ -82,7 +82,9 @@ class ReturnsClient(ClientThread):
         self.check()
         with self.customer as customer:
             found = {order["id"]: order for order in customer.orders()}
-        assert found == self.orders, (found, self.orders)
+        assert found.keys() == self.orders.keys(), found.keys() ^ self.orders.keys()
+        for name, order in self.orders.items():
+            assert _unnumbered(found[name]) == _unnumbered(order), (found[name], order)
         sold = [order for order in found.values() if not _was_restocked(order)]
         assert stock == STOCK - len(sold), (stock, len(sold))
         for order in found.values():
@@ -92,6 +94,12 @@ class ReturnsClient(ClientThread):
             assert paid <= 1, order
             due = order["status"] == "cancelled" and paid == 1
             assert ("refund" in order.get("payment", {})) == due, order
+
+
+def _unnumbered(order: dict[str, Any]) -> dict[str, Any]:
+    """Return an order without its documents' numbers and dates, which come later."""
+    documents = order.get("documents", ())
+    return order | {"documents": [(d["id"], d["kind"], d["total"]) for d in documents]}
 
 
 def _was_restocked(order: dict[str, Any]) -> bool:
