@@ -83,7 +83,7 @@ Key = tuple[str, str]
 """The kind and subject that identify a problem for as long as it lasts."""
 
 
-class Problem(msgspec.Struct, frozen=True):
+class ShopProblem(msgspec.Struct, frozen=True):
     """Something that needs the operator's attention.
 
     :ivar subject: what has the problem, such as a replica's name. It is empty if the
@@ -104,12 +104,12 @@ class Findings:
     """The current problems, and what is known about the end of earlier ones."""
 
     def __init__(self) -> None:
-        self.present: dict[Key, Problem] = {}
+        self.present: dict[Key, ShopProblem] = {}
         self.undecided: set[Key] = set()
         self.silent_replicas: set[str] = set()
 
     @property
-    def problems(self) -> tuple[Problem, ...]:
+    def problems(self) -> tuple[ShopProblem, ...]:
         """The problems, most urgent first."""
         kinds = list(KINDS)
         return tuple(sorted(self.present.values(), key=lambda p: kinds.index(p.kind)))
@@ -118,7 +118,7 @@ class Findings:
         self, kind: str, subject: str, text: str, reporter: str | None = None
     ) -> None:
         """Add a problem, unless another replica has reported it already."""
-        problem = Problem(kind, subject, text, KINDS[kind].advice, reporter)
+        problem = ShopProblem(kind, subject, text, KINDS[kind].advice, reporter)
         self.present.setdefault((kind, subject), problem)
 
     def rules_out(self, key: Key, reporter: str | None) -> bool:

@@ -9,7 +9,7 @@ import msgspec
 from cartnet.replication.replica.status import CertificateStatus, Status
 from cartnet.shop.settings.calls import FileDifferences
 from cartnet.supervisor.maintenance import BackupReport, OffsiteReport
-from cartnet.supervisor.problems import Problem
+from cartnet.supervisor.problems import ShopProblem
 from cartnet.supervisor.shard_admin import ShardSuggestion, ShardSummary
 
 Quorum = Literal["full", "reduced", "lost"]
@@ -171,7 +171,7 @@ class ClusterReport(msgspec.Struct, frozen=True):
     certificates: tuple[CertificateStatus, ...] = ()
     shards: tuple[ShardSummary, ...] = ()
     shop_differences: FileDifferences | None = None
-    problems: tuple[Problem, ...] = ()
+    problems: tuple[ShopProblem, ...] = ()
 
 
 class ShardsReport(msgspec.Struct, frozen=True):
