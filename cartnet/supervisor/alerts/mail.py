@@ -56,7 +56,7 @@ def alert_mail(
         blocks += [_describe(shop, each) for same in ended.values() for each in same]
     blocks += shop_link(shop, "See the current problems", "/operator#cluster")
     first, *others = begun or ended
-    title = f"{'ShopProblem' if begun else 'Resolved'}: {first.title}"
+    title = f"{'Problem' if begun else 'Resolved'}: {first.title}"
     if others:
         title += ", and more"
     return MailMessage(to, title, blocks, now, owner_letterhead(shop))
