@@ -19,7 +19,7 @@ def assert_clean(seed: int, minutes: float = MINUTES, **options: Any) -> RunResu
         features = dict.fromkeys(
             ("changes", "shard_changes", "settings", "books"), False
         )
-        options = {**features, "catalogue": None, **options}
+        options = {**features, "catalogue": None, "offsite": None, **options}
     outcome = Simulation(seed, replace(draw(seed), **options)).run(minutes)
     assert outcome.status == 0, f"seed {seed} with {options}: {outcome.error}"
     return outcome

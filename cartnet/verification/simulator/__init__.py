@@ -18,6 +18,7 @@ Read in this order::
     stripe_disputes.py   the banks that dispute its payments
     stripe_connection.py  a process's access to it
     withdrawals.py       a customer who withdraws, and an unreliable mail server
+    offsite/             an unreliable bucket, its uploaders and their checks
     cluster.py           real replicas, one per simulated host
     catalogue_limits.py  limits that make a few items a large catalogue
     options.py           the options of a run, drawn from its seed

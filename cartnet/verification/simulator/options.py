@@ -16,6 +16,7 @@ from cartnet.config.shop import Terms
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.disk import DiskSpeed
 from cartnet.verification.simulator.network import NetworkLink
+from cartnet.verification.simulator.offsite.options import OffsiteOptions
 from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.scope import Scope
 
@@ -103,6 +104,9 @@ IMPORTS_PROBABILITY: Final = 0.8
 simulation has a flash sale.
 """
 
+OFFSITE_PROBABILITY: Final = 0.3
+"""The probability that a simulation has an off-site backup."""
+
 LABELS: Final = {
     "lexical": "preferred_leader",
     "objects_kept": "cache_size",
@@ -144,6 +148,7 @@ class SimulationOptions:
     :ivar sale: see :class:`LoadProfile`, also for ``roaming``, ``following``,
         ``terms``, ``settings`` and ``books``.
     :ivar catalogue: the catalogue's limits if import jobs run, or None.
+    :ivar offsite: the limits and faults of the off-site backup, or None for none.
     """
 
     sizes: dict[str, int]
@@ -178,6 +183,7 @@ class SimulationOptions:
     settings: bool = False
     books: bool = False
     catalogue: CatalogueLimits | None = None
+    offsite: OffsiteOptions | None = None
 
     @property
     def configuration(self) -> str:
@@ -298,8 +304,15 @@ def draw(seed: int, former: Path | None = None) -> SimulationOptions:
     catalogue = None
     if not drawn.sale and random.random() < IMPORTS_PROBABILITY:
         catalogue = CatalogueLimits.draw(random, has_owner=is_saved)
+    random = Random(f"{seed} offsite")
+    has_offsite = random.random() < OFFSITE_PROBABILITY
     return replace(
-        drawn, terms=terms, settings=is_saved, books=books, catalogue=catalogue
+        drawn,
+        terms=terms,
+        settings=is_saved,
+        books=books,
+        catalogue=catalogue,
+        offsite=OffsiteOptions.draw(random) if has_offsite else None,
     )
 
 

@@ -26,10 +26,12 @@ from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.faults.nemesis import Nemesis
 from cartnet.verification.simulator.faults.rollout import Rollout
 from cartnet.verification.simulator.faults.shards import ShardChanges
+from cartnet.verification.simulator.offsite.backup import SimulatedBackup
 from cartnet.verification.simulator.rare_paths import count_rare_paths
 from cartnet.verification.simulator.release import current_module, load
 from cartnet.verification.simulator.release_adapter import Importer
 from cartnet.verification.simulator.withdrawals import SimulatedWithdrawals
+from cartnet.verification.simulator.world import EPOCH
 from cartnet.verification.workload.findings import (
     GuaranteeViolation,
     LivenessTimeout,
@@ -87,6 +89,9 @@ LAST_WRITE_SECONDS_MAX: Final = 1.0
 
 SALE_SECONDS_MAX: Final = 60.0
 """Time allowed for customers to buy the remaining stock of a flash sale."""
+
+BACKUP_SECONDS_MAX: Final = 20.0
+"""Time allowed for the off-site backup to catch up, once its bucket is healed."""
 
 PREFERRED_SECONDS_MAX: Final = 90.0
 """Time allowed for each group's preferred replica to become leader again. It is long
@@ -168,6 +173,12 @@ class Simulation:
         self.rollout = None
         if old_release is not None:
             self.rollout = Rollout(self.cluster, self.tally, self._record)
+        self.backup = None
+        if options.offsite is not None:
+            logs = self.checks.committed_logs
+            self.backup = SimulatedBackup(
+                self.cluster, options.offsite, logs, self.tally, self._record
+            )
         self._random = world.random("pauses")
 
     def _apply_clock_drift(self) -> None:
@@ -190,12 +201,16 @@ class Simulation:
         self._shrink_limits(patches, current_module)
         if self.withdrawals is not None:
             self.withdrawals.add_to(patches)
+        if self.backup is not None:
+            self.backup.add_to(patches)
         old = self.cluster.old_release
         if old is not None and old.adapter.newest_version >= versions.V7:
             self._shrink_limits(patches, old.module)
         try:
             with patches, self.cluster.logs.collect_unhandled_errors():
                 self._run_phases(minutes)
+                if self.backup is not None:
+                    self.backup.check()
                 self.checks.check_all(self.workload)
                 if self.withdrawals is not None:
                     self.withdrawals.check()
@@ -257,6 +272,11 @@ class Simulation:
         self.workload.start()
         if self.withdrawals is not None:
             self.withdrawals.start()
+        if self.backup is not None:
+            # A picture shuts out old releases, and makes its item longer.
+            limits = self._options.catalogue
+            has_pictures = self.rollout is None and not (limits and limits.by_length)
+            self.backup.start(self.workload.operator if has_pictures else None)
         self._inject_faults(seconds, self._options.pause_seconds)
 
     def _inject_faults(self, seconds: float, pause_seconds: float) -> None:
@@ -281,6 +301,8 @@ class Simulation:
             self.cluster.stripe.heal()
         if self.withdrawals is not None:
             self.withdrawals.heal()
+        if self.backup is not None:
+            self.backup.heal()
         healed = self.cluster.world.clock.seconds()
         self.workload.stop()
         if self.shard_changes is not None:
@@ -303,6 +325,12 @@ class Simulation:
             self.workload.still_running,
             healed,
         )
+        if self.backup is not None:
+            self._wait_until(
+                "S10 the photographer gets a response",
+                RESPONSE_SECONDS_MAX,
+                self.backup.still_photographing,
+            )
         self._wait_until(
             "S8 O4 pending orders finish without a retry",
             CONVERGENCE_SECONDS_MAX,
@@ -364,6 +392,14 @@ class Simulation:
                 "W4 the flash sale sells out",
                 SALE_SECONDS_MAX,
                 self.workload.still_running,
+            )
+            self._wait_until(equal, CONVERGENCE_SECONDS_MAX, self._unsettled)
+        if self.backup is not None:
+            self.backup.bucket.heal()
+            self._wait_until(
+                "U5 the off-site backup catches up",
+                BACKUP_SECONDS_MAX,
+                partial(self.backup.lag, EPOCH + self.cluster.world.clock.seconds()),
             )
             self._wait_until(equal, CONVERGENCE_SECONDS_MAX, self._unsettled)
         self._wait_until(

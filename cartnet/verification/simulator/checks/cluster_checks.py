@@ -46,7 +46,10 @@ if TYPE_CHECKING:
 
 
 class ClusterChecks:
-    """Creates the checkers for each group and connects them to a cluster."""
+    """Creates the checkers for each group and connects them to a cluster.
+
+    :ivar committed_logs: everything that each group has committed, by name.
+    """
 
     def __init__(
         self,
@@ -57,7 +60,7 @@ class ClusterChecks:
         self._limits = limits
         self._cluster = cluster
         self._tally = tally
-        self._committed_logs: dict[str, CommittedLog] = {}
+        self.committed_logs: dict[str, CommittedLog] = {}
         self._files: dict[str, FileChecker] = {}
         self._consensus: dict[str, ConsensusChecker] = {}
         self._requests: dict[str, RequestChecker] = {}
@@ -72,7 +75,7 @@ class ClusterChecks:
 
     def _watch_group(self, group: Group) -> None:
         world, tally = self._cluster.world, self._tally
-        log = self._committed_logs[group.name] = CommittedLog(group, tally)
+        log = self.committed_logs[group.name] = CommittedLog(group, tally)
         files = self._files[group.name] = FileChecker(log, tally, world.clock.seconds)
         self._consensus[group.name] = ConsensusChecker(log, files, tally)
         self._requests[group.name] = RequestChecker(log, tally)
@@ -84,7 +87,7 @@ class ClusterChecks:
         """Start recording when the inventory group's log entries take effect, on the
         logical clock of ``history``.
         """
-        self._effect_times = EffectTimes(self._committed_logs["it"], history)
+        self._effect_times = EffectTimes(self.committed_logs["it"], history)
 
     def on_start(self, replica: Replica) -> None:
         """Instrument a replica that is about to start."""
@@ -103,7 +106,7 @@ class ClusterChecks:
         raft = replica.raft
         if raft is not None and not replica.failed.called:
             self._consensus[replica.group.name].on_step(replica.name, raft)
-            if configuration := self._committed_logs[replica.group.name].configuration:
+            if configuration := self.committed_logs[replica.group.name].configuration:
                 self._cluster.committed_configurations[replica.group.name] = (
                     configuration
                 )
@@ -115,7 +118,7 @@ class ClusterChecks:
 
     def _check_old_release(self, name: str, raft: Raft) -> None:
         """Check that an old release never commits an upgrade that it cannot read."""
-        committed_log = self._committed_logs[self._cluster.topology.group_of(name).name]
+        committed_log = self.committed_logs[self._cluster.topology.group_of(name).name]
         assert self._cluster.old_release is not None
         newest = self._cluster.old_release.adapter.newest_version
         upgraded = min(
@@ -186,7 +189,7 @@ class ClusterChecks:
             for replica in self._cluster.replicas.values()
             if replica.group.name == group.name and replica.raft is not None
         ]
-        return max([self._committed_logs[group.name].applied_index, *running])
+        return max([self.committed_logs[group.name].applied_index, *running])
 
     def check_all(self, workload: Workload) -> None:
         """Check the logs, the customers' responses and the tables of all replicas.
@@ -236,7 +239,7 @@ class ClusterChecks:
             **documents,
         }
         replayed = {}
-        for name, log in self._committed_logs.items():
+        for name, log in self.committed_logs.items():
             checker = books_checkers.get(name)
             replayed[name] = self._replay(log, group_models[name], checker)
             self._requests[name].check_rejected()
@@ -377,7 +380,7 @@ class ClusterChecks:
     def _check_end_state(self, replayed: dict[str, Any]) -> None:
         """Run the table checks of ``cartnet check`` on the replayed tables."""
         groups = {}
-        for name, log in self._committed_logs.items():
+        for name, log in self.committed_logs.items():
             index = max(log.committed, default=0)
             if log.version(index + 1) < versions.NEWEST:
                 return  # The run timed out before this group was upgraded.

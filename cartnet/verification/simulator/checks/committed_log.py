@@ -32,12 +32,15 @@ class CommittedLog:
     :ivar led_term: the highest term that has had a leader.
     :ivar digests: for each index, the first replica seen with a digest, and that
         digest.
+    :ivar restored_digests: for each index, the digest that each chain of an off-site
+        backup restores, by the chain's path.
     """
 
     group: Group
     tally: Tally
     committed: dict[int, tuple[int, bytes]] = field(default_factory=dict)
     digests: dict[int, tuple[str, str]] = field(default_factory=dict)
+    restored_digests: dict[int, dict[str, str]] = field(default_factory=dict)
     admitted: dict[str, str] = field(default_factory=dict)
     upgrades: dict[int, int] = field(default_factory=dict)
     applied_index: int = 0

@@ -59,6 +59,12 @@ def replay(
             on_applied(cursor, index, command, result)
         if index in committed_log.digests:
             _compare(committed_log, tally, index, digest.current_digest(cursor, tables))
+        for chain, restored in committed_log.restored_digests.get(index, {}).items():
+            tally.require(
+                "U1 a chain restores each group's digest, at every round",
+                restored == digest.current_digest(cursor, tables),
+                f"{committed_log.group.name} at {index} in {chain}",
+            )
     tables.flush()
     digest.save(cursor, tables)
     cursor.execute("COMMIT")

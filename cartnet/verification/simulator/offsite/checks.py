@@ -1,0 +1,229 @@
+"""Checks the bucket after each change, and each report of an uploader."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from cartnet.ops.backups.offsite import layout
+from cartnet.ops.backups.offsite.encryption import Cipher
+from cartnet.ops.backups.offsite.layout import BaseContents, Round
+from cartnet.ops.backups.offsite.listing import BucketReader
+from cartnet.ops.errors import ToolError
+from cartnet.replication.storage.journal import NULL_COMMAND
+from cartnet.verification.simulator.offsite.bucket import MemoryBucket
+from cartnet.verification.simulator.offsite.options import ENCRYPTION_KEY
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from cartnet.ops.backups.offsite.listing import StoredChain
+    from cartnet.ops.backups.offsite.progress import UploadProgress
+    from cartnet.verification.simulator.checks.committed_log import CommittedLog
+    from cartnet.verification.workload.findings import Tally
+
+Indexes = dict[str, int]
+"""A log index for each group, by name."""
+
+
+class BucketChecker:
+    """Compares the bucket with the groups' committed logs.
+
+    :ivar archive: reads every object that the bucket has ever had.
+    :ivar chosen: the chain that a restore would use now, if there is one.
+    :param pictures: the shop's pictures, by name.
+    :param kept_seconds: the age at which a chain may be deleted.
+    """
+
+    def __init__(
+        self,
+        logs: Mapping[str, CommittedLog],
+        bucket: MemoryBucket,
+        pictures: Mapping[str, bytes],
+        kept_seconds: float,
+        tally: Tally,
+    ) -> None:
+        self.tally = tally
+        self.chosen: StoredChain | None = None
+        self._logs = logs
+        self._bucket = bucket
+        self._pictures = pictures
+        self._kept_seconds = kept_seconds
+        self._cipher = Cipher(ENCRYPTION_KEY)
+        self._reader = BucketReader(bucket, self._cipher)
+        self._archived = MemoryBucket(bucket.now)
+        self.archive = BucketReader(self._archived, self._cipher)
+        self._needed_objects: dict[str, set[str]] = {}
+        self._ends: dict[str, Indexes] = {}
+        self._complete: dict[str, None] = {}
+
+    def acknowledged(self) -> Indexes:
+        """Return the last index of each group that a client may have heard of."""
+        return {name: log.applied_index for name, log in self._logs.items()}
+
+    # --- The uploaders ---------------------------------------------------------------
+
+    def on_round_read(self, new: Round, acknowledged: Indexes) -> None:
+        """Check a round against the indexes that were acknowledged before it began."""
+        self.tally.reached["a round was cut into parts"] += new.time is None
+        self.tally.reached["a round marked a silent shard"] += bool(new.silent)
+        for name, segment in new.groups.items() if new.time is not None else ():
+            self.tally.require(
+                "U2 a round has every write that was acknowledged before it began",
+                segment.end >= acknowledged[name] or name in new.silent,
+                f"{name} ends at {segment.end}, not {acknowledged[name]}",
+            )
+
+    def on_report(
+        self,
+        progress: UploadProgress,
+        acknowledged: Mapping[float, Indexes],
+        term: int,
+    ) -> None:
+        """Check an uploader's report.
+
+        :param acknowledged: the indexes at each time that the uploader has read.
+        :param term: the term in which its parent started it.
+        """
+        if progress.uploaded_at is not None:
+            missing = self.missing(acknowledged[progress.uploaded_at])
+            self.tally.require(
+                "U5 the bucket has every write up to the reported time",
+                missing is None,
+                missing,
+            )
+        has_rival = any("Another server" in each for each in progress.warnings)
+        self.tally.require(
+            "U5 the newest uploader never warns of a copy of the shop",
+            not has_rival or term < self._logs["it"].led_term,
+            progress.warnings,
+        )
+
+    def missing(self, indexes: Indexes) -> str | None:
+        """Describe a write up to these indexes that a restore would lack, if any."""
+        if self.chosen is None:
+            return "no chain is complete"
+        # The replay checks that a chain has every shard that has not been lost.
+        for name, end in self._ends[self.chosen.path].items():
+            committed = self._logs[name].committed
+            for index in range(end + 1, indexes.get(name, 0) + 1):
+                if committed[index][1] != NULL_COMMAND:
+                    return f"{self.chosen.path} lacks entry {index} of {name}"
+        return None
+
+    # --- The bucket ------------------------------------------------------------------
+
+    def on_change(self, name: str, data: bytes | None) -> None:
+        """Check the bucket after an object has been written, or deleted."""
+        if data is None:
+            self._check_deletion(name)
+        elif (earlier := self._archived.get(name)) is not None:
+            self._check_repetition(name, earlier, data)
+            self._archived.put(name, earlier)
+        else:
+            self._archived.put(name, data)
+            if not name.startswith(f"{layout.PICTURES}/"):
+                self._record(name, self._cipher.decrypt(name, data))
+        if self._complete:
+            self._check_choice()
+
+    def _check_repetition(self, name: str, earlier: bytes, data: bytes) -> None:
+        # Two chains may both upload a picture, each with a salt of its own.
+        if name.startswith(f"{layout.PICTURES}/"):
+            earlier, data = (self._cipher.decrypt(name, one) for one in (earlier, data))
+        self.tally.require(
+            "U4 no object is overwritten with different contents", earlier == data, name
+        )
+
+    def _check_deletion(self, name: str) -> None:
+        path = _chain_of(name)
+        contents = layout.contents_name(path)
+        self.tally.reached["a chain was pruned"] += name == contents
+        self.tally.require(
+            "U3 a chain that is partly deleted has no contents",
+            self._bucket.get(contents) is None,
+            name,
+        )
+        newest = max(
+            self._archived.stored[each][1]
+            for each in (name, *(one.name for one in self._bucket.objects(path)))
+        )
+        self.tally.require(
+            "U3 only a chain whose last object is old enough is deleted",
+            path in self._needed_objects
+            and self._bucket.now() - newest >= self._kept_seconds,
+            name,
+        )
+
+    def _record(self, name: str, data: bytes) -> None:
+        """Check a chain's new object, and record what the chain needs and has."""
+        path = _chain_of(name)
+        needed = self._needed_objects.setdefault(path, set())
+        needed.add(name)
+        if name == layout.contents_name(path):
+            contents = msgspec.json.decode(data, type=BaseContents)
+            self._complete[path] = None
+            needed.update(layout.part_name(path, n + 1) for n in range(contents.parts))
+            needed.update(
+                layout.round_name(path, n + 1) for n in range(contents.rounds)
+            )
+            needed.update(map(self._cipher.picture_name, contents.pictures))
+        elif number := layout.last_round_number(path, [name]):
+            new = msgspec.json.decode(data, type=Round)
+            self._check_committed(name, new)
+            needed.add(layout.round_name(path, max(1, number - 1)))
+            for command in map(bytes, new.groups["it"].commands):
+                mentioned = [one for one in self._pictures if one.encode() in command]
+                needed.update(map(self._cipher.picture_name, mentioned))
+                self.tally.reached["a round mentioned a picture"] += len(mentioned)
+            if new.time is not None:
+                self._ends[path] = {group: one.end for group, one in new.groups.items()}
+
+    def _check_committed(self, name: str, new: Round) -> None:
+        for group, segment in new.groups.items():
+            committed = self._logs[group].committed
+            for index, command in enumerate(segment.commands, segment.after + 1):
+                self.tally.require(
+                    "U2 a round has only committed entries",
+                    index in committed and committed[index][1] == bytes(command),
+                    name,
+                    " has another entry at ",
+                    index,
+                    " than ",
+                    group,
+                )
+
+    def _check_choice(self) -> None:
+        """Check the chain that ``cartnet restore`` would choose now."""
+        refusal = None
+        try:
+            self.chosen = self._reader.choose()
+        except ToolError as error:
+            refusal = error
+        self.tally.require(
+            "U3 a restore never refuses the shop's own chains", not refusal, refusal
+        )
+        assert self.chosen is not None
+        path = self.chosen.path
+        lacking = sorted(self._needed_objects[path] - self._bucket.stored.keys())
+        self.tally.require(
+            "U3 the newest complete chain has all its objects and pictures",
+            not lacking,
+            path,
+            " lacks ",
+            lacking,
+        )
+        for other in self._complete:
+            missing = self.missing(self._ends[other])
+            self.tally.require(
+                "U3 the newest complete chain has every write that another one had",
+                missing is None,
+                missing,
+                ", which was in ",
+                other,
+            )
+
+
+def _chain_of(name: str) -> str:
+    return "/".join(name.split("/")[:2])
