@@ -14,6 +14,7 @@ product has no switch for it. Read in this order::
     money.py        mutants of prices, discount codes, refunds and card payments
     books.py        mutants of invoices, credit notes and their ledger
     withdrawals.py  mutants of the acknowledgement of withdrawals
+    offsite.py      mutants of the off-site backup
     service.py      mutants of handlers, coordinators, clients and feeds
     upgrades.py     mutants of rolling upgrades
     scripts.py      situations that random faults seldom produce

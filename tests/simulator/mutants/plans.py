@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from cartnet.config.shop import Terms
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.disk import DiskSpeed
+from cartnet.verification.simulator.offsite.options import OffsiteOptions
 from tests.simulator.mutants import (
     books_scripts,
     scripts,
@@ -72,6 +73,11 @@ PROFILES: dict[str, Profile] = {
         sizes=SINGLE, terms=HOLD, users=1, stock=1_000, shard_changes=True
     ),
     # Random faults.
+    "unreliable bucket": random_faults(
+        sizes=SINGLE,
+        users=1,
+        offsite=OffsiteOptions(read_bytes=2_000, faults=("unreliable bucket",)),
+    ),
     "crashes": random_faults("crash", log_kept=5),
     "leader crashes": random_faults("crash leader", disk=SLOW_DISK),
     "balancer crashes": random_faults("crash", sizes={**SINGLE, "lb": 3}, target="lb"),
@@ -323,4 +329,10 @@ PLANS = {
     "M307": Plan("accountant", "B4"),
     "M320": Plan("owner", "W1"),
     "M321": Plan("owner", "W1"),
+    "M340": Plan("unreliable bucket", "U1"),
+    "M341": Plan("unreliable bucket", "U2"),
+    "M342": Plan("unreliable bucket", "U3"),
+    "M343": Plan("unreliable bucket", "U3"),
+    "M344": Plan("unreliable bucket", "U4"),
+    "M345": Plan("unreliable bucket", "U5"),
 }

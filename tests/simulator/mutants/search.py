@@ -15,6 +15,7 @@ from tests.simulator.mutants import (
     consensus,
     members,
     money,
+    offsite,
     orders,
     service,
     shards,
@@ -39,6 +40,7 @@ DEFINED_IN = (
     money,
     books,
     withdrawals,
+    offsite,
     service,
     upgrades,
 )
