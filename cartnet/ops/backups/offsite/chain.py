@@ -150,7 +150,8 @@ class Chain:
 
         :raises ApiError: if a later attempt may succeed.
         """
-        await self.add_round()
+        # Even a no-op that only the previous chain has would make that one a rival.
+        await self.add_round(even_no_ops=True)
         cluster = self._configuration.topology.cluster
         pictures = tuple(sorted(self._pictures))
         contents = BaseContents(
@@ -160,7 +161,7 @@ class Chain:
         await self._bucket.put(name, msgspec.json.encode(contents))
         self._is_complete = True
 
-    async def add_round(self) -> None:
+    async def add_round(self, *, even_no_ops: bool = False) -> None:
         """Upload the groups' new entries.
 
         :raises ApiError: if a group does not answer. If that is a shard, the others'
@@ -169,7 +170,7 @@ class Chain:
         """
         if self._logs is not None:
             started_at = self._environment.wall()
-            await self._logs.read_round(self._upload_round)
+            await self._logs.read_round(self._upload_round, even_no_ops=even_no_ops)
             self.uploaded_at = started_at
 
     def has_whole_base(self, names: Iterable[str]) -> bool:

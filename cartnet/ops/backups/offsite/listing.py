@@ -21,7 +21,8 @@ if TYPE_CHECKING:
 
 OVERLAP_SECONDS_MAX: Final = 300
 """Two chains count as written side by side if the older one went on for this long after
-the newer one was complete. It allows for hosts whose clocks differ.
+the newer one was complete, both by the hosts' clocks and by the bucket's. A host's
+clock may be wrong, and copying a bucket changes its times.
 """
 
 T = TypeVar("T")
@@ -41,6 +42,8 @@ class StoredChain:
     :ivar contents: None if the chain is unfinished, or has a ``problem``.
     :ivar last_round: the last round at which a restore can stop, if that is readable.
     :ivar problem: why a chain that may once have been complete cannot be restored.
+    :ivar completed_at: when its contents were stored, by the bucket's clock, or 0.
+    :ivar written_at: when its last object was stored, by the same clock.
     """
 
     path: str
@@ -49,6 +52,8 @@ class StoredChain:
     contents: BaseContents | None
     last_round: Round | None
     problem: UnreadableObject | None
+    completed_at: float
+    written_at: float
 
     @property
     def last_time(self) -> int:
@@ -103,19 +108,20 @@ class BucketReader:
 
     def _inspect(self, path: str) -> StoredChain:
         objects = self.bucket.objects(path)
-        names = {each.name for each in objects}
-        rounds = layout.last_round_number(path, names)
+        times = {each.name: each.stored_at for each in objects}
+        rounds = layout.last_round_number(path, times)
         last_round = self._last_whole_round(path, rounds)
         contents = problem = None
         name = layout.contents_name(path)
-        if name in names or (last_round is not None and last_round.follows_contents):
+        if name in times or (last_round is not None and last_round.follows_contents):
             try:
                 contents = self._decode(name, BaseContents)
                 rounds = max(rounds, contents.rounds)
             except UnreadableObject as error:
                 problem = error
         size = sum(each.size for each in objects)
-        return StoredChain(path, size, rounds, contents, last_round, problem)
+        span = times.get(name, 0.0), max(times.values(), default=0.0)
+        return StoredChain(path, size, rounds, contents, last_round, problem, *span)
 
     def _last_whole_round(self, path: str, last: int) -> Round | None:
         for number in range(last, 0, -1):
@@ -179,7 +185,10 @@ def _is_rival(older: StoredChain, newer: StoredChain) -> bool:
     if older.contents is None or older.last_round is None or newer.last_round is None:
         return False
     ends = {name: segment.end for name, segment in newer.last_round.groups.items()}
-    return older.last_time > newer.contents.time + OVERLAP_SECONDS_MAX or any(
+    overlap = min(
+        older.last_time - newer.contents.time, older.written_at - newer.completed_at
+    )
+    return overlap > OVERLAP_SECONDS_MAX or any(
         segment.end > ends.get(name, segment.end)
         for name, segment in older.last_round.groups.items()
     )

@@ -141,6 +141,9 @@ class LogReader:
     def start_after(
         self, base: Iterable[GroupPart], shard_map: Collection[ShardRow]
     ) -> None:
+        """:raises ChainBroken: if a shard in the base has been declared lost."""
+        if any(row.state == "lost" and row.name in self._tails for row in shard_map):
+            raise ChainBroken("A shard was declared lost while the base was made.")
         for group in base:
             self._tails[group.name].after = group.index
         self._needed_shards = needed_shards(shard_map)
@@ -168,7 +171,9 @@ class LogReader:
 
     # --- Rounds ----------------------------------------------------------------------
 
-    async def read_round(self, upload: Callable[[Round], Awaitable[None]]) -> None:
+    async def read_round(
+        self, upload: Callable[[Round], Awaitable[None]], *, even_no_ops: bool = False
+    ) -> None:
         """Read the new entries, and upload them unless they are all no-ops.
 
         :param upload: stores a round. If it fails, the chain must not be continued.
@@ -194,11 +199,15 @@ class LogReader:
             self._map_checked_at = directory.end
         last = self._last_round
         if (
-            last is None
+            even_no_ops
+            or last is None
             or last.time is None
             or last.silent != silent
             or any(tail.has_writes for tail in self._tails.values())
         ):
+            # The directory was read last, and perhaps after a successor had read it.
+            if (await read_log(inventory.client, self._clock)).term != self._term:
+                raise LeaderChanged
             await upload(self._cut(time, silent))
         if silent:
             raise errors[silent[0]]

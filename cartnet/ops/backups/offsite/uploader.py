@@ -189,8 +189,12 @@ class Uploader:
             self._break(chain, "Somebody has deleted objects from the bucket.")
         shop, _, own = chain.path.partition("/")
         names = filter(layout.CHAIN.fullmatch, await request(bucket.folders, shop))
+        newest = max(names, default=own)
+        # A killed or deposed uploader may leave an unfinished chain with a later name.
+        contents = layout.contents_name(f"{shop}/{newest}")
+        has_rival = newest > own and await request(bucket.get, contents) is not None
         self._warnings["rival"] = None
-        if (newest := max(names, default=own)) > own:
+        if has_rival:
             self._warnings["rival"] = (
                 f"Another server has written the chain {shop}/{newest}, so a restore"
                 " may have to ask which one you want. If a copy of this shop is running"
