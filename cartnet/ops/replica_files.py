@@ -1,10 +1,13 @@
-"""Finds and opens the replicas' database files in the data folder."""
+"""Finds, opens and copies the replicas' database files in the data folder."""
 
 from __future__ import annotations
 
+import importlib
+from contextlib import closing
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.ops.errors import ToolError
+from cartnet.replication.storage.database import choose_library
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -51,6 +54,19 @@ def connect_read_only(module: Any, path: Path) -> Any:
     return module.connect(
         f"{path.absolute().as_uri()}?{mode}", uri=True, timeout=BUSY_SECONDS_MAX
     )
+
+
+def copy_live_database(path: Path, copy: Path) -> None:
+    """Copy a SQLite file's committed contents, even while a replica writes to it."""
+    dbapi = importlib.import_module(choose_library()[0])
+    try:
+        with (
+            closing(connect_read_only(dbapi, path)) as file,
+            closing(dbapi.connect(copy)) as destination,
+        ):
+            file.backup(destination)
+    except dbapi.Error as error:
+        raise ToolError(f"{path} cannot be copied to {copy.parent}: {error}") from None
 
 
 def no_files_error(data: Path) -> ToolError:

@@ -23,6 +23,7 @@ from cartnet.base.logs.terminal import exit_with_error, print_error, print_line
 from cartnet.base.timeouts import observe
 from cartnet.config.configuration import reload_configuration
 from cartnet.config.sections import ConfigurationError
+from cartnet.ops.backups.upgrade_copy import copy_before_upgrade
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.rpc.endpoints import listen
@@ -154,8 +155,14 @@ class Process(Service):
         for line in configuration.warnings:
             self._logger.warn("{line}", line=line)
             print_line(f"warning  {line}")
+        # This comes last, so that a start that is refused above makes no copy.
+        copy_before_upgrade(self._plan, self._announce_upgrade)
         if self._console is not None:
             self._console.start()
+
+    def _announce_upgrade(self, line: str) -> None:
+        self._logger.info("upgrade: {line}", line=line)
+        print_line(f"upgrade  {line}")
 
     async def _start(self) -> None:
         if isinstance(self._supervisor, InProcessSupervisor):

@@ -54,6 +54,9 @@ Earlier releases print "has" instead of "lists".
 STOPPED_GROUP = r"warning  \w+ has stopped: .+\n"
 """A warning that a process prints at its start, if a group needs repair."""
 
+UPGRADE_COPY = r"upgrade  .+\n"
+"""The lines that a process prints when it first starts on an older release's files."""
+
 BOOKS_WARNINGS = (
     r"warning  the shop was restored or recovered, .+\n",
     r"warning  the ledger had lost .+\n",
@@ -165,7 +168,7 @@ class ProcessCluster:
         self.configure(extra=extra)
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         self.environment: dict[str, str] = {}
-        self.warnings = [OTHER_MEMBERS, STOPPED_GROUP]
+        self.warnings = [OTHER_MEMBERS, STOPPED_GROUP, UPGRADE_COPY]
         self._started: list[str] = []
 
     def configure(self, *, extra: str = "", places: int = 0) -> None:

@@ -8,5 +8,7 @@ The commands are in :mod:`cartnet.tools.backup`. Read in this order::
     running_shop.py  copies the groups' tables from their leaders
     schedule.py      runs cartnet backup when a backup is due
     folder.py        lists and prunes scheduled backups
+    upgrade_copy.py  copies the data folder before an upgrade on one server
+    go_back.py       writes the script that returns to that copy
     offsite/         continuous backups in a bucket
 """

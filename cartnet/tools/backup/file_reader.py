@@ -18,6 +18,7 @@ from cartnet.ops.backups.completeness import (
     with_shards,
 )
 from cartnet.ops.errors import ToolError
+from cartnet.ops.replica_files import copy_live_database
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import apply
 from cartnet.replication.storage.database import choose_library
@@ -27,7 +28,6 @@ from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 from cartnet.verification.offline.digests import find_intact_file, latest_state
 from cartnet.verification.offline.files import (
     admitted_files,
-    copy_live_database,
     current_files,
     open_copies,
     voters,

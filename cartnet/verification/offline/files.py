@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from cartnet.base.escapes import one_line
 from cartnet.ops.errors import CANNOT_CHECK, ToolError
-from cartnet.ops.replica_files import connect_read_only, find_replica_files
+from cartnet.ops.replica_files import find_replica_files
 from cartnet.replication.storage import journal, owner, schema
 from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.journal import Damaged
@@ -139,19 +139,6 @@ def copy_database(path: Path, to: Path) -> None:
         raise CannotCheck(
             f"{path} cannot be copied to {to.parent}: {error.strerror}"
         ) from None
-
-
-def copy_live_database(path: Path, copy: Path) -> None:
-    """Copy a SQLite file's committed contents, even while a replica writes to it."""
-    dbapi = importlib.import_module(choose_library()[0])
-    try:
-        with (
-            closing(connect_read_only(dbapi, path)) as file,
-            closing(dbapi.connect(copy)) as destination,
-        ):
-            file.backup(destination)
-    except dbapi.Error as error:
-        raise ToolError(f"{path} cannot be copied to {copy.parent}: {error}") from None
 
 
 @contextmanager

@@ -8,11 +8,11 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, TypeVar
 
 from cartnet.ops.errors import ToolError
+from cartnet.ops.replica_files import copy_live_database
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.shards.rules import all_shards
 from cartnet.verification.offline.digests import find_intact_file, latest_state
 from cartnet.verification.offline.files import (
-    copy_live_database,
     current_files,
     open_copies,
 )

@@ -1,0 +1,198 @@
+"""The copy from before an upgrade is made once, whole, and only when it is needed."""
+
+from __future__ import annotations
+
+import errno
+import os
+import shutil
+import sqlite3
+from contextlib import closing
+from itertools import count
+from pathlib import Path
+
+import pytest
+
+from cartnet.base import versions
+from cartnet.config.configuration import parse
+from cartnet.config.placement import ProcessPlan
+from cartnet.ops.backups import upgrade_copy
+from cartnet.ops.backups.upgrade_copy import COPY_NAME, SKIP_NAME, copy_before_upgrade
+from cartnet.replication.storage import journal, owner
+from cartnet.replication.storage.owner import Owner, StartError
+
+NAMES = ("lb0", "s1r0", "it0")
+PICTURE = "ef/ef1955ae757c8b966c83248350331bd3.gif"
+FILES = {
+    *(f"{name}.db" for name in NAMES),
+    f"it0.pictures/{PICTURE}",
+    "s1r0.joined",
+    "operator-password",
+    "go-back.sh",
+}
+
+
+class Server:
+    """The data folder of a shop with one replica per group, at the previous format."""
+
+    def __init__(self, data, inventory_host="127.0.0.1"):
+        self.data, self.copy = data, data / COPY_NAME
+        self.configuration = parse(
+            f"[cluster]\ndata = {data}\nsecret = {'s' * 32}\n"
+            "[balancer]\nreplicas = 127.0.0.1:5001\n"
+            "[shard:s1]\nreplicas = 127.0.0.1:5002\n"
+            f"[inventory]\nreplicas = {inventory_host}:5003\n",
+            "cartnet.ini",
+        )
+
+    def create(self):
+        picture = self.data / "it0.pictures" / PICTURE
+        picture.parent.mkdir(parents=True, exist_ok=True)
+        for path in (
+            picture,
+            self.data / "s1r0.joined",
+            self.data / "operator-password",
+        ):
+            path.write_text("1\n")
+        for name in NAMES:
+            (self.data / f"{name}.db").unlink(missing_ok=True)
+            group = self.configuration.topology.group_of(name)
+            with self.connect(name) as file:
+                owner.create(file.cursor(), Owner.of("test", group, name), os.urandom)
+                journal.create(file.cursor())
+            self.save(name, format=versions.NEWEST - 1, release="0.6.0")
+        return self
+
+    def connect(self, name):
+        file = sqlite3.connect(self.data / f"{name}.db", isolation_level=None)
+        file.execute("PRAGMA synchronous = OFF")
+        return closing(file)
+
+    def save(self, name, **meta):
+        with self.connect(name) as file:
+            for key, value in meta.items():
+                owner.save(file.cursor(), key, str(value))
+
+    def start(self, replicas=NAMES):
+        """Return the lines that a starting process prints."""
+        lines = []
+        copy_before_upgrade(ProcessPlan(self.configuration, replicas), lines.append)
+        return lines
+
+    def copies(self):
+        return sorted(path.name for path in self.data.glob("before-*"))
+
+
+def contents(folder):
+    files = (path for path in folder.rglob("*") if path.is_file())
+    return {str(path.relative_to(folder)): path.read_bytes() for path in files}
+
+
+@pytest.fixture
+def server(tmp_path):
+    return Server(tmp_path / "db").create()
+
+
+def test_copy_is_made_and_announced_once(server):
+    before = contents(server.data)
+
+    lines = server.start(["lb0"])
+
+    assert lines[1].endswith(f"cartnet 0.6.0, and run: sh {server.copy}/go-back.sh")
+    assert contents(server.copy).keys() == FILES
+    assert server.copy.stat().st_mode & 0o077 == 0
+    assert before.items() <= contents(server.data).items()
+    assert (server.start(), server.copies()) == ([], [COPY_NAME])
+
+
+def test_no_copy_for_a_new_shop(tmp_path):
+    assert Server(tmp_path / "db").start() == []
+    assert not (tmp_path / "db").exists()
+
+
+def test_no_copy_on_several_hosts(tmp_path):
+    server = Server(tmp_path, "10.0.0.2").create()
+    assert (server.start(["lb0", "s1r0"]), server.copies()) == ([], [])
+
+
+@pytest.mark.parametrize("marked", ["it0", "s1r0"])
+def test_no_copy_once_the_upgrade_has_begun(server, marked):
+    """Such a copy would have a file that the older release refuses."""
+    server.save(marked, format=versions.NEWEST)
+    assert (server.start(), server.copies()) == ([], [])
+
+
+def test_later_attempts_replace_no_copy(server):
+    """The older release has run again: on the same files, and then on empty ones."""
+    server.start()
+    first = contents(server.copy)
+
+    server.save("s1r0", starts=2)
+    assert f"{COPY_NAME}-2/go-back.sh" in server.start()[1]
+    server.create()
+    assert f"{COPY_NAME}-3/go-back.sh" in server.start()[1]
+
+    assert contents(server.copy) == first
+    assert server.start() == []
+
+
+def test_other_files_are_passed_over(server):
+    """A damaged replica must not block the start, nor a stray file prevent the copy."""
+    shutil.copy(server.data / "it0.db", server.data / "it0-new.db")
+    server.save("it0-new", format=versions.NEWEST)
+    (server.data / "s2r0.db").write_bytes(b"damaged" * 1000)
+    (server.data / "s3r0.db").touch()
+
+    server.start()
+
+    assert contents(server.copy).keys() == FILES
+
+
+def test_unreadable_database_stops_the_start(server):
+    (server.data / "s2r0.db").mkdir()
+    with pytest.raises(StartError, match=r"s2r0\.db cannot be read"):
+        server.start()
+    assert server.copies() == []
+
+
+def test_pictures_without_hard_links(server, monkeypatch):
+    def link(*_):
+        raise OSError(errno.EXDEV, os.strerror(errno.EXDEV))
+
+    monkeypatch.setattr(os, "link", link)
+    server.start()
+    assert contents(server.copy)[f"it0.pictures/{PICTURE}"] == b"1\n"
+
+
+@pytest.mark.full
+def test_failure_of_each_sync(server, monkeypatch):
+    """The start is refused, and leaves a whole copy or none."""
+    for failing in count():
+        calls = count()
+
+        def fsync(_, calls=calls, failing=failing):
+            if next(calls) == failing:
+                raise OSError(errno.EIO, os.strerror(errno.EIO))
+
+        monkeypatch.setattr(os, "fsync", fsync)
+        try:
+            server.start()
+        except StartError:
+            assert server.copies() == [] or contents(server.copy).keys() == FILES
+        else:
+            break
+    assert failing > len(FILES)
+    assert server.copies() == [COPY_NAME]
+
+
+def test_too_little_space(server, monkeypatch):
+    monkeypatch.setattr(upgrade_copy, "SPARE_BYTES_MIN", 2**60)
+    with pytest.raises(StartError, match=r"needs [\d,]+ MB more free space") as refusal:
+        server.start()
+    assert server.copies() == []
+
+    Path(str(refusal.value).partition("run: touch ")[2]).touch()
+
+    assert server.start() == [
+        f"no copy is kept, because {server.data / SKIP_NAME} exists"
+    ]
+    assert server.copies() == [SKIP_NAME]

@@ -1,0 +1,305 @@
+"""After an upgrade on one server, the earlier release gets its shop back."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+import signal
+import subprocess
+import sys
+import sysconfig
+from pathlib import Path
+
+import pytest
+
+from cartnet import __version__
+from cartnet.ops.backups.upgrade_copy import COPY_NAME, SKIP_NAME
+from tests.released import BEFORE_V7, FIRST, LATEST, clock, extract, files, source
+from tests.released.stored.record import CONTACT
+from tests.released.stored.shop import ADDED_SHARD_PORT, STORED_RELEASES, shop_in
+from tests.released.stored.test_opening import install
+from tests.system.clusters import free_ports, temporary_cluster
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
+from tests.system.customers import RetryingClient
+from tests.system.test_full_disk import mount_namespace_command
+
+ONE_REPLICA_EACH = {"lb": 1, "s1": 1, "it": 1}
+ADVICE = re.compile(r"(?m)^upgrade  to go back, .* run: (.+)$")
+
+KILLED_AT = """
+import os, runpy, signal, sys
+_, event, ending, _, *sys.argv = sys.argv
+def hook(name, arguments):
+    if name == event and any(str(each).endswith(ending) for each in arguments):
+        os.kill(os.getpid(), signal.SIGKILL)
+sys.addaudithook(hook)
+runpy.run_path(sys.argv[0], run_name="__main__")
+"""
+"""A wrapper that kills a Python script at an audit event on a path with some ending."""
+
+
+def use(cluster, release=None):
+    """Install a release, or else today's code, for all later commands."""
+    cluster.environment = {"PYTHONPATH": str(source(release))} if release else {}
+
+
+def go_back(cluster, *arguments):
+    """Run the command that was announced, from another folder."""
+    (command,) = set(ADVICE.findall(cluster.logs()))
+    return subprocess.run(
+        [*shlex.split(command), *arguments],
+        cwd=cluster.folder.parent,
+        env={**os.environ, **cluster.environment},
+        capture_output=True,
+        text=True,
+        timeout=CONDITION_SECONDS_MAX,
+        check=False,
+    )
+
+
+def copies(cluster):
+    return sorted(path.name for path in cluster.folder.glob("db/before-*"))
+
+
+def buy(cluster):
+    """Place an order as a new guest, and return its id."""
+    with RetryingClient("", cluster.balancers) as guest:
+        guest.session = guest.call("create_guest")["session"]
+        guest.call("add_to_cart", {"item": "A", "quantity": 1})
+        return guest.call("checkout", {"contact": CONTACT})["id"]
+
+
+def assert_goes_back_to(cluster, orders):
+    """Go back to the latest release, which must then have exactly these orders."""
+    use(cluster, LATEST)
+    done = go_back(cluster)
+    assert done.returncode == 0, done
+    cluster.start_all()
+    with cluster.operator() as operator:
+        found = operator.call("find_orders")["orders"]
+    assert {order["id"] for order in found} == set(orders)
+
+
+@pytest.fixture
+def cluster(tmp_path):
+    """An empty shop, in a folder whose name a shell would misread."""
+    with temporary_cluster(tmp_path / "Ann's $shop", ONE_REPLICA_EACH) as cluster:
+        use(cluster, LATEST)
+        yield cluster
+
+
+@pytest.fixture
+def orders(cluster):
+    """The orders that the latest release acknowledged just before it was killed."""
+    cluster.start_all()
+    orders = [buy(cluster) for _ in range(3)]
+    cluster.kill("all")
+    use(cluster)
+    return orders
+
+
+@pytest.mark.parametrize("release", STORED_RELEASES)
+def test_stored_shop(release, tmp_path):
+    """The release gives its recorded responses again, and reuses no order number.
+
+    The shop has pictures, tokens, a replaced member and a recovered group. That of
+    0.6.0 also has a shard that is not in the configuration.
+    """
+    extract(f"shop-{release}", tmp_path / "stored")
+    with shop_in(tmp_path / "shop", release) as shop:
+        cluster, record = shop.cluster, install(shop, tmp_path / "stored" / "replicas")
+        shop.start()
+        cluster.wait_until_upgraded()
+        record.verify(shop)
+        lost = record.call(shop, "guest", "checkout", **record.terms)
+        cluster.stop()
+        assert cluster.logs().count("upgrade: to go back") == 1
+        for folder in cluster.folder.glob("db/*pictures"):
+            folder.rename(tmp_path / folder.name)
+
+        if release != BEFORE_V7:
+            # The stored map has other addresses, so the restore asks for this section.
+            with (cluster.folder / "cartnet.ini").open("a") as file:
+                file.write(f"[shard:s3]\nreplicas = 127.0.0.1:{ADDED_SHARD_PORT}\n")
+        shop.use_release()
+        shop.set_clock(shop.now() + 60)
+        script = Path(sysconfig.get_path("scripts"), "cartnet")
+        dated = [sys.executable, clock.__file__, shop.now(), sys.executable, script]
+        wrapper = tmp_path / "dated-cartnet"
+        wrapper.write_text(f'#!/bin/sh\nexec {shlex.join(map(str, dated))} "$@"\n')
+        wrapper.chmod(0o700)
+        done = go_back(cluster, wrapper.name)
+        assert done.returncode == 0, done
+        shop.start()
+
+        assert cluster.out("all").rpartition("\ncartnet ")[2].startswith(release)
+        record.log_in(shop)
+        restored = record.call(shop, "provider", "find_orders")["orders"]
+        assert {*record.orders.values()} <= {order["id"] for order in restored}
+        assert lost["id"] not in {order["id"] for order in restored}
+        for name in record.pictures:
+            assert shop.http(f"/pictures/{name}").startswith(b"GIF")
+        record.call(shop, "ann", "add_to_cart", item="tea", quantity=1)
+        new = record.call(shop, "ann", "checkout", **record.terms)
+        assert new["number"] > lost["number"]
+        cluster.stop()
+        assert shop.tool("check").endswith("clean\n")
+
+
+def test_killed_at_each_step(cluster, orders):
+    """Starts die during the copy, before its rename, and after it."""
+    for event, ending in (("open", ".part/it0.db"), ("os.rename", ".part")):
+        wrapper = [sys.executable, "-c", KILLED_AT, event, ending]
+        process = cluster.start("all", wrapper=wrapper)
+        assert process.wait(CONDITION_SECONDS_MAX) == -signal.SIGKILL
+        assert copies(cluster) == [f"{COPY_NAME}.part"]
+    cluster.start("all")
+    eventually((cluster.folder / "db" / COPY_NAME).exists, "the copy exists")
+    cluster.kill("all")
+    for _ in range(2):
+        cluster.start_all()
+        cluster.wait_until_upgraded()
+        buy(cluster)
+        cluster.stop()
+
+    assert copies(cluster) == [COPY_NAME]
+    assert_goes_back_to(cluster, orders)
+
+
+@pytest.mark.parametrize("options", [(), ("--processes",)], ids=["one", "processes"])
+def test_added_shard(cluster, options):
+    """The orders are on a shard that only the shard map names."""
+    cluster.start_all()
+    cluster.admin_command(f"add-shard s2 127.0.0.1:{free_ports(1)[0]}")
+    eventually(lambda: "s2  open" in cluster.admin_command("shards"), "s2 is open")
+    cluster.admin_command("close-shard s1")
+    orders = [buy(cluster) for _ in range(3)]
+    cluster.stop()
+    use(cluster)
+    cluster.start_all(*options)
+    buy(cluster)
+    cluster.stop()
+
+    assert cluster.logs().count("upgrade: to go back") == 1
+    assert_goes_back_to(cluster, orders)
+
+
+def test_processes_that_start_together(cluster, orders):
+    cluster.start_each()
+    cluster.wait_until_upgraded()
+    cluster.stop()
+
+    assert copies(cluster) == [COPY_NAME]
+    assert len(ADVICE.findall(cluster.logs())) == 1
+    assert_goes_back_to(cluster, orders)
+
+
+def test_one_replica_at_a_time(cluster):
+    """The first new process copies the files of replicas that are still running."""
+    cluster.start_each()
+    orders = [buy(cluster)]
+    use(cluster)
+    for name in cluster.addresses:
+        cluster.stop(name)
+        cluster.start_replica(name)
+        cluster.wait_until_upgraded(name)
+        buy(cluster)
+    cluster.stop()
+
+    assert copies(cluster) == [COPY_NAME]
+    assert_goes_back_to(cluster, orders)
+
+
+def test_script_changes_nothing_unless_it_succeeds(cluster, orders, tmp_path):
+    cluster.start_all()
+    cluster.wait_until_upgraded()
+    assert f"is still cartnet {__version__}. Install" in go_back(cluster).stderr
+    use(cluster, LATEST)
+    assert go_back(cluster).stderr == "cartnet is still running. Stop it first.\n"
+    cluster.stop()
+    before = sorted(cluster.folder.glob("db/*"))
+    wrapper = tmp_path / "failing-cartnet"
+    script = shlex.quote(f"{sysconfig.get_path('scripts')}/cartnet")
+    wrapper.write_text(
+        f'#!/bin/sh\n[ "$1" != restore ] || exit 3\nexec {script} "$@"\n'
+    )
+    wrapper.chmod(0o700)
+
+    assert go_back(cluster, wrapper).returncode == 3
+
+    assert sorted(cluster.folder.glob("db/*")) == before
+    assert_goes_back_to(cluster, orders)
+
+
+def test_second_upgrade(cluster, orders):
+    """After going back, the next upgrade keeps another copy beside the first."""
+    cluster.start_all()
+    cluster.stop()
+    assert_goes_back_to(cluster, orders)
+    cluster.stop()
+    use(cluster)
+    cluster.start_all()
+
+    assert copies(cluster) == [COPY_NAME, f"{COPY_NAME}-2"]
+
+
+@pytest.mark.parametrize("is_full", [False, True], ids=["nearly", "completely"])
+def test_full_disk(cluster, orders, is_full):
+    """The start is refused, and either release can then run on the files."""
+    unshare = mount_namespace_command()
+    assert unshare is not None, "this test needs a mount namespace"
+    fill = "cat /dev/zero >db/ballast 2>&-" if is_full else "true"
+    script = (
+        "cp -a db outside && mount -t tmpfs -o size=16m none db && cp -a outside/. db"
+        f' && {{ {fill}; "$@"; status=$?; rm -rf outside db/ballast; cp -a db outside;'
+        " exit $status; }"
+    )
+    process = cluster.start("full", wrapper=[*unshare, "sh", "-c", script, "sh"])
+    assert process.wait(CONDITION_SECONDS_MAX) == 1
+    del cluster.processes["full"]
+    errors = cluster.folder / "full.err"
+    assert re.fullmatch(
+        r"cartnet: .*(MB more free space|free some space).*\n", errors.read_text()
+    )
+    errors.write_text("")
+    (cluster.folder / "db").rename(cluster.folder / "unused")
+    (cluster.folder / "outside").rename(cluster.folder / "db")
+    assert copies(cluster) == []
+
+    use(cluster, LATEST)
+    cluster.start_all()
+    cluster.stop()
+    use(cluster)
+    (cluster.folder / "db" / SKIP_NAME).touch()
+    cluster.start_all()
+    cluster.wait_until_upgraded()
+
+    assert copies(cluster) == [SKIP_NAME]
+    with cluster.operator() as operator:
+        assert len(operator.call("find_orders")["orders"]) == len(orders)
+
+
+def test_release_without_restore(tmp_path):
+    """Release 0.1.0 is started on the copy itself."""
+    with (
+        files.reserved_ports(),
+        temporary_cluster(tmp_path / "shop", ports=files.PORTS) as cluster,
+    ):
+        recording = files.unpack(cluster.folder)
+        files.start(cluster, recording.stopped_at)
+        cluster.wait_until_upgraded()
+        cluster.stop()
+        (options,) = re.findall(rf"{FIRST}, and start it with (.+)", cluster.out("all"))
+
+        use(cluster, FIRST)
+        cluster.warnings.append(r"operator password in /.+\n")
+        dated = [sys.executable, clock.__file__, str(recording.stopped_at)]
+        cluster.start("all", *shlex.split(options), wrapper=dated)
+
+        questions = recording.questions
+        responses = files.responses_to(
+            cluster, [(q.group, q.request) for q in questions]
+        )
+        answers = [question.answer for question in questions]
+        assert files.without_new_fields(responses, answers) == answers
