@@ -56,13 +56,15 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         metafunc.parametrize("cluster", engines, indirect=True, scope="package")
 
 
-def launch(playwright: Playwright) -> Browser:
+def launch(playwright: Playwright, *rules: str) -> Browser:
     """Launch a Chromium that can resolve only localhost.
 
     Otherwise it would contact Google's servers about every form on a page.
+
+    :param rules: exceptions for a network namespace, as ``MAP shop.example 10.0.0.1``.
     """
-    allowed = ("EXCLUDE localhost", "EXCLUDE 127.0.0.1")
-    resolver_rules = f"--host-resolver-rules={', '.join(('MAP * ~NOTFOUND', *allowed))}"
+    rules += ("MAP * ~NOTFOUND", "EXCLUDE localhost", "EXCLUDE 127.0.0.1")
+    resolver_rules = f"--host-resolver-rules={', '.join(rules)}"
     return playwright.chromium.launch(
         executable_path=CHROMIUM,
         args=[resolver_rules, "--disable-dev-shm-usage", "--disable-gpu"],

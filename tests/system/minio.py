@@ -1,4 +1,4 @@
-"""Runs MinIO, an S3 server, on loopback."""
+"""Runs MinIO, an S3 server, on loopback or in a network namespace."""
 
 from __future__ import annotations
 
@@ -27,11 +27,11 @@ needs_minio = pytest.mark.skipif(not MINIO.exists(), reason="needs MinIO")
 class Minio:
     """A server with the empty bucket ``backups``."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, host: str) -> None:
         (port,) = free_ports(1)
-        self.endpoint = f"http://127.0.0.1:{port}"
+        self.endpoint = f"http://{host}:{port}"
         self.process = subprocess.Popen(
-            [MINIO, "server", "--quiet", "--address", f"127.0.0.1:{port}", folder],
+            [MINIO, "server", "--quiet", "--address", f"{host}:{port}", folder],
             env={
                 "HOME": str(folder.parent),
                 "MINIO_ROOT_USER": ACCESS_KEY,
@@ -78,8 +78,8 @@ class Minio:
 
 
 @contextmanager
-def running_minio(folder: Path) -> Iterator[Minio]:
-    server = Minio(folder)
+def running_minio(folder: Path, host: str = "127.0.0.1") -> Iterator[Minio]:
+    server = Minio(folder, host)
     try:
         eventually(lambda: server.request("PUT", "backups"), "MinIO", pause=0.2)
         yield server

@@ -74,8 +74,8 @@ def test_renewal_does_not_advise_weaker_tls(
 
 
 def run_manual(heading: str, folder: Path) -> None:
-    """Run the first commands under a heading of the deployment guide."""
-    manual = (Path(__file__).parents[2] / "docs" / "deployment.md").read_text("utf-8")
+    """Run the first commands under a heading of the manual's page on certificates."""
+    manual = (Path(__file__).parents[2] / "docs" / "certificates.md").read_text("utf-8")
     run_shell(manual.partition(f"# {heading}\n")[2].split("```")[1], folder)
 
 
@@ -102,7 +102,7 @@ def test_the_manuals_renewal_includes_added_shards(certs: Path) -> None:
     (certs / "fullchain.pem").write_text("the web server's")
     authority = (certs / "authority.pem").read_bytes()
 
-    run_manual("Certificates", certs.parent)
+    run_manual("Renewing", certs.parent)
 
     for name in ("lb0", "s2r0", "console"):
         file = certs / f"{name}.pem"

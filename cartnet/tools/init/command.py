@@ -36,7 +36,7 @@ Next:
 - Log in at https://{domain}/operator. The password is under [operator] in
   {file}.
 - Fill in the bucket, [mail] and [alerts] in that file, and restart. Then test them:
-  cd {service.FOLDER} && {service.PROGRAM} doctor"""
+  {doctor}"""
 
 _KEEP_A_COPY: Final = """
 Keep a private, current copy of {file} off the server.
@@ -76,7 +76,8 @@ def run(parsed: argparse.Namespace, token_bytes: Callable[[int], bytes]) -> None
     else:
         _print_start(folder, configuration)
     if is_new:
-        print(_NEXT_STEPS.format(domain=domain, file=file, service=service))
+        doctor = f"cd {service.FOLDER} && {service.PROGRAM} doctor"
+        print(_NEXT_STEPS.format(domain=domain, file=file, doctor=doctor))
         print(_KEEP_A_COPY.format(file=file))
 
 

@@ -2,7 +2,10 @@
 
 ::
 
-    servers.py  a server, and the commands that the page prints
-    boot.sh     builds a server's file system
-    commands/   stand-ins for systemd and for a package index, which tests lack
+    servers.py      a server, and the commands that the page prints
+    internet.py     the servers' network, with DNS, a certificate authority and a bucket
+    workstation.py  the owner's machine, with ssh and scp
+    shop.py         configures a server's shop, and buys from it
+    boot.sh         builds a server's file system
+    commands/       stand-ins for systemd and for package indexes, which tests lack
 """

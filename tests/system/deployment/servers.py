@@ -23,15 +23,23 @@ RELEASED = (
     *("cartnet", "deploy", "twisted", "web_console"),
     *("cartnet.ini", "LICENSE", "pyproject.toml", "README.md", "setup.py"),
 )
+ENVIRONMENT = {
+    "PATH": "/commands:/usr/sbin:/usr/bin:/sbin:/bin",
+    "HOME": "/root",
+    "REAL_PYTHON": str(Path(sys.executable).resolve()),
+    "PIP_NO_INDEX": "1",
+    # pip reads this as the value of --build-isolation.
+    "PIP_NO_BUILD_ISOLATION": "0",
+}
 
 
-def blocks(heading: str, language: str = "") -> list[str]:
-    """Return the fenced blocks directly under a heading of docs/deployment.md."""
-    page = (TOP / "docs" / "deployment.md").read_text("utf-8")
-    section = re.search(rf"(?ms)^#+ {heading}\n(.*?)(?=^#+ |\Z)", page)
+def blocks(heading: str, language: str = "", page: str = "deployment.md") -> list[str]:
+    """Return the fenced blocks directly under a heading of the manual."""
+    text = (TOP / "docs" / page).read_text("utf-8")
+    section = re.search(rf"(?ms)^#+ {heading}\n(.*?)(?=^#+ |\Z)", text)
     assert section is not None, heading
     fenced = re.findall(r"(?ms)^```(\w*)\n(.*?)^```$", section[1])
-    return [text for kind, text in fenced if kind == language]
+    return [block for kind, block in fenced if kind == language]
 
 
 def can_make_servers() -> bool:
@@ -55,6 +63,26 @@ class Server:
     def path(self, absolute: str) -> Path:
         """Return the path by which the test reaches one of the server's files."""
         return Path(f"/proc/{self._shell.pid}/root{self._root}{absolute}")
+
+    def entry(self) -> list[str]:
+        """Return the words that run a command on the server from outside."""
+        pid = self._shell.pid
+        init = Path(f"/proc/{pid}/task/{pid}/children").read_text().strip()
+        enter = [
+            "nsenter",
+            "--target",
+            init,
+            "--mount",
+            "--pid",
+            "--net",
+            "--root",
+            "--wd",
+        ]
+        return [*enter, "env", "-i", *(f"{k}={v}" for k, v in ENVIRONMENT.items())]
+
+    def destroy(self) -> None:
+        """Kill all processes at once. The files, which are in memory, go with them."""
+        self._shell.kill()
 
     def attempt(self, commands: str) -> tuple[bool, str]:
         """Run commands in the checkout until one fails; return success and output."""
@@ -97,7 +125,6 @@ class Server:
 def booted(machine: Machine, root: Path) -> Iterator[Server]:
     """Start a server in the machine's network. Its files and processes end with it."""
     root.mkdir()
-    python = Path(sys.executable).resolve()
     shared = [str(HERE / "commands"), "/commands", sys.base_prefix, sys.base_prefix]
     for number, folder in enumerate(site.getsitepackages()):
         if Path(folder).is_dir():
@@ -106,14 +133,7 @@ def booted(machine: Machine, root: Path) -> Iterator[Server]:
     shell: subprocess.Popen[str] = machine.call(
         subprocess.Popen,
         [*namespaces, "bash", HERE / "boot.sh", root, *shared],
-        env={
-            "PATH": "/commands:/usr/sbin:/usr/bin:/sbin:/bin",
-            "HOME": "/root",
-            "REAL_PYTHON": str(python),
-            "PIP_NO_INDEX": "1",
-            # pip reads this as the value of --build-isolation.
-            "PIP_NO_BUILD_ISOLATION": "0",
-        },
+        env=ENVIRONMENT,
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         text=True,
