@@ -23,7 +23,7 @@ CONFIGURATION = """
 include-operation-id = [
     "create_account", "change_account", "checkout", "quote",
     "refund_order", "put_discount", "change_settings", "find_items", "create_shard",
-    "send_test_mail",
+    "send_test_mail", "mark_order",
 ]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 """
