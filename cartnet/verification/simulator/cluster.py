@@ -47,6 +47,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.base.logs.loggers import Logs
+    from cartnet.config.configuration import Configuration
     from cartnet.config.shop import Terms
     from cartnet.replication.replica.replica import Replica
     from cartnet.verification.simulator.release import Release
@@ -227,6 +228,10 @@ class SimulatedCluster:
             started = replica.start().addErrback(self._on_start_error, replica)
             started.addErrback(replica.on_failure)
             replica.failed.addErrback(self._on_replica_failed, replica)
+
+    def configuration_of(self, name: str) -> Configuration:
+        """Return what the configuration file on a replica's host says now."""
+        return self._plans[name].configuration
 
     def _make(self, name: str) -> Replica:
         """Build a replica of the release that is installed on its host."""

@@ -224,9 +224,12 @@ class Simulation:
             message, status = Failure(error).getTraceback(), 127
         self._count_rare_events()
         world = self.cluster.world
-        return RunResult(
+        result = RunResult(
             self._seed, status, message, world.digest, world.clock.seconds(), self.tally
         )
+        if self.backup is not None:
+            self.backup.stop()
+        return result
 
     def _shrink_limits(self, patches: MonkeyPatcher, module: Importer) -> None:
         """Add the patches that put this run's limits into one release."""

@@ -76,6 +76,7 @@ class SimulatedBackup:
         self._record = record
         self._random = cluster.random("backup faults")
         self._is_healed = False
+        self._spawned: list[Child] = []
         self._photographer: Deferred[None] | None = None
 
     def add_to(self, patches: MonkeyPatcher) -> None:
@@ -108,6 +109,7 @@ class SimulatedBackup:
             self.bucket,
             self.pictures,
             self.checker,
+            self._spawned.append,
         )
         jobs = background_jobs.make_leader_jobs(configuration, *args, **kw)
         return TaskGroup(jobs, parent.uploads.leader_task())
@@ -205,6 +207,12 @@ class SimulatedBackup:
         """Replay the chains. Call this before the logs are checked."""
         stored = self.pictures.stored
         check_restores(self.checker.archive, self._logs, stored, self._tally)
+
+    def stop(self) -> None:
+        """End all uploaders, which would otherwise unwind during a later run."""
+        for child in self._spawned:
+            if child.is_running:
+                child.signalProcess("KILL")
 
 
 def _pause(host: Host) -> Callable[[], object] | None:

@@ -24,7 +24,7 @@ from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.server.clients import group_clients
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Sequence
 
     from twisted.internet.protocol import ProcessProtocol
 
@@ -47,6 +47,7 @@ class Parent:
 
     :ivar uploads: the production code that starts and stops the children.
     :ivar child: the latest child, which may have ended.
+    :param on_spawn: called with each new child.
     """
 
     def __init__(
@@ -57,6 +58,7 @@ class Parent:
         bucket: SimulatedBucket,
         pictures: SimulatedPictures,
         checker: BucketChecker,
+        on_spawn: Callable[[Child], None],
     ) -> None:
         self.host = cluster.world.hosts[name]
         self.process = self.host.process
@@ -66,6 +68,7 @@ class Parent:
         self.pictures = pictures
         self.checker = checker
         self.child: Child | None = None
+        self._on_spawn = on_spawn
         logger = cluster.logs.replica_logger(name, lambda: 0)
         self.uploads = UploaderProcess(
             configuration, self, self.host.environment, logger
@@ -80,6 +83,7 @@ class Parent:
     ) -> None:
         self.child = Child(self, protocol)
         protocol.transport = cast("Any", self.child)
+        self._on_spawn(self.child)
 
 
 class Child:
@@ -113,7 +117,10 @@ class Child:
         self._exit(ProcessTerminated(signal=9))
 
     async def _upload(self) -> None:
-        parent, configuration = self._parent, self._parent.configuration
+        parent = self._parent
+        # A child reads the file again, which may list other members by now.
+        file = self._cluster.configuration_of(parent.host.name)
+        configuration = replace(file, offsite=parent.configuration.offsite)
         environment = replace(
             self.host.environment,
             wall=self._wall,
