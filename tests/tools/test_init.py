@@ -153,8 +153,9 @@ def test_three_hosts(init, tmp_path):
     init(*DOMAIN, *HOSTS, "hosts")
     before = contents(tmp_path)
     shutil.rmtree("hosts/10.0.0.2")
-    init(*HOSTS, "hosts")
+    output = init(*HOSTS, "hosts")
 
+    assert f"scp {tmp_path}/hosts/cartnet.ini root@10.0.0.2:/etc/cartnet/\n" in output
     assert contents(tmp_path) == before
     keys = sorted(path.name for path in Path("hosts/10.0.0.2").glob("*-key.pem"))
     assert keys == ["console-key.pem", "it1-key.pem", "lb1-key.pem", "s1r1-key.pem"]
@@ -183,6 +184,18 @@ def test_growing_keeps_all_other_settings(line_end):
     assert replace(after, **{key: getattr(before, key) for key in changed}) == before
     with pytest.raises(ToolError, match="exactly one replica"):
         ini_file.for_hosts(grown, "x", ["a", "b", "c"])
+
+
+def test_a_replacement_server_never_opens_an_empty_shop(init, tmp_path, monkeypatch):
+    started = []
+    monkeypatch.setattr(service, "require_server", lambda folder: None)
+    monkeypatch.setattr(service, "run_commands", started.append)
+    monkeypatch.setattr(service, "wait_until_running", lambda configuration: None)
+    Path("cartnet.ini").write_text(NEW.replace("/var/lib/cartnet", f"{tmp_path}/data"))
+
+    assert "has no [backup] bucket" in init("--start", ".", status=1)
+    assert started == []
+    assert "starts a new shop" in init(*DOMAIN, "--start", ".")
 
 
 def test_an_unreadable_bucket_stops_only_an_empty_server(tmp_path):

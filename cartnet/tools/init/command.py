@@ -72,9 +72,9 @@ def run(parsed: argparse.Namespace, token_bytes: Callable[[int], bytes]) -> None
     if parsed.hosts:
         _print_distribution(folder, parsed.hosts)
     elif parsed.start:
-        _start(configuration)
+        _start(configuration, may_be_new=parsed.domain is not None)
     else:
-        _print_start(folder, configuration)
+        _print_start(folder, configuration, parsed.domain)
     if is_new:
         doctor = f"cd {service.FOLDER} && {service.PROGRAM} doctor"
         print(_NEXT_STEPS.format(domain=domain, file=file, doctor=doctor))
@@ -207,11 +207,19 @@ def _reporting_errors() -> Iterator[None]:
         ) from None
 
 
-def _start(configuration: Configuration) -> None:
+def _start(configuration: Configuration, *, may_be_new: bool) -> None:
     has_caddy = service.CADDYFILE.exists()
     bucket = service.find_backup(configuration)
     if bucket is None and service.is_empty_server(configuration):
-        print("There is no data and no off-site backup, so this starts a new shop.")
+        settings = configuration.offsite
+        why = f"{configuration.source} has no [backup] bucket"
+        why = why if settings is None else f"{settings.bucket} has no backup"
+        if not may_be_new:
+            raise ToolError(
+                f"This server has no data, and {why}. To bring a shop back, correct"
+                " [backup] or run cartnet restore. To open an empty shop, add --domain."
+            )
+        print(f"This server has no data, and {why}, so this starts a new shop.")
     service.run_commands(service.list_commands(bucket, with_caddy=has_caddy))
     service.wait_until_running(configuration)
     print("cartnet is running.")
@@ -222,12 +230,14 @@ def _start(configuration: Configuration) -> None:
         )
 
 
-def _print_start(folder: Path, configuration: Configuration) -> None:
+def _print_start(
+    folder: Path, configuration: Configuration, domain: str | None
+) -> None:
     if folder.resolve() != service.FOLDER.resolve():
         print(
             f"\nCopy these files into {service.FOLDER} on the server, and run as root:"
         )
-        _print_commands([service.START])
+        _print_commands([service.START + (f" --domain {domain}" if domain else "")])
         return
     bucket = service.find_backup(configuration)
     print("\nRun these commands as root, or repeat this one with --start to run them:")
@@ -236,6 +246,8 @@ def _print_start(folder: Path, configuration: Configuration) -> None:
 
 def _print_distribution(folder: Path, hosts: Iterable[str]) -> None:
     print("\nInstall cartnet and Caddy on each host, and then run here:")
+    # This is the file that the owner edits, so it replaces the hosts' own copies.
+    shared = shlex.quote(str((folder / FILE_NAME).absolute()))
     for host in hosts:
         target = f"[{host}]" if ":" in host else host
         # scp takes a relative path with a colon for a remote one.
@@ -244,9 +256,11 @@ def _print_distribution(folder: Path, hosts: Iterable[str]) -> None:
             [
                 f"ssh root@{host} mkdir -p {service.FOLDER}",
                 f"scp {files}/* root@{target}:{service.FOLDER}/",
+                f"scp {shared} root@{target}:{service.FOLDER}/",
                 f"ssh root@{host} {service.START}",
             ]
         )
+    print(f"Repeat these commands whenever you have changed {folder / FILE_NAME}.")
     print(f"Keep {folder / 'certs'} off the hosts: it can issue their certificates.")
 
 
