@@ -30,10 +30,13 @@ class Kind(NamedTuple):
     """The texts that all problems of one kind share.
 
     :ivar title: a part of a mail's subject.
+    :ivar is_notice: such a problem may last for ever, as after the loss of a shard. The
+        pings therefore continue, so that they can still report an outage.
     """
 
     title: str
     advice: str
+    is_notice: bool = False
 
 
 KINDS: Final = {
@@ -66,13 +69,15 @@ KINDS: Final = {
     "backup": Kind(
         "backups are failing", "Check the backup folder, and read the host's log."
     ),
-    "backup_warning": Kind("the backups need a look", ""),
+    "backup_warning": Kind("there is a warning about backups", "", is_notice=True),
     "offsite": Kind(
         "the off-site backup is failing",
         "Run cartnet doctor, which tries the bucket. Until the uploads continue, the "
         "newest orders exist only on your servers.",
     ),
-    "offsite_warning": Kind("the off-site backup needs a look", ""),
+    "offsite_warning": Kind(
+        "there is a warning about the off-site backup", "", is_notice=True
+    ),
     "certificate": Kind(
         "a certificate expires", "Renew it as docs/certificates.md describes."
     ),

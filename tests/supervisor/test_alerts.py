@@ -14,7 +14,7 @@ from cartnet.base.errors import ApiError
 from cartnet.config.notifications import CUSTOMERS, OWNER
 from cartnet.config.shop import ShopConfig
 from cartnet.replication.objects.commands import InitGroup
-from cartnet.replication.replica.status import DiskStatus, Status
+from cartnet.replication.replica.status import DiskStatus, OffsiteStatus, Status
 from cartnet.shop.notifications.alert_rules import all_alerts
 from cartnet.shop.notifications.commands import RecordMailFailure, UpdateSubscriber
 from cartnet.shop.notifications.errors import Undelivered
@@ -125,6 +125,16 @@ def test_one_mail_each_way_across_failovers(shop):
     shop.elect("it0")
     assert shop.run(6) == ([], 6)
     assert shop.group.query(all_alerts) == []
+
+
+def test_lasting_warning_is_mailed_once_and_lets_the_pings_continue(shop):
+    def own_status():
+        offsite = OffsiteStatus("s3://b", 5, 1, 1e10, warnings=("It lacks shard s2.",))
+        return Status("console", "", "", "alive", offsite=offsite)
+
+    shop.health.own_status = own_status
+
+    assert shop.run(9) == (["Problem: there is a warning about the off-site backup"], 9)
 
 
 def test_rolling_restart_is_not_mailed(shop):

@@ -8,6 +8,7 @@ import re
 import signal
 import subprocess
 import time
+from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -318,3 +319,25 @@ def test_a_changed_key_is_reported_and_overwrites_nothing(tmp_path):
 
     assert before == {path: path.read_bytes() for path in before}
     assert len(list(tmp_path.glob("bucket/pictures/*"))) == 2
+
+
+def test_a_leader_without_the_bucket_is_a_problem(tmp_path):
+    _, extra = folder_settings(tmp_path)
+    groups = {"lb": 1, "s1": 1, "it": 3}
+    with temporary_cluster(
+        tmp_path / "shop", groups, console=True, extra=extra
+    ) as shop:
+        text = (shop.folder / "cartnet.ini").read_text()
+        (shop.folder / "old.ini").write_text(re.sub("(?m)^bucket = .*", "", text))
+        shop.start("it0", "--config", "old.ini", "--replica", "it0", "--admin", "none")
+        others = (f"--replica={name}" for name in ("lb0", "s1r0", "it1", "it2"))
+        shop.start("others", *others, "--admin", "none")
+        shop.start("console", "--role", "console", "--admin", "none")
+        shop.wait_until_leads("it0")
+
+        def has_problem():
+            with suppress(ConnectionError):
+                return b'cartnet_problem{kind="offsite"' in request(shop, "/metrics")[1]
+
+        eventually(lambda: has_problem() and lag(shop) == math.inf, "the problem")
+        assert shop.leader("it") == "it0"

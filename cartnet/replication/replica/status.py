@@ -47,7 +47,8 @@ class OffsiteStatus(msgspec.Struct, frozen=True):
     """The off-site backup, as the process that leads the inventory group sees it.
 
     :ivar interval_seconds: the time between two uploads.
-    :ivar started_at: when the process began to upload, in Unix seconds.
+    :ivar started_at: when the process began to upload, in Unix seconds; 0 if it does
+        not lead, and reports only that a bucket is configured.
     :ivar uploaded_at: the bucket has every write that was acknowledged before this
         time. None until the process has completed a chain.
     :ivar chain: the path in the bucket of the newest chain that it has completed.
@@ -128,7 +129,7 @@ class Status(msgspec.Struct, frozen=True):
         database is read-only"; None if it can.
     :ivar backups: the scheduled backups of its process. They and the later fields are
         reported only to the cluster's own processes.
-    :ivar offsite: the off-site backup, if this replica's process uploads it.
+    :ivar offsite: the off-site backup, if this replica's process could upload it.
     :ivar deliveries: the failing deliveries, if this replica's process sends them.
     :ivar stripe_refusals: sentences about Stripe's refusals of the process's key; None
         until Stripe has accepted or refused it.

@@ -16,7 +16,7 @@ from cartnet.shop.notifications.commands import ReplaceAlerts
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.supervisor.alerts.deliveries import failing_deliveries
 from cartnet.supervisor.alerts.tracker import AlertTracker
-from cartnet.supervisor.problems import find_problems
+from cartnet.supervisor.problems import KINDS, find_problems
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
@@ -37,6 +37,8 @@ CHECKS_PER_MINUTE: Final = 6
 
 ALERT_MAIL: Final = "mail about problems"
 """The name under which the operator's page shows that the alerts cannot be sent."""
+
+_NOTICES: Final = {name for name, kind in KINDS.items() if kind.is_notice}
 
 T = TypeVar("T")
 
@@ -119,7 +121,10 @@ class AlertJob:
         await self._save(tracker.alerts)
         await self._mail(tracker)
         await self._save(tracker.alerts)
-        is_well = not findings.present and not tracker.alerts
+        kinds = {kind for kind, _ in findings.present} | {
+            a.kind for a in tracker.alerts
+        }
+        is_well = self._mail_failure is None and kinds <= _NOTICES
         if self._ping is not None and is_well and self._checks >= self._ping_due:
             self._ping_due = self._checks + CHECKS_PER_MINUTE
             await self._ping()

@@ -49,7 +49,7 @@ def check_folder(use: str, folder: Path) -> Iterator[Finding]:
             yield warning("disk", f"{name} does not exist yet. {advice}")
         else:
             advice = "Run this check as the shop's user, and let that user own it."
-            yield failed("disk", f"{name} is closed to this user. {advice}")
+            yield failed("disk", f"This user may not write to {name}. {advice}")
     except OSError as error:
         advice = "Check its path, and how its disk is mounted."
         yield failed("disk", f"{name} cannot be written: {describe(error)}. {advice}")

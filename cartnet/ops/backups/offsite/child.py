@@ -43,6 +43,11 @@ _START_SECONDS: Final = 0.5
 
 _ERRORS_KEPT_BYTES: Final = 8192
 
+_NOT_UPLOADED: Final = (
+    "No leader of the inventory is uploading it. If that lasts, give all hosts the same"
+    " [backup] section, and restart them."
+)
+
 _decode = msgspec.json.Decoder(UploadProgress).decode
 
 
@@ -74,6 +79,8 @@ class UploaderProcess:
             *(sys.executable, "-m", "cartnet", "backup", "--upload"),
             *("--config", configuration.source, "--data", str(configuration.data)),
         ]
+        # On PostgreSQL, a web server may lead, and no other process sees its status.
+        self._has_visible_leader = configuration.engine is None
         self._reactor = reactor
         self._environment = environment
         self._logger = logger
@@ -88,8 +95,12 @@ class UploaderProcess:
         return _LeaderTask(self)
 
     def status(self) -> OffsiteStatus | None:
-        """Return the state of the uploads, or None unless this process leads."""
-        return None if self._leader is None else self._status
+        """Return the state of the uploads. A leader's takes precedence over others."""
+        if self._leader is not None:
+            return self._status
+        if not self._has_visible_leader:
+            return None
+        return replace(self._initial, failure=_NOT_UPLOADED)
 
     def start_for(self, leader: _LeaderTask) -> None:
         self.stop_for(self._leader)
