@@ -111,6 +111,11 @@ class Coverage:
         self._group_ids[name], self._current_id = self._current_id, None
 
     @property
+    def group_ids(self) -> dict[str, str]:
+        """The id of each group so far, by name."""
+        return {name: known for name, known in self._group_ids.items() if known}
+
+    @property
     def missing(self) -> set[str]:
         """The needed shards that the backup lacks so far."""
         needed = needed_shards(self.shard_map.values(), self._in_use)

@@ -35,7 +35,8 @@ def _(replace: Replace) -> None:
 
 @mutant("M343", "pruning deletes the current chain's base")
 def _(replace: Replace) -> None:
-    def prune(bucket, current, _days) -> None:
+    def prune(reader, current, _days) -> None:
+        bucket = reader.bucket
         bucket.delete([each.name for each in bucket.objects(f"{current}/base")])
 
     replace(uploader, "prune", prune)
@@ -52,7 +53,7 @@ def _(replace: Replace) -> None:
 
         await self.request(attempt)
 
-    replace(chain.PatientBucket, "put", put)
+    replace(chain.RetryingBucket, "put", put)
 
 
 @mutant("M345", "the lag counts from the end of a round's upload")

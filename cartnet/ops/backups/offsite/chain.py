@@ -42,7 +42,7 @@ _PICTURES_AT_ONCE: Final = 4
 T = TypeVar("T")
 
 
-class PatientBucket:
+class RetryingBucket:
     """Uses a bucket from a thread, and repeats each request until it succeeds.
 
     :param on_failure: called with the reason for each failure, and with None after a
@@ -103,7 +103,7 @@ class Chain:
         self,
         path: str,
         source: Source,
-        bucket: PatientBucket,
+        bucket: RetryingBucket,
         configuration: Configuration,
         environment: Environment,
     ) -> None:
@@ -118,6 +118,7 @@ class Chain:
         self._holding: Deferred[None] | None = None
         self._parts = self._rounds = self._time = 0
         self._is_complete = False
+        self._group_ids: dict[str, str] = {}
         self._pictures: set[str] = set()
         self._stored_pictures: set[str] = set()
 
@@ -155,7 +156,7 @@ class Chain:
         cluster = self._configuration.topology.cluster
         pictures = tuple(sorted(self._pictures))
         contents = BaseContents(
-            cluster, self._parts, self._rounds, pictures, self._time
+            cluster, self._parts, self._rounds, pictures, self._time, self._group_ids
         )
         name = layout.contents_name(self.path)
         await self._bucket.put(name, msgspec.json.encode(contents))
@@ -190,6 +191,7 @@ class Chain:
             writer = BackupWriter(archive, credentials=True, excluded=())
             await self._source.copy(writer, self._logs)
             self.warnings = writer.coverage.check_against(self._configuration)
+            self._group_ids = writer.coverage.group_ids
             self._time = math.ceil(self._environment.wall())
             contents = writer.finish(self._configuration.topology.cluster, self._time)
         if self._logs is not None:

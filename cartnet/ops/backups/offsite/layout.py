@@ -36,6 +36,7 @@ class BaseContents(msgspec.Struct, frozen=True):
     :ivar rounds: the number of rounds that were uploaded before this object.
     :ivar pictures: the names of the shop's pictures, all of which are in the bucket.
     :ivar time: the earliest time that the chain can restore, in Unix seconds.
+    :ivar group_ids: the id of each group, by name. One that starts empty gets a new id.
     """
 
     cluster: str
@@ -43,6 +44,7 @@ class BaseContents(msgspec.Struct, frozen=True):
     rounds: int
     pictures: tuple[str, ...]
     time: int
+    group_ids: dict[str, str] = {}
 
 
 class Segment(msgspec.Struct, frozen=True):

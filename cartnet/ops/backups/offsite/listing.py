@@ -82,6 +82,9 @@ class BucketReader:
     def read(self, name: str) -> bytes:
         return self.cipher.decrypt(name, self.bucket.get(name))
 
+    def read_contents(self, chain: str) -> BaseContents:
+        return self._decode(layout.contents_name(chain), BaseContents)
+
     def read_round(self, chain: str, number: int) -> Round:
         return self._decode(layout.round_name(chain, number), Round)
 
@@ -115,7 +118,7 @@ class BucketReader:
         name = layout.contents_name(path)
         if name in times or (last_round is not None and last_round.follows_contents):
             try:
-                contents = self._decode(name, BaseContents)
+                contents = self.read_contents(path)
                 rounds = max(rounds, contents.rounds)
             except UnreadableObject as error:
                 problem = error
@@ -155,9 +158,9 @@ class BucketReader:
         if len({each.path.partition("/")[0] for each in chains}) > 1:
             raise self._refusal(
                 "The bucket has backups of several shops. A shop gets a new id when it"
-                " is restored, or starts empty. Repeat the command with the address of"
-                " the shop or the chain that you want:",
-                chains,
+                " is restored, or starts empty. Run cartnet restore with one of these"
+                " addresses. The one that was written to last comes first:",
+                sorted(chains, key=lambda each: -each.written_at),
             )
         for position, chain in reversed(list(enumerate(chains))):
             if chain.contents is None:
@@ -184,7 +187,11 @@ def _is_rival(older: StoredChain, newer: StoredChain) -> bool:
     assert newer.contents is not None
     if older.contents is None or older.last_round is None or newer.last_round is None:
         return False
-    ends = {name: segment.end for name, segment in newer.last_round.groups.items()}
+    ends = {
+        name: segment.end
+        for name, segment in newer.last_round.groups.items()
+        if newer.contents.group_ids.get(name) == older.contents.group_ids.get(name)
+    }
     overlap = min(
         older.last_time - newer.contents.time, older.written_at - newer.completed_at
     )

@@ -5,28 +5,42 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from cartnet.ops.backups.offsite import layout
+from cartnet.ops.backups.offsite.encryption import UnreadableObject
 
 if TYPE_CHECKING:
-    from cartnet.ops.backups.offsite.bucket import Bucket
+    from cartnet.ops.backups.offsite.listing import BucketReader
 
 
-def prune(bucket: Bucket, current: str, days: int) -> None:
+def prune(reader: BucketReader, current: str, days: int) -> None:
     """Delete the earlier chains whose last object is more than ``days`` old.
 
     Ages are measured by the bucket's clock, from the current chain's contents. So
-    neither a wrong clock nor a missing current chain can cause a loss.
+    neither a wrong clock nor a missing current chain can cause a loss. The last chain
+    with a group that has since been lost or emptied is kept, as its only copy.
 
     :param current: the ``SHOP/CHAIN`` of a complete chain.
     """
+    bucket = reader.bucket
     base = {each.name: each.stored_at for each in bucket.objects(f"{current}/base")}
     if (now := base.get(layout.contents_name(current))) is None:
         return
     shop, _, newest = current.partition("/")
-    for name in bucket.folders(shop):
+    saved = _group_ids(reader, current)
+    for name in reversed(bucket.folders(shop)):
         if not layout.CHAIN.fullmatch(name) or name >= newest:
+            continue
+        if unsaved := _group_ids(reader, f"{shop}/{name}") - saved:
+            saved |= unsaved
             continue
         objects = bucket.objects(f"{shop}/{name}")
         if objects and all(now - each.stored_at > days * 86_400 for each in objects):
             # A chain that is partly deleted must not pass for a complete one.
             bucket.delete([layout.contents_name(f"{shop}/{name}")])
             bucket.delete([each.name for each in objects])
+
+
+def _group_ids(reader: BucketReader, chain: str) -> set[str]:
+    try:
+        return set(reader.read_contents(chain).group_ids.values())
+    except UnreadableObject:
+        return set()

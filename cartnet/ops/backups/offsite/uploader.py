@@ -14,8 +14,9 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import Backoff, pause
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import BucketError
-from cartnet.ops.backups.offsite.chain import Chain, PatientBucket
+from cartnet.ops.backups.offsite.chain import Chain, RetryingBucket
 from cartnet.ops.backups.offsite.encryption import Cipher
+from cartnet.ops.backups.offsite.listing import BucketReader
 from cartnet.ops.backups.offsite.log_reader import ChainBroken
 from cartnet.ops.backups.offsite.progress import UploadProgress
 from cartnet.ops.backups.offsite.pruning import prune
@@ -56,7 +57,7 @@ class Uploader:
         assert settings is not None and settings.encryption_key is not None  # noqa: PT018
         self._settings = settings
         self._source = source
-        self._bucket = PatientBucket(
+        self._bucket = RetryingBucket(
             bucket,
             Cipher(settings.encryption_key),
             environment,
@@ -164,10 +165,11 @@ class Uploader:
                 return
 
     async def _prune(self, chain: Chain) -> None:
-        bucket, days = self._bucket.bucket, self._settings.days
+        reader = BucketReader(self._bucket.bucket, self._bucket.cipher)
+        days = self._settings.days
         self._warnings["pruning"] = None
         try:
-            await self._environment.in_thread(prune, bucket, chain.path, days)
+            await self._environment.in_thread(prune, reader, chain.path, days)
         except BucketError as error:
             self._warnings["pruning"] = f"Old backups cannot be deleted. {error}"
         self._report_progress()

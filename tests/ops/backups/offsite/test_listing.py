@@ -26,7 +26,7 @@ class Chains:
         self.bucket = FolderBucket(folder)
         self.reader = BucketReader(self.bucket, CIPHER)
 
-    def add(self, *rounds, shop=SHOP, complete=True, cipher=CIPHER):
+    def add(self, *rounds, shop=SHOP, complete=True, cipher=CIPHER, shard="a"):
         """Write a chain. Each round is given as its time and its last log index."""
         path = f"{shop}/{layout.next_chain(self.bucket.folders(shop), os.urandom(4))}"
 
@@ -36,12 +36,13 @@ class Chains:
             os.utime(self.folder / name, (time, time))
 
         for number, (time, index) in enumerate(rounds, 1):
-            segments = {"it": Segment(index, [], {})}
+            segments = {"s1": Segment(index, [], {})}
             new = Round(segments, time, follows_contents=complete and number > 1)
             put(layout.round_name(path, number), new, time)
         if complete:
             time = rounds[0][0]
-            put(layout.contents_name(path), BaseContents("x", 0, 1, (), time), time)
+            contents = BaseContents("x", 0, 1, (), time, {"s1": shard})
+            put(layout.contents_name(path), contents, time)
         return path
 
     def refusal(self, *arguments):
@@ -72,7 +73,7 @@ def test_several_shops_are_listed(chains):
 
     assert "several shops" in lines[0]
     addresses = [line.split()[0] for line in lines[1:]]
-    assert addresses == [f"{chains.bucket.url}/{each}" for each in (ours, other)]
+    assert addresses == [f"{chains.bucket.url}/{each}" for each in (other, ours)]
     assert chains.reader.choose(SHOP).path == ours
 
 
@@ -119,7 +120,7 @@ def test_only_this_shops_old_chains_are_pruned(chains):
     chains.bucket.put("pictures/old", b"")
     os.utime(chains.folder / "pictures/old", (0, 0))
 
-    prune(chains.bucket, current, 7)
+    prune(chains.reader, current, 7)
 
     assert [each.path for each in chains.reader.chains()] == kept
     assert chains.bucket.get("pictures/old") == b""
@@ -129,6 +130,18 @@ def test_nothing_is_pruned_if_the_current_chain_is_gone(chains):
     older, current = chains.add((0, 1)), chains.add((99 * DAY, 2))
     chains.bucket.delete([layout.contents_name(current)])
 
-    prune(chains.bucket, current, 7)
+    prune(chains.reader, current, 7)
 
     assert chains.reader.choose().path == older
+
+
+def test_the_last_copy_of_an_emptied_shard_is_kept(chains):
+    chains.add((0, 1), shard="old")
+    last = chains.add((DAY, 9), shard="old")
+    chains.add((2 * DAY, 1))
+    current = chains.add((99 * DAY, 2))
+
+    prune(chains.reader, current, 7)
+
+    assert [each.path for each in chains.reader.chains()] == [last, current]
+    assert chains.reader.choose().path == current
