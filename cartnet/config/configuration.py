@@ -81,7 +81,7 @@ from cartnet.replication.cluster.tls_settings import TlsSettings
 from cartnet.replication.cluster.topology import Topology
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Container, Iterable, Mapping
 
 CONFIGURATION_BYTES_MAX: Final = 1024 * 1024
 """The largest configuration file."""
@@ -444,9 +444,24 @@ def _make_sections(
                 " [stripe], [webhook:NAME], or a shard such as [shard:s1]."
             )
         sections[name] = Section(source, name, values)
+        _reject_misplaced_keys(sections[name], values.keys() - {*keys}, given)
         sections[name].reject_unknown_keys(keys)
         sections[name].warn_of_mistakes(keys)
     return sections
+
+
+def _reject_misplaced_keys(
+    section: Section, unknown: Iterable[str], present: Container[str]
+) -> None:
+    """Reject a key whose own section's header is missing, as if still a comment."""
+    optional = {"stripe": list_keys(StripeConfig, "stripe")}
+    optional |= {name: KEYS[name] for name in ("mail", "alerts")}
+    for key in sorted(unknown):
+        for name, keys in optional.items():
+            if key in keys and name not in present:
+                section.reject(
+                    key, f"This is an unknown key here. Is the line [{name}] missing?"
+                )
 
 
 def _stripe(

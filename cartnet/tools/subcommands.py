@@ -132,6 +132,8 @@ def run_backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
         upload.run(configuration)
         return 0
+    if parsed.file is None and parsed.list and configuration.offsite is not None:
+        parsed.file = configuration.offsite.bucket
     if parsed.file is None:
         parsed.misused("the following arguments are required: FILE")
     if parsed.verify:
@@ -185,7 +187,7 @@ def _verify_backup(backup: str, configuration: Configuration) -> int:
             from cartnet.tools.backup.offsite import download
 
             found = stack.enter_context(
-                download(configuration, backup, None, _progress)
+                download(configuration, backup, None, _progress, latest_shop=True)
             )
             path, name = found.file, found.address
             if warnings := found.outcome.warnings():

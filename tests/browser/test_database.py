@@ -143,5 +143,5 @@ def test_overview_shows_database_health(
     finally:
         server.control("start")
 
-    expect(health).to_contain_text("All systems operational.")
+    expect(health).to_contain_text("All servers are running.")
     expect(notice).to_be_hidden()

@@ -44,7 +44,7 @@ def test_shopping_continues_through_a_failover(
 
     run_command(operator, "Start", first)
     expect_leader(operator, first)
-    expect(operator.locator(".health")).to_contain_text("All systems operational.")
+    expect(operator.locator(".health")).to_contain_text("All servers are running.")
     add.click()
     shopper.locator("#cart-link").click()  # The purchase has closed the panel.
     expect(quantity(line(shopper, mug))).to_have_value("1")

@@ -147,7 +147,7 @@ def test_kill_and_restart_a_leader(browsers: Browsers, shop: ShopHelper) -> None
     run_command(page, "Start", "s1r0")
     expect_leader(page, "s1r0")
     expect(card).to_contain_text("all 3 alive")
-    expect(page.locator(".health")).to_contain_text("All systems operational.")
+    expect(page.locator(".health")).to_contain_text("All servers are running.")
 
 
 def test_upgrade_and_clock_notices(browsers: Browsers, shop: ShopHelper) -> None:
@@ -171,7 +171,7 @@ def test_upgrade_and_clock_notices(browsers: Browsers, shop: ShopHelper) -> None
     expect(card).to_contain_text("version 2")
     expect(clocks).to_contain_text("s1 by 1 d 1 h, it by 1 min.")
     expect(clocks).to_contain_text("No action is needed")
-    expect(page.locator(".health")).to_contain_text("All systems operational.")
+    expect(page.locator(".health")).to_contain_text("All servers are running.")
     assert violations(page) == []
     upgrade.get_by_role("link", name="s1r2").click()
     expect(page.get_by_role("heading", level=1)).to_have_text("s1r2")
@@ -209,7 +209,7 @@ def test_losing_a_majority_needs_typed_confirmation(
     run_command(page, "Start", "s2r1")
     run_command(page, "Start", "s2r2")
     expect_leader(page, "s2r0")
-    expect(page.locator(".health")).to_contain_text("All systems operational.")
+    expect(page.locator(".health")).to_contain_text("All servers are running.")
 
 
 def test_pause_and_isolate(browsers: Browsers, shop: ShopHelper) -> None:

@@ -50,6 +50,7 @@ def test_an_endpoint_without_a_bucket_causes_a_warning():
         (f"encryption_key = {KEY[:-1]}", "64 hexadecimal digits"),
         (f"encrytion_key = {KEY}", "did you mean encryption_key"),
         ("endpoint = s3.example", "expected https://"),
+        ("server = mail.example", "Is the line [mail] missing?"),
         ("seconds = 0", "from 1 to 3600"),
     ],
 )

@@ -177,7 +177,7 @@ def test_bucket_refusals(tmp_path):
         for changes, expected in (
             ({}, "no backup yet"),
             ({"secret_key": "wrong"}, "SignatureDoesNotMatch"),
-            ({"bucket": "s3://missing"}, "Create the bucket"),
+            ({"bucket": "s3://missing"}, "create the bucket"),
             ({"access_key": None}, "CARTNET_BACKUP_ACCESS_KEY"),
             ({"endpoint": f"http://127.0.0.1:{free_ports(1)[0]}"}, "cannot be reached"),
         ):

@@ -124,10 +124,12 @@ def test_a_lost_server_comes_back_from_the_bucket(tmp_path, minio):
         assert sorted(each.name for each in (new.folder / "db").glob("cartnet-*")) == []
 
         refused = new.tool("restore", "--data", "third", BUCKET)
-        listed = new.tool("backup", "--list", BUCKET).stdout.splitlines()
+        listed = new.tool("backup", "--list").stdout.splitlines()
+        verified = new.tool("backup", "--verify", BUCKET)
         new.stop()
     assert "several shops" in refused.stderr
     assert len(listed) == 2
+    assert verified.stdout.startswith(listed[1].split()[0]), verified
     assert all(line in refused.stderr for line in listed)
 
 
@@ -159,7 +161,7 @@ def test_a_frozen_bucket_delays_no_order_and_loses_none(tmp_path, minio):
 @pytest.mark.parametrize(
     ("changes", "message"),
     [
-        ({"bucket": "s3://absent"}, "NoSuchBucket for s3://absent. Create the bucket"),
+        ({"bucket": "s3://absent"}, "NoSuchBucket for s3://absent. Correct the name"),
         ({"access_key": "other"}, "Check [backup] access_key and secret_key."),
         ({"secret_key": "another secret"}, "Check [backup] access_key and secret_key."),
         ({"endpoint": "http://127.0.0.1:9"}, "Connection refused. Check [backup] endp"),

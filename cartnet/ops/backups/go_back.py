@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final
 from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.resources import resource
-from cartnet.config.configuration import FILE_NAME
+from cartnet.config.demo_defaults import FILE_NAME
 
 if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration

@@ -171,8 +171,8 @@ def require_no_replica_files(configuration: Configuration) -> None:
         for part in PARTS:
             if os.path.exists(existing := configuration.data / f"{name}.db{part}"):
                 raise ToolError(
-                    f"{existing} already exists and will not be overwritten: name"
-                    " another folder with --data"
+                    f"{existing} already exists and will not be overwritten: stop the"
+                    " shop and move its files away, or name another folder with --data"
                 )
 
 

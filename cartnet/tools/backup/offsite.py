@@ -49,13 +49,16 @@ class Download:
 
     file: Path
     address: str
+    until: int | None
     outcome: Outcome
 
     def notes(self) -> list[str]:
         """Return lines for the report of a restore."""
         time = format_time(self.outcome.time)
+        limit = "" if self.until is None else f" up to {format_time(self.until)}"
         return [
-            f"The shop is as it was at {time}, according to {self.address}.",
+            f"The shop is as it was at {time}.",
+            f"{self.address} has no later write{limit}.",
             *(f"Warning: {each}" for each in self.outcome.warnings()),
         ]
 
@@ -73,13 +76,18 @@ def download(
     until: int | None,
     progress: Progress,
     workspace: Path | None = None,
+    *,
+    latest_shop: bool = False,
 ) -> Iterator[Download]:
     """Replay a chain into a backup file, which exists until the block ends.
 
     :param workspace: the folder for temporary files, if not the system's.
+    :param latest_shop: if there are several shops, take the one that uploaded last.
     """
     reader, path = _open(configuration, address)
     progress("listing the backups")
+    if latest_shop and not path and (chains := reader.chains()):
+        path = max(chains, key=lambda each: each.written_at).shop
     chain = reader.choose(path, until)
     with writing_to(workspace or gettempdir()):
         if workspace is not None:
@@ -96,7 +104,7 @@ def download(
             replay.apply_rounds(until)
             with file.open("wb") as opened, archive_in(opened) as archive:
                 replay.write_to(BackupWriter(archive, credentials=True))
-        yield Download(file, f"{reader.bucket.url}/{chain.path}", replay.outcome)
+        yield Download(file, f"{reader.bucket.url}/{chain.path}", until, replay.outcome)
 
 
 def _open(configuration: Configuration, address: str) -> tuple[BucketReader, str]:

@@ -125,8 +125,11 @@ def _domain(configuration: Configuration, given: str | None) -> str:
         )
     try:
         domain = parse_domain(url)
-    except argparse.ArgumentTypeError as error:
-        raise ToolError(f"{source}: [shop] url cannot be used. {error}") from None
+    except argparse.ArgumentTypeError:
+        raise ToolError(
+            f"{source}: Caddy cannot serve [shop] url. Set it to a public address"
+            " without a port or a path, such as https://shop.example."
+        ) from None
     if given not in (None, domain):
         raise ToolError(
             f"{source} is for {domain}, and is never overwritten. To change the domain,"

@@ -207,7 +207,7 @@ export function clusterHealth(report) {
       "A shard opens once it has been added and all its replicas run.",
     ];
   }
-  return ["ok", "All systems operational.", "Every group has a leader and all its replicas."];
+  return ["ok", "All servers are running.", "Every group has a leader and all its replicas."];
 }
 
 /**
@@ -243,7 +243,7 @@ function postgresHealth({ replicas }) {
     ? ["warn", "Operational, with fewer balancers.", `Unavailable: ${down.join(", ")}.`]
     : [
         "ok",
-        "All systems operational.",
+        "All servers are running.",
         "The database is responding, and all balancers are running.",
       ];
 }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Final, TypeVar
@@ -61,6 +62,13 @@ class StoredChain:
         assert self.contents is not None
         return (self.last_round and self.last_round.time) or self.contents.time
 
+    @property
+    def shop(self) -> str:
+        return self.path.partition("/")[0]
+
+    def may_begin_by(self, time: int) -> bool:
+        return self.contents is None or self.contents.time <= time
+
     def describe(self) -> str:
         if isinstance(self.problem, WrongKey):
             return "encrypted with another key"
@@ -68,7 +76,7 @@ class StoredChain:
             return "damaged" if self.problem else "incomplete"
         return (
             f"{format_time(self.contents.time)} to {format_time(self.last_time)},"
-            f" {self.size / 1e6:,.1f} MB, cluster {self.contents.cluster}"
+            f" {math.ceil(self.size / 1000):,} kB, cluster {self.contents.cluster}"
         )
 
 
@@ -155,7 +163,10 @@ class BucketReader:
                 f"{where} has no complete backup. Check the address, and [backup]"
                 " endpoint."
             )
-        if len({each.path.partition("/")[0] for each in chains}) > 1:
+        if until is not None:  # A shop that began later cannot be meant.
+            shops = {each.shop for each in chains if each.may_begin_by(until)}
+            chains = [each for each in chains if each.shop in shops] or chains
+        if len({each.shop for each in chains}) > 1:
             raise self._refusal(
                 "The bucket has backups of several shops. A shop gets a new id when it"
                 " is restored, or starts empty. Run cartnet restore with one of these"

@@ -221,4 +221,4 @@ def _pause(host: Host) -> Callable[[], object] | None:
     if process.paused:
         return None
     host.pause()
-    return lambda: process.alive and host.resume()
+    return lambda: host.resume() if process.alive else None

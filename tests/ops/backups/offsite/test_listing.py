@@ -74,7 +74,8 @@ def test_several_shops_are_listed(chains):
     assert "several shops" in lines[0]
     addresses = [line.split()[0] for line in lines[1:]]
     assert addresses == [f"{chains.bucket.url}/{each}" for each in (other, ours)]
-    assert chains.reader.choose(SHOP).path == ours
+    assert chains.reader.choose(SHOP).path == chains.reader.choose("", 199).path == ours
+    assert "several shops" in chains.refusal("", 200)
 
 
 @pytest.mark.parametrize(
