@@ -106,7 +106,6 @@ def run_tool(cluster: ProcessCluster, *arguments: str) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-@pytest.mark.standard
 def test_failover(tmp_path: Path, engine: str, smtp: SmtpServer) -> None:
     """Undelivered mails survive the process that sent them, and arrive once."""
     groups = {"lb": 1} if engine else {**SMALL, "it": 3}

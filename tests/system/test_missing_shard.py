@@ -65,7 +65,7 @@ def without_s2(cluster: ProcessCluster, *, files: bool) -> Iterator[None]:
     ("guest", "files", "release"),
     [
         (True, False, None),
-        pytest.param(True, True, BEFORE_V7, marks=pytest.mark.standard),
+        (True, True, BEFORE_V7),
         (False, False, BEFORE_V7),
     ],
 )

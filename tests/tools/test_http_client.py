@@ -7,6 +7,7 @@ import socket
 from contextlib import closing
 from typing import Any, cast
 
+import pytest
 from twisted.internet import reactor
 from twisted.internet.defer import Deferred, gatherResults, maybeDeferred
 from twisted.internet.protocol import Factory, Protocol, connectionDone
@@ -231,6 +232,7 @@ class ImportTests(TestCase):
         if len(self.paused) == 2:
             blockingCallFromThread(cast("Any", reactor), self.inventory.listen)
 
+    @pytest.mark.full
     async def test_console_is_down(self) -> None:
         """If the console is down, the import times out with an error that names it."""
         with socket.create_server(("127.0.0.1", 0)) as server:

@@ -11,6 +11,7 @@ import sys
 from argparse import ArgumentTypeError
 from pathlib import Path
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.ops.option_types import integer_between
@@ -48,6 +49,7 @@ class SimulateTests(SynchronousTestCase):
         self.assertEqual(integer_between(0, 2**53 - 1)(str(2**53 - 1)), 2**53 - 1)
         self.assertRaises(ArgumentTypeError, integer_between(0, 2**53 - 1), str(2**53))
 
+    @pytest.mark.full
     def test_many_seeds(self) -> None:
         """A range of seeds gives one combined summary."""
         status, out, _ = self.run_tool("--seeds", "5..6", "--minutes", "0.02")
