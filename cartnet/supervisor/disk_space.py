@@ -20,7 +20,7 @@ DISK_FREE_BYTES_ENOUGH: Final = 20 * 1024**3
 """A disk with this much free space is never low, however large it is."""
 
 DISK_CACHED_SECONDS: Final = 5.0
-"""How long a measurement is reported before the next one is started."""
+"""The seconds for which a measurement is reused before the disk is measured again."""
 
 
 class DiskSpace(NamedTuple):

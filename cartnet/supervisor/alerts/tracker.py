@@ -51,7 +51,7 @@ class AlertTracker:
         return tuple(self._alerts[key] for key in sorted(self._alerts))
 
     def update(self, findings: Findings, now: int) -> list[AlertRow]:
-        """Count one check, and return the alerts that it begins or ends."""
+        """Record one check's findings, and return the alerts that now begin or end."""
         return [*self._begin(findings, now), *self._end(findings, now)]
 
     def _begin(self, findings: Findings, now: int) -> Iterable[AlertRow]:

@@ -40,7 +40,7 @@ _CERTIFICATE_ADVICE: Final = {
     62: "Get a certificate for this name, or correct [shop] url.",
     64: "Get a certificate for this address, or use a name in [shop] url.",
 }
-"""What to do about each of OpenSSL's verification errors, by its code."""
+"""The advice for each of OpenSSL's verification errors, by its code."""
 
 _UNTRUSTED: Final = (
     "Use a certificate from a public authority, together with its intermediate"

@@ -104,7 +104,7 @@ class ReplayedGroup:
 
 @dataclass
 class Outcome:
-    """How far a replay has come.
+    """The point that a replay has reached, and what it could not restore.
 
     :ivar time: the time of the last round that was applied, in Unix seconds.
     :ivar silent_since: for each shard that did not answer in that round, the time of

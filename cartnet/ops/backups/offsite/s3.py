@@ -40,7 +40,7 @@ _ADVICE: Final = {
     "PermanentRedirect": _CHECK_REGION,
     "RequestTimeTooSkewed": "Set this machine's clock.",
 }
-"""What to do about each of S3's error codes."""
+"""The advice for each of S3's error codes."""
 
 
 class S3Bucket:
