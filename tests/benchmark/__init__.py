@@ -14,6 +14,9 @@ files, so no result depends on an earlier load. Read in this order::
     postgresql.py  PostgreSQL with the same workloads
     etcd.py        etcd with the same keys
     processes.py   the CPU and memory use of processes
+    layouts.py     starts a public shop on one server, on replicas or on PostgreSQL
+    storefront.py  fills a running shop with items, and lists its pages
+    sale/          a separate command: a flash sale over HTTP
     targets.py     a separate command: compares this checkout with release 0.5.0
     shards.py      a separate command: the inventory's cost per order, by shard count
     catalogue.py   a separate command: compares catalogues of several sizes

@@ -1,0 +1,111 @@
+"""Starts a shop in the layouts that owners run, with the settings of a public shop."""
+
+from __future__ import annotations
+
+import compileall
+import io
+from collections.abc import Callable, Iterator, Mapping
+from configparser import ConfigParser
+from contextlib import AbstractContextManager, contextmanager
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Any, Final
+
+from tests.benchmark import load
+from tests.benchmark.postgresql import SETTINGS
+from tests.benchmark.shop import HERE, checked_cluster, wait_until_settled
+from tests.postgres import server
+from tests.system.clusters import ProcessCluster, free_ports
+from tests.system.conditions import eventually
+
+DOMAIN: Final = "shop.example"
+ONE_SERVER: Final = {"lb": 1, "s1": 1, "it": 1}
+HOSTS: Final = ("127.0.0.1", "127.0.0.2", "127.0.0.3")
+
+
+def initial_settings(cluster: ProcessCluster) -> str:
+    """Return the web server's, shop's and backup's sections of ``cartnet init``."""
+    done = cluster.tool("init", "--domain", DOMAIN, "initial")
+    assert not done.returncode, done.stderr
+    settings = ConfigParser(interpolation=None)
+    settings.read(cluster.folder / "initial" / "cartnet.ini")
+    for section in set(settings.sections()) - {"console", "shop", "backup"}:
+        settings.remove_section(section)
+    settings["console"]["listen"] = f"tcp:{cluster.console_port}:interface=127.0.0.1"
+    settings["backup"]["folder"] = "backups"
+    settings.write(text := io.StringIO())
+    return text.getvalue()
+
+
+@contextmanager
+def configured(groups: Mapping[str, int], **options: Any) -> Iterator[ProcessCluster]:
+    """Yield a new cluster with a public shop's settings, which is not yet started."""
+    # Precompile as pip does. Compiling at the start would take time and memory.
+    compileall.compile_dir(HERE / "cartnet", quiet=1)
+    with (
+        TemporaryDirectory() as folder,
+        checked_cluster(ProcessCluster(Path(folder), groups, **options)) as cluster,
+    ):
+        cluster.configure(extra=initial_settings(cluster))
+        yield cluster
+
+
+def wait_until_ready(cluster: ProcessCluster) -> None:
+    """Wait until the web server reaches every group."""
+    probe = iter(lambda: b"GET /readyz HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n", None)
+
+    def is_ready() -> bool:
+        cluster.check_running()
+        return load.is_acknowledged(cluster.console_port, probe, load.read_http)
+
+    eventually(is_ready, "the shop is ready", 0.1)
+
+
+@contextmanager
+def one_server() -> Iterator[ProcessCluster]:
+    """Run the layout of ``cartnet init``: one process, and one replica per group."""
+    with configured(ONE_SERVER) as cluster:
+        cluster.start("all", "--role", "all")
+        wait_until_ready(cluster)
+        yield cluster
+
+
+@contextmanager
+def replicas() -> Iterator[ProcessCluster]:
+    """Run three processes with one replica of each group, and a web server.
+
+    Each of the three is named after its inventory replica.
+    """
+    groups = dict.fromkeys(ONE_SERVER, len(HOSTS))
+    with configured(groups, hosts=HOSTS * len(groups)) as cluster:
+        roles = ("--role", "balancer", "--role", "shard", "--role", "inventory")
+        for name, host in zip(cluster.members("it"), HOSTS, strict=True):
+            cluster.start(name, "--host", host, *roles, "--admin", "none")
+        cluster.start("console", "--role", "console")
+        wait_until_settled(cluster)
+        wait_until_ready(cluster)
+        yield cluster
+
+
+@contextmanager
+def postgresql() -> Iterator[ProcessCluster]:
+    """Run one process on one PostgreSQL server, which syncs every commit."""
+    with server.folder() as folder:
+        database = server.Server(folder, *free_ports(1))
+        database.initialise(SETTINGS)
+        database.control("start")
+        try:
+            engine = database.database("shop")
+            with configured({"lb": 1, "s1": 1}, engine=engine) as cluster:
+                cluster.start("all", "--role", "all")
+                wait_until_ready(cluster)
+                yield cluster
+        finally:
+            database.control("stop", "-m", "immediate")
+
+
+LAYOUTS: Final[dict[str, Callable[[], AbstractContextManager[ProcessCluster]]]] = {
+    "one-server": one_server,
+    "replicas": replicas,
+    "postgresql": postgresql,
+}

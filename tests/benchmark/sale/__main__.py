@@ -1,0 +1,238 @@
+"""Run a flash sale over HTTP: ``python -m tests.benchmark.sale``.
+
+Regular guests browse, search, fill carts and buy in a shop with tax and shipping, at
+twenty pages to an order. They never pause, so the first phase finds the capacity.
+In the second phase, a rush of further guests wants one unit each of the same item. On
+replicas, the process of the inventory's leader is killed when half the units are sold.
+The exit status is 1 unless the shop has sold exactly the units that it had.
+
+Guests make the calls of the storefront's scripts. Like browsers, they each hold a
+WebSocket, on which they watch their cart and the items on the screen, unless you pass
+--no-websockets. They load no scripts, styles or pictures. Their requests arrive as from
+the proxy of a public shop, with an address for each visit, so all rate limits apply.
+"""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import gc
+import os
+import resource
+import shutil
+import signal
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, closing, contextmanager
+from time import perf_counter
+from typing import Final
+
+from tests.benchmark import processes
+from tests.benchmark.figures import Figure, Table
+from tests.benchmark.layouts import LAYOUTS
+from tests.benchmark.sale.browser import Site
+from tests.benchmark.sale.connections import Proxy
+from tests.benchmark.sale.guests import SALE_ITEM, visit_repeatedly, visit_sale
+from tests.benchmark.shop import pids
+from tests.benchmark.storefront import Storefront, import_catalogue
+from tests.postgres import server
+from tests.system.clusters import ProcessCluster
+
+RUSH_SECONDS_MAX: Final = 300
+SETTINGS: Final = {
+    "name": "Buchladen Lindner",
+    "address": "Lindenstraße 5\n10969 Berlin",
+    "country": "DE",
+    "currency": "EUR",
+    "ask": ["email"],
+    "tax_rates": [{"country": "DE", "class": "standard", "rate": "19"}],
+    "shipping_methods": [
+        {"id": "de", "name": "Parcel", "countries": ["DE"], "price": 590}
+    ],
+    "payment_methods": [{"id": "bank_transfer", "instructions": "IBAN DE89 3704"}],
+}
+
+
+def prepare(cluster: ProcessCluster, options: argparse.Namespace) -> Storefront:
+    with cluster.operator() as operator:
+        version = operator.call("get_settings")["version"]
+        operator.call("change_settings", {"expected_version": version, **SETTINGS})
+        storefront = import_catalogue(cluster, options.items)
+        item = {"item": SALE_ITEM, "name": "Signed edition", "price": 4900}
+        operator.call("put_item", {**item, "stock": options.units})
+    processes.wait_until_calm(pids(cluster))
+    return storefront
+
+
+class Sale:
+    """One run of the sale on a prepared shop.
+
+    :ivar orders: the ids of the orders that the guests of the rush have received.
+    """
+
+    def __init__(
+        self, cluster: ProcessCluster, options: argparse.Namespace, layout: str
+    ) -> None:
+        self.orders: list[str] = []
+        self._cluster, self._options, self._layout = cluster, options, layout
+        self._site = Site(Proxy(cluster.console_port), options.websockets)
+        self._killing: asyncio.Future[None] | None = None
+
+    async def run(self, storefront: Storefront, table: Table) -> None:
+        options, site = self._options, self._site
+        with closing(site.proxy):
+            async with asyncio.TaskGroup() as tasks:
+                regulars = [
+                    tasks.create_task(visit_repeatedly(site, storefront, seed))
+                    for seed in range(options.regulars)
+                ]
+                await asyncio.sleep(options.warm_up)
+                with self._phase("before the rush", table):
+                    await asyncio.sleep(options.seconds)
+                with self._phase("during the rush", table):
+                    await asyncio.wait_for(self._rush(), RUSH_SECONDS_MAX)
+                for regular in regulars:
+                    regular.cancel()
+
+    @contextmanager
+    def _phase(self, title: str, table: Table) -> Iterator[None]:
+        tally, guests = self._site.tally, os.getpid()
+        before = {
+            pid: processes.processor_seconds(pid)
+            for pid in (guests, *pids(self._cluster))
+        }
+        tally.begin_phase()
+        yield
+
+        def cores(*chosen: int) -> float:
+            used = sum(processes.processor_seconds(pid) - before[pid] for pid in chosen)
+            return used / (perf_counter() - tally.began)
+
+        costs = (
+            Figure("cores, cartnet's running processes", cores(*pids(self._cluster))),
+            Figure("cores, the guests", cores(guests)),
+        )
+        table.add(title, self._layout, [*costs, *tally.figures()])
+
+    async def _rush(self) -> None:
+        count, seconds = self._options.rush, self._options.rush_seconds
+        await asyncio.gather(
+            *(
+                visit_sale(self._site, seconds * number / count, self._on_order)
+                for number in range(count)
+            )
+        )
+        if self._killing is not None:
+            await self._killing
+
+    def _on_order(self, order: str) -> None:
+        self.orders.append(order)
+        is_halfway = len(self.orders) == (self._options.units + 1) // 2
+        if is_halfway and self._layout == "replicas":
+            self._killing = asyncio.create_task(asyncio.to_thread(self._kill_leader))
+
+    def _kill_leader(self) -> None:
+        self._cluster.kill(leader := self._cluster.wait_for_leader("it"))
+        print(f"  killed the process of {leader} at {len(self.orders)} units sold")
+
+
+def count_units(cluster: ProcessCluster) -> tuple[list[str], int]:
+    """Return the order id of each unit that the shop has sold, and the stock left."""
+    with cluster.operator() as operator:
+        search = {"text": SALE_ITEM, "limit": 1000}
+        pages = [operator.call("find_orders", search)]
+        while before := pages[-1]["next"]:
+            pages.append(operator.call("find_orders", {**search, "before": before}))
+        [item] = operator.call("get_items", {"ids": [SALE_ITEM]})["items"]
+    sold = [
+        order["id"]
+        for page in pages
+        for order in page["orders"]
+        for line in order["lines"]
+        if line["item"] == SALE_ITEM
+        for _ in range(line["quantity"])
+    ]
+    return sold, item["stock"]
+
+
+@contextmanager
+def profiling(cluster: ProcessCluster, path: str) -> Iterator[None]:
+    """Sample the process of the web server, and write its collapsed stacks."""
+    pid = (cluster.processes.get("console") or cluster.processes["all"]).pid
+    command = ["py-spy", "record", "--nonblocking", "--gil", "--format=raw"]
+    with subprocess.Popen([*command, f"--output={path}", f"--pid={pid}"]) as spy:
+        try:
+            yield
+        finally:
+            spy.send_signal(signal.SIGINT)
+
+
+def measure(layout: str, options: argparse.Namespace, table: Table) -> bool:
+    """Run the sale on one layout, and return whether it sold the right units."""
+    with LAYOUTS[layout]() as cluster:
+        storefront = prepare(cluster, options)
+        sale = Sale(cluster, options, layout)
+        gc.freeze()
+        with ExitStack() as stack:
+            if options.profile:
+                stack.enter_context(profiling(cluster, options.profile))
+            asyncio.run(sale.run(storefront, table))
+        sold, stock = count_units(cluster)
+    figures = (
+        Figure("units in the shop's orders", len(sold)),
+        Figure("units confirmed to guests", len(sale.orders)),
+        Figure("units left", stock),
+    )
+    table.add("after the rush", layout, figures)
+    is_confirmed = sorted(sold) == sorted(sale.orders)
+    return is_confirmed and (len(sold), stock) == (options.units, 0)
+
+
+def parse() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        prog="python -m tests.benchmark.sale",
+        description=__doc__,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    option = parser.add_argument
+    option("--layout", nargs="+", choices=LAYOUTS, default=list(LAYOUTS))
+    for name, default, meaning in (
+        ("--items", 1_000, "the size of the catalogue"),
+        ("--regulars", 32, "the number of regular guests at any time"),
+        ("--warm-up", 3.0, "seconds before the first phase"),
+        ("--seconds", 15.0, "the length of the first phase"),
+        ("--rush", 2_000, "the number of guests in the rush"),
+        ("--rush-seconds", 5.0, "the time within which they arrive"),
+        ("--units", 100, "the stock of the item that they want"),
+    ):
+        option(name, type=type(default), default=default, help=f"{meaning} ({default})")
+    option("--websockets", action=argparse.BooleanOptionalAction, default=True)
+    option("--profile", metavar="FILE", help="sample the web server with py-spy")
+    options = parser.parse_args()
+    if min(options.items, options.seconds, options.units) <= 0:
+        parser.error("--items, --seconds and --units must be more than 0")
+    if options.rush < options.units:
+        parser.error("--rush must be at least --units")
+    if "postgresql" in options.layout and server.BIN is None:
+        parser.error("PostgreSQL is not installed: name the others with --layout")
+    if options.profile and (len(options.layout) > 1 or not shutil.which("py-spy")):
+        parser.error("--profile needs one --layout, and py-spy on the PATH")
+    return options
+
+
+def main() -> None:
+    options = parse()
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    print(processes.describe_machine(), flush=True)
+    table = Table(options.layout)
+    wrong = [each for each in options.layout if not measure(each, options, table)]
+    print(f"\n{table.markdown()}\n")
+    if wrong:
+        sys.exit(f"The units sold are wrong on: {', '.join(wrong)}.")
+    print(f"Exactly {options.units} units were sold.")
+
+
+if __name__ == "__main__":
+    main()

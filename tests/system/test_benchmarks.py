@@ -1,0 +1,38 @@
+"""The benchmarks of the storefront still run, at sizes that measure nothing."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.postgres import server
+
+needs_postgresql = pytest.mark.skipif(server.BIN is None, reason="needs PostgreSQL")
+
+
+def run_benchmark(name: str, options: str) -> str:
+    done = subprocess.run(
+        [sys.executable, "-m", f"tests.benchmark.{name}", *options.split()],
+        cwd=Path(__file__).parents[2],
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert (done.returncode, done.stderr) == (0, ""), done.stdout
+    return done.stdout
+
+
+@pytest.mark.parametrize(
+    "layout",
+    ["one-server", "replicas", pytest.param("postgresql", marks=needs_postgresql)],
+)
+def test_sale_sells_exactly_its_units(layout):
+    sizes = "--items 50 --regulars 2 --rush 40 --units 10"
+    times = "--warm-up 0 --seconds 1 --rush-seconds 1"
+    output = run_benchmark("sale", f"--layout {layout} {sizes} {times}")
+    assert "Exactly 10 units were sold." in output
+    assert ("killed the process" in output) == (layout == "replicas")
+    assert "bad_request" not in output
