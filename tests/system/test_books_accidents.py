@@ -34,6 +34,7 @@ OTHER_SETTINGS = {
     "ask": ["phone"],
     "unpaid_pieces": 50,
     "low_stock": 1,
+    "public_stock": False,
     "prices_include_tax": False,
     "tax": "3",
     "tax_rates": [{"country": "US", "region": "NY", "rate": "8.875"}],
