@@ -247,6 +247,24 @@ def test_import_export_and_reset(browsers: Browsers, shop: ShopHelper) -> None:
     expect(light).not_to_contain_text(re.compile(r"\d"))
 
 
+def test_removed_rows_are_not_taken_for_an_empty_list(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """The list says that it is empty only once its query has found nothing."""
+    item = shop.put_item(shop.unique_name("JUG"), "Jug")
+    page = open_page(browsers, shop, f"items?find={item}")
+    expect(row(page, item)).to_be_visible()
+    held: list[Route] = []
+    with page.expect_request("**/search?*"):
+        page.route("**/search?*", lambda route: held.append(route), times=1)
+
+    shop.operator.call("remove_item", {"item": item})
+
+    expect(page.get_by_text("Loading products …")).to_be_visible()
+    held[0].continue_()
+    expect(page.get_by_text("No products match your search.")).to_be_visible()
+
+
 def test_repeated_import(browsers: Browsers, shop: ShopHelper) -> None:
     """A repeated import previews its stock changes and can keep the current stock.
 

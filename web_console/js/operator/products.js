@@ -19,6 +19,8 @@ import { ProductTable } from "./product_table.js";
 import { SampleCatalogue } from "./sample_catalogue.js";
 import { formatList } from "./words.js";
 
+const LOADING = "Loading products …";
+
 /**
  * The Products view. It repeats its query to learn which items are on the page, and its table
  * watches those items for changes.
@@ -42,7 +44,7 @@ export class Products {
     this.sample = new SampleCatalogue();
     this.welcome = importInvitation();
     this.filters = new ProductFilters(shop, () => this.#showPage([]));
-    this.emptyMessage = h("p", {}, "Loading products …");
+    this.emptyMessage = h("p", {}, LOADING);
     this.emptyState = h("div", { class: "empty" }, this.emptyMessage);
     this.table = new ProductTable(
       socket,
@@ -163,7 +165,9 @@ export class Products {
     this.#summary = summary;
     this.loadProblem.replaceChildren();
     if (categories) this.filters.showCategories(categories);
-    setText(this.emptyMessage, this.filters.emptyMessage);
+    // The table also empties when its items are removed. Only the next query shows what is left.
+    const hasNoMatch = page.items.length === 0 && (this.filters.isNarrowed || summary.items === 0);
+    setText(this.emptyMessage, hasNoMatch ? this.filters.emptyMessage : LOADING);
     this.table.show(page.items);
     this.table.element.ariaBusy = null;
     this.pager.hidden = !page.next && this.#cursors.length === 0;
