@@ -19,17 +19,22 @@ SHOPPING = "^/api/v1/(account|cart|checkout|orders|session)"
 """The paths that customers use. The operator's run covers all others."""
 
 CONFIGURATION = """
+# These calls have rules that their schemas do not express: they encode an e-mail
+# address, look up a country, decode a cursor or a host:port, compare one argument with
+# another, or read a table from a file.
 [[operations]]
 include-operation-id = [
     "create_account", "change_account", "checkout", "quote",
     "refund_order", "put_discount", "change_settings", "find_items", "create_shard",
-    "send_test_mail", "mark_order",
+    "send_test_mail", "mark_order", "import_catalogue", "import_redirects",
 ]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
-"""
-"""These calls have rules that their schemas do not express: they encode an e-mail
-address, look up a country, decode a cursor or a host:port, or compare one argument
-with another.
+
+# A schema cannot limit a body's bytes. A list of long addresses reaches that limit
+# first, and is rejected with 413 before its entries are counted.
+[[operations]]
+include-operation-id = ["put_redirects", "find_picture_copies"]
+checks.negative_data_rejection.expected-statuses = [400, 401, 403, 405, 413, 415]
 """
 
 

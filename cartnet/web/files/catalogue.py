@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from contextlib import closing
 from datetime import UTC, datetime
-from io import BytesIO
+from io import SEEK_END, BytesIO
 from typing import IO, TYPE_CHECKING, Any, Final, get_args
 
 import msgspec
@@ -63,6 +63,9 @@ PARAMETERS: Final = (
 )
 _REPEATABLE: Final = frozenset(("sheet", "header_row", "columns"))
 
+PROGRESS_TYPE: Final = "application/x-ndjson"
+"""The media type of a response with lines of progress."""
+
 IMPORT_PROGRESS_SECONDS: Final = 1.0
 """The interval between the lines of progress in the response to an import."""
 
@@ -92,7 +95,8 @@ class CatalogueFileHandlers:
         with _take_body(request) as file:
             await require_catalogue_permission(self._calls, clock, request)
             work = self._import(request, file, name, options, status, check, replace)
-            if not shows_progress:
+            # A request without a body fails at once, so it gets an error status.
+            if not shows_progress or _is_empty(file):
                 return respond(request, msgspec.json.encode(await work))
             status.begin_response()
             try:
@@ -222,7 +226,7 @@ class _ImportStatus:
         self._progress = progress
 
     def begin_response(self) -> None:
-        self._request.setHeader("Content-Type", "application/x-ndjson")
+        self._request.setHeader("Content-Type", PROGRESS_TYPE)
         self._request.setHeader("X-Accel-Buffering", "no")  # For nginx.
         self._timer.start(IMPORT_PROGRESS_SECONDS, now=False)
 
@@ -287,6 +291,12 @@ def _take_body(request: HttpRequest) -> IO[bytes]:
     request.content = BytesIO()
     assert body is not None, "the body has been received"
     return body
+
+
+def _is_empty(file: IO[bytes]) -> bool:
+    size = file.seek(0, SEEK_END)
+    file.seek(0)
+    return size == 0
 
 
 async def require_catalogue_permission(

@@ -20,9 +20,11 @@ from cartnet.base.limits import (
     USERNAME_CHARACTERS_MAX,
 )
 from cartnet.shop.carts.results import PricedCart, PricedLine
+from cartnet.shop.catalogue.calls import CHANGE_ITEMS
 from cartnet.shop.catalogue.spreadsheets.report import Report
 from cartnet.shop.checkout.commands import Shortage
 from cartnet.shop.documents.pdf.renderer import PDF_TYPE
+from cartnet.web.files.catalogue import PROGRESS_TYPE
 from cartnet.web.files.document_pdf import DOCUMENT_PDF, JSON_ROUTE
 from cartnet.web.files.document_zip import DOCUMENTS_ZIP, ZIP_TYPE
 from cartnet.web.files.order_export import FILTERS
@@ -275,6 +277,9 @@ def _file_operation(route: FileRoute) -> dict[str, Any]:
         },
         "security": [{"bearer": []}, {"cookie": []}],
     }
+    if "progress" in route.query:
+        content = operation["responses"][str(route.status)]["content"]
+        content[PROGRESS_TYPE] = {"schema": {"type": "string"}}
     if route.content_types:
         operation["requestBody"] = {
             "required": True,
@@ -352,8 +357,9 @@ def _body(route: HttpRoute, fields: dict[str, Any]) -> dict[str, Any]:
         "required": required,
         "additionalProperties": False,
     }
-    if route.method == "PATCH":
-        # Every field is optional, but at least one is required.
+    if route.method == "PATCH" and route.call is not CHANGE_ITEMS:
+        # Every field is optional, but at least one is required. The lists of
+        # ``change_items`` may all be empty, so it requires none.
         schema["anyOf"] = [
             {"required": [name], "properties": {name: {"not": {"type": "null"}}}}
             for name in route.body_fields
