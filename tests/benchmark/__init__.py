@@ -17,7 +17,7 @@ files, so no result depends on an earlier load. Read in this order::
     layouts.py     starts a public shop on one server, on replicas or on PostgreSQL
     storefront.py  fills a running shop with items, and lists its pages
     sale/          a separate command: a flash sale over HTTP
-    targets.py     a separate command: compares this checkout with release 0.5.0
+    targets.py     a separate command: compares this checkout with release 0.6.0
     shards.py      a separate command: the inventory's cost per order, by shard count
     catalogue.py   a separate command: compares catalogues of several sizes
     search.py      a separate command: the slowest forgiving searches

@@ -19,7 +19,7 @@ from tests.benchmark.processes import describe_machine
 from tests.benchmark.shop import HERE, Shop, ShopOnPostgreSQL, source_tree
 from tests.benchmark.work import Sizes, System
 from tests.postgres import server
-from tests.released import BEFORE_V7
+from tests.released import LATEST
 
 LOADS: Final = dict.fromkeys(name for row in rates.ROWS for name in row.names)
 NAMES: Final = (*LOADS, *events.ROWS, "failover")
@@ -30,7 +30,7 @@ def parse() -> argparse.Namespace:
         prog="python -m tests.benchmark",
         description="Benchmark cartnet against PostgreSQL and etcd, if installed.",
         epilog="python -m tests.benchmark.targets compares it with"
-        f" release {BEFORE_V7}."
+        f" release {LATEST}."
         " python -m tests.benchmark.shards measures the inventory's cost per order.",
     )
     option = parser.add_argument
@@ -67,7 +67,7 @@ def parse() -> argparse.Namespace:
         "--against",
         type=source_tree,
         metavar="SOURCE",
-        help=f"also run release {BEFORE_V7}, or the checkout in a folder",
+        help=f"also run release {LATEST}, or the checkout in a folder",
     )
     options = parser.parse_args()
     if min(options.items, options.seconds, options.repeats, options.kills) <= 0:

@@ -168,8 +168,8 @@ def idle(shop: Shop, timing: Timing) -> Iterator[Figure]:
         wait_until_settled(cluster)
         time.sleep(timing.warm_up)
         cores = processes.cores(pids(cluster), DURATION_FACTOR * timing.seconds)
-        yield Figure("% of a core", 100 * cores, "<= 0.5 x 0.5.0 (goal: 0.33)")
-        yield Figure("MiB", processes.mebibytes(*pids(cluster)), "<= 90 (goal: 80)")
+        yield Figure("% of a core", 100 * cores)
+        yield Figure("MiB", processes.mebibytes(*pids(cluster)))
 
 
 def websockets(shop: Shop, timing: Timing) -> Iterator[Figure]:

@@ -23,6 +23,11 @@ ONE_SERVER: Final = {"lb": 1, "s1": 1, "it": 1}
 HOSTS: Final = ("127.0.0.1", "127.0.0.2", "127.0.0.3")
 
 
+def precompile(source: Path) -> None:
+    """Compile a source tree as pip does, since that would cost each start memory."""
+    compileall.compile_dir(source / "cartnet", quiet=1)
+
+
 def initial_settings(cluster: ProcessCluster) -> str:
     """Return the web server's, shop's and backup's sections of ``cartnet init``."""
     done = cluster.tool("init", "--domain", DOMAIN, "initial")
@@ -40,8 +45,7 @@ def initial_settings(cluster: ProcessCluster) -> str:
 @contextmanager
 def configured(groups: Mapping[str, int], **options: Any) -> Iterator[ProcessCluster]:
     """Yield a new cluster with a public shop's settings, which is not yet started."""
-    # Precompile as pip does. Compiling at the start would take time and memory.
-    compileall.compile_dir(HERE / "cartnet", quiet=1)
+    precompile(HERE)
     with (
         TemporaryDirectory() as folder,
         checked_cluster(ProcessCluster(Path(folder), groups, **options)) as cluster,

@@ -83,7 +83,7 @@ def read_http(received: bytes) -> bytes | None:
     length = int(head.lower().partition(b"content-length:")[2].split()[0])
     if len(rest) < length:
         return None
-    if not head.startswith(b"HTTP/1.1 2"):
+    if not head.startswith((b"HTTP/1.1 200", b"HTTP/1.1 201")):
         raise RequestFailed(received.decode())
     return rest[length:]
 

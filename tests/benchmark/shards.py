@@ -23,7 +23,7 @@ from tests.benchmark.figures import Figure, Table
 from tests.benchmark.load import Timing
 from tests.benchmark.shop import HERE, Shop, port, source_tree
 from tests.benchmark.work import Sizes, Work
-from tests.released import BEFORE_V7
+from tests.released import LATEST
 
 CONNECTIONS_PER_SHARD: Final = 32
 USERS_PER_SHARD: Final = 256
@@ -58,7 +58,7 @@ def main() -> None:
         "--against",
         type=source_tree,
         metavar="SOURCE",
-        help=f"also run release {BEFORE_V7}, or the checkout in a folder",
+        help=f"also run release {LATEST}, or the checkout in a folder",
     )
     option("--warm-up", type=float, default=2, help="seconds before each load")
     option("--seconds", type=float, default=5, help="seconds to measure each load")

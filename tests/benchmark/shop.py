@@ -47,12 +47,12 @@ print(f"Twisted {twisted.__version__}, SQLite {sqlite.sqlite_version}")
 
 
 def source_tree(name: str) -> Path:
-    """Return the folder for ``--against``: the latest release, or another checkout."""
-    if name == released.BEFORE_V7:
+    """Return the folder for ``--against``: a release, or another checkout."""
+    if name in (released.BEFORE_V7, released.LATEST):
         return released.source(name)
     if not Path(name, "cartnet", "tap.py").exists():
         raise argparse.ArgumentTypeError(
-            f"{name} is neither {released.BEFORE_V7} nor a checkout of cartnet"
+            f"{name} is neither {released.LATEST} nor a checkout of cartnet"
         )
     return Path(name).resolve()
 

@@ -1,96 +1,157 @@
-"""Measure the targets against release 0.5.0: ``python -m tests.benchmark.targets``.
+"""Compare with the latest release: ``python -m tests.benchmark.targets``.
 
-The two versions run alternately. To save time, each version starts its replicas and a
-console once per round, on fresh data, and runs its loads on them one after the other.
+The two versions run alternately in the demo's layout: twelve replicas and the web
+server in one process. In each round, each version starts once, on fresh data, and runs
+its loads one after the other. The clients are on loopback, so no rate limit applies.
+
+Idle memory is that of this checkout alone, in the layout that ``cartnet init`` writes.
 """
 
 from __future__ import annotations
 
 import argparse
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
-from dataclasses import replace
+import itertools
+import json
+import os
+import random
+import time
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import closing, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
-from tests.benchmark import events, processes, rates
+from tests.benchmark import layouts, load, processes
 from tests.benchmark.figures import Figure, Table
-from tests.benchmark.load import Load, Timing, quantile
+from tests.benchmark.load import Clients, Requests, Timing
 from tests.benchmark.shop import (
     HERE,
-    Shop,
-    ShopOnPostgreSQL,
+    STEPS,
+    checked_cluster,
     pids,
     port,
     source_tree,
-    start_console,
-    wait_until_scrubbed,
+    wait_until_settled,
 )
-from tests.benchmark.work import Sizes, Work
-from tests.postgres import server
+from tests.benchmark.storefront import Storefront, import_catalogue
+from tests.released import LATEST
+from tests.system.clusters import ProcessCluster
+from tests.system.customers import RetryingClient
 
-RELEASE: Final = "0.5.0"
-TARGETS: Final = {
-    "http-add": ">= 1.4 x (goal: 2)",
-    "http-order": "",
-    "http-page": ">= 2 x (goal: 3)",
-    "order-many": ">= 1.4 x (goal: 2)",
-    "open": "<= 0.33 x (goal: 0.1)",
+CONNECTIONS: Final = 32
+ROWS: Final = {
+    "item": ("item pages", ">= 5 x"),
+    "home": ("the home page", ">= 10 x"),
+    "category": ("category pages", ">= 10 x"),
+    "search": ("search pages", ">= 10 x"),
+    "order": ("whole orders at a balancer", ">= 1.15 x"),
 }
-"""The rows of :mod:`~tests.benchmark.rates` to run, and the ratios to aim for."""
+"""The title and the target of each load, by its name for ``--only``."""
 
-SIZES: Final = Sizes(users=4_000)
-"""Small enough that the replicas need no background scrub after each start."""
+NAMES: Final = (*ROWS, "idle")
 
-NAMES: Final = (*TARGETS, "postgresql", "idle")
-OPEN_LOOP: Final = "adds at the leader, open loop at 70 % of the other version's rate"
+SEARCHES: Final = 100
+"""The number of searches to choose from, of which some are equal."""
+
+IDLE_SECONDS: Final = 3
 
 
 @contextmanager
-def running(shop: Shop, timing: Timing) -> Iterator[Callable[[Work], Load]]:
-    """Start a shop and its console, and yield a function that runs a load on them."""
-
-    def run(work: Work) -> Load:
-        processes.wait_until_calm(pids(cluster))
-        replica = "lb0" if work.balancer else cluster.wait_for_leader("s1")
-        at = console if work.http else port(cluster, replica)
-        # A p99 depends on the replicas' flushes, so an open loop must span several.
-        seconds = timing.seconds * (2 if work.rate else 1)
-        with shop.clients(at, work, replace(timing, seconds=seconds)) as clients:
-            return clients.run(seconds)
-
-    with shop.fresh() as cluster:
-        console = start_console(cluster)
-        wait_until_scrubbed(cluster)
-        yield run
+def demo(source: Path) -> Iterator[ProcessCluster]:
+    """Run a source tree in the demo's layout, on fresh data."""
+    with (
+        TemporaryDirectory() as folder,
+        checked_cluster(ProcessCluster(Path(folder), console=True)) as cluster,
+    ):
+        cluster.environment = {"PYTHONPATH": str(source)}
+        cluster.start_all()
+        wait_until_settled(cluster)
+        yield cluster
 
 
-def measure_replicas(
-    shops: list[Shop], rows: list[rates.Row], timing: Timing, table: Table
-) -> None:
-    """Run the rows on each shop. The first shop's capacity sets the open loop."""
-    arrivals = 0.0
-    for shop in shops:
-        with running(shop, timing) as run:
-            for row in rows:
-                rate, target = run(row.work).rate, TARGETS[row.name]
-                if not row.share:
-                    table.add(row.title, shop.name, [Figure("a second", rate, target)])
-                    continue
-                arrivals = arrivals or row.share * rate
-                load = run(replace(row.work, rate=arrivals))
-                figures = (
-                    Figure("p99 ms", quantile(load.took, 0.99), target),
-                    Figure("a second", load.rate),
-                    Figure("a second in a closed loop", rate),
-                )
-                table.add(OPEN_LOOP, shop.name, figures)
+def page_requests(name: str, storefront: Storefront) -> list[bytes]:
+    paths = {
+        "item": [f"/items/{item}" for item in storefront.items],
+        "home": ["/"],
+        "category": storefront.categories,
+        "search": storefront.searches[:SEARCHES],
+    }[name]
+    headers = "Host: 127.0.0.1\r\nAccept-Encoding: gzip\r\n"
+    return [f"GET {path} HTTP/1.1\r\n{headers}\r\n".encode() for path in paths]
 
 
-def measure_postgresql(engine: ShopOnPostgreSQL, timing: Timing) -> Iterator[Figure]:
-    load = engine.measure(Work("order", 32), timing)
-    yield Figure("a second", load.rate, ">= 2 x (goal: 4)")
+def order_requests(session: str, items: Sequence[str]) -> Requests:
+    """Yield one guest's orders in the line protocol: three adds and a checkout each."""
+    keys = map(str, itertools.count())
+
+    def encode(call: str, **args: object) -> bytes:
+        request = {"id": 1, "call": call, "args": args}
+        line = json.dumps({**request, "session": session, "key": next(keys)})
+        return f"{line}\n".encode()
+
+    while True:
+        for item in random.choices(items, k=STEPS["order"] - 1):
+            yield encode("add_to_cart", item=item, quantity=1)
+        yield encode("checkout", contact={"email": "ada@example.org"})
+
+
+def page_clients(cluster: ProcessCluster, requests: list[bytes]) -> Clients:
+    """Return clients for these pages, after each page has been served once."""
+    at, distinct = cluster.console_port, set(requests)
+    with closing(load.Connection(at, iter(distinct), load.read_http)) as one:
+        for _ in distinct:
+            one.call()
+    streams = [
+        itertools.cycle(random.sample(requests, len(requests)))
+        for _ in range(CONNECTIONS)
+    ]
+    return Clients(at, streams, Timing(0, 0), read=load.read_http)
+
+
+def order_clients(cluster: ProcessCluster, items: list[str], timing: Timing) -> Clients:
+    with RetryingClient("guests", cluster.balancers) as client:
+        guests = [client.call("create_guest") for _ in range(CONNECTIONS)]
+    streams = [order_requests(guest["session"], items) for guest in guests]
+    return Clients(port(cluster, "lb0"), streams, timing, steps=STEPS["order"])
+
+
+def measure(
+    cluster: ProcessCluster, clients: Clients, timing: Timing, target: str
+) -> list[Figure]:
+    measured = {"the server": pids(cluster)[0], "the clients": os.getpid()}
+    with closing(clients):
+        clients.run(timing.warm_up)
+        before = {pid: processes.processor_seconds(pid) for pid in measured.values()}
+        found = clients.run(timing.seconds)
+        figures = [Figure("a second", found.rate, target)]
+        for name, pid in measured.items():
+            spent = processes.processor_seconds(pid) - before[pid]
+            each = 1e6 * spent / max(1, len(found.took))
+            figures.append(Figure(f"us of processor, {name}", each))
+    return figures
+
+
+def measure_loads(
+    source: Path, names: Collection[str], items: int, timing: Timing
+) -> Iterator[tuple[str, list[Figure]]]:
+    """Yield the title and the figures of each chosen load."""
+    with demo(source) as cluster:
+        storefront = import_catalogue(cluster, items)
+        for name, (title, target) in ROWS.items():
+            if name not in names:
+                continue
+            processes.wait_until_calm(pids(cluster))
+            if name == "order":
+                clients = order_clients(cluster, storefront.items, timing)
+            else:
+                clients = page_clients(cluster, page_requests(name, storefront))
+            yield title, measure(cluster, clients, timing, target)
+
+
+def measure_idle() -> Figure:
+    with layouts.one_server() as cluster:
+        time.sleep(IDLE_SECONDS)
+        return Figure("MiB", processes.mebibytes(*pids(cluster)), "<= 100")
 
 
 def parse() -> argparse.Namespace:
@@ -102,18 +163,17 @@ def parse() -> argparse.Namespace:
     option(
         "--against",
         type=source_tree,
-        default=RELEASE,
+        default=LATEST,
         metavar="SOURCE",
         help="release %(default)s (the default), or the checkout in a folder",
     )
-    option("--warm-up", type=float, default=1, help="seconds before each load")
-    option("--seconds", type=float, default=2, help="seconds to measure each load")
-    option("--repeats", type=int, default=3, help="the number of rounds")
+    option("--items", type=int, default=997, help="the size of the catalogue")
+    option("--warm-up", type=float, default=0.3, help="seconds before each load")
+    option("--seconds", type=float, default=1.5, help="seconds to measure each load")
+    option("--repeats", type=int, default=5, help="the number of rounds")
     options = parser.parse_args()
-    if min(options.seconds, options.repeats) <= 0:
-        parser.error("--seconds and --repeats must be more than 0")
-    if "postgresql" in options.only and server.BIN is None:
-        parser.error("PostgreSQL is not installed: name the other rows with --only")
+    if min(options.items, options.seconds, options.repeats) <= 0:
+        parser.error("--items, --seconds and --repeats must be more than 0")
     return options
 
 
@@ -121,33 +181,23 @@ def main() -> None:
     options = parse()
     print(processes.describe_machine(), flush=True)
     timing = Timing(options.warm_up, options.seconds)
-    rows = rates.chosen([name for name in TARGETS if name in options.only])
-    # The open loop comes last, because its adds would make the orders larger.
-    rows.sort(key=lambda row: row.share)
-    other = RELEASE if options.against == source_tree(RELEASE) else "the other version"
-    table = Table(["cartnet", other])
-    with ExitStack() as stack:
-        stack.callback(lambda: print(f"\n{table.markdown()}"))
-        shops, engines = [], {}
-        for name, source in ((other, options.against), ("cartnet", HERE)):
-            folder = Path(stack.enter_context(TemporaryDirectory()))
-            shop = Shop(folder, SIZES, name, source)
-            shops.append(shop)
-            print(f"{name}: {shop.describe()}", flush=True)
-            if "postgresql" in options.only:
-                folder = stack.enter_context(server.folder())
-                engines[name] = ShopOnPostgreSQL(folder, shop)
+    other = LATEST if options.against == source_tree(LATEST) else "the other version"
+    versions = [("cartnet", HERE), (other, options.against)]
+    for _, source in versions:
+        layouts.precompile(source)
+    table = Table([name for name, _ in versions])
+    try:
         for turn in range(options.repeats):
             print(f"round {turn + 1} of {options.repeats}", flush=True)
-            if rows:
-                measure_replicas(shops, rows, timing, table)
-            for name, engine in engines.items():
-                title = "whole orders, 32 connections, on PostgreSQL"
-                table.add(title, name, measure_postgresql(engine, timing))
+            versions.reverse()
+            for name, source in versions if ROWS.keys() & options.only else ():
+                loads = measure_loads(source, options.only, options.items, timing)
+                for title, figures in loads:
+                    table.add(f"{title}, {CONNECTIONS} connections", name, figures)
             if "idle" in options.only:
-                title, idle = events.ROWS["idle"]
-                for shop in shops:
-                    table.add(title, shop.name, idle(shop, timing))
+                table.add("one idle server", "cartnet", [measure_idle()])
+    finally:  # Print partial results even after a failure.
+        print(f"\n{table.markdown()}")
 
 
 if __name__ == "__main__":

@@ -36,3 +36,9 @@ def test_sale_sells_exactly_its_units(layout):
     assert "Exactly 10 units were sold." in output
     assert ("killed the process" in output) == (layout == "replicas")
     assert "bad_request" not in output
+
+
+def test_targets_measures_every_row():
+    output = run_benchmark("targets", "--items 20 --seconds 0.5 --repeats 1")
+    assert output.count("| a second |") == 5
+    assert "| MiB |" in output
