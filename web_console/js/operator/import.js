@@ -151,9 +151,7 @@ export class ImportPage {
   }
 
   get #parameters() {
-    // If the sheets are named, the server warns of those that are left out, and does not refuse.
-    const replaces = this.#options.replace === "true";
-    return [...this.#layout.parameters(replaces), ...Object.entries(this.#options)];
+    return [...this.#layout.parameters(), ...Object.entries(this.#options)];
   }
 
   /** Add options to those that the user has already chosen, and preview the result. */
@@ -248,7 +246,7 @@ export class ImportPage {
     const count = added + changed;
     const counts = changeCounts(report);
     const summary = reportSummary(report);
-    this.#shownLayout = String(this.#layout.parameters(false));
+    this.#shownLayout = String(this.#layout.parameters());
     this.problem.replaceChildren();
     this.grid.show(this.#layout, rowRemarks(report), [h("strong", {}, summary), firstItem(report)]);
     const preview = (options) => this.#choose(options);
@@ -371,7 +369,7 @@ export class ImportPage {
       return;
     }
     // A new choice of columns must not be imported before its result and warnings were shown.
-    if (this.#shownLayout !== String(this.#layout.parameters(false))) return;
+    if (this.#shownLayout !== String(this.#layout.parameters())) return;
     this.#previewRequest.abort();
     this.#previewId += Number(this.report.ariaBusy === "true"); // Disregard an unfinished preview.
     this.problem.replaceChildren();

@@ -123,13 +123,10 @@ export class ImportLayout {
     return this.sheets.get(name);
   }
 
-  /**
-   * Return the query parameters, as pairs.
-   * @param namesSheets whether to name the sheets even if the owner has not changed them
-   */
-  parameters(namesSheets) {
+  /** Return the query parameters, as pairs. */
+  parameters() {
     const answers = Object.entries(this.answers);
-    if (!this.sheets.size && !namesSheets) return answers;
+    if (!this.sheets.size) return answers;
     const names = this.chosenSheets.map(({ name }) => name);
     const perSheet = (parameter, format) => {
       const values = names.map((name) => format(this.sheets.get(name) ?? { columns: {} }));

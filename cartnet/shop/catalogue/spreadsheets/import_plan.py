@@ -120,12 +120,7 @@ class ImportPlan:
         return self._copies.next_links(self.parsed.table, copies)
 
     def begin_comparison(self, replace: bool, dry_run: bool) -> tuple[Query, int]:
-        """Start comparing afresh. Return the first query and the number of items.
-
-        :raises UnreadableFile: if replacing could remove items that the file lists.
-        """
-        if replace and not self._options.sheets:
-            self._check_sheets_left_out()
+        """Start comparing afresh. Return the first query and the number of items."""
         self._parts = iter(())
         self._has_compared = True
         self._comparison = Comparison(
@@ -138,17 +133,6 @@ class ImportPlan:
             reads_all=replace and dry_run,
         )
         return Query(), self.parsed.item_count
-
-    def _check_sheets_left_out(self) -> None:
-        for table in self._reader.left_out:
-            if table.may_list_products and not table.sheet.is_hidden:
-                error = UnreadableFile(
-                    f"sheet {quoted(table.sheet.name)} was not recognised, so replacing"
-                    " the catalogue would remove any products that it lists: name each"
-                    " sheet to import with the sheet option"
-                )
-                error.preview = self._preview
-                raise error
 
     def compare_page(self, page: bytes) -> Query | None:
         """Take the response to ``list_items``, and return the next query, if any."""
@@ -223,7 +207,7 @@ class ImportPlan:
         outcomes: Sequence[Outcome] = ()
         if self._has_compared:
             notices += self._copies.notices()
-            notices += self._removal_notices()
+            notices[:0] = self._removal_notices()
             notices += self._comparison.notices(has_errors=bool(errors.count))
             if self._options.preview or not errors.count:
                 outcomes = self._comparison.outcomes.first

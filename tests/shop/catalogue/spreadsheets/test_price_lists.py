@@ -9,7 +9,6 @@ import pytest
 
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem
-from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.fields.context import (
     ImportOptions,
     SheetChoice,
@@ -251,9 +250,6 @@ def test_replacing_does_not_overlook_a_sheet_whose_prices_have_remarks():
             "B": [["Ware", "Abgabe"], ["Pot", "5,50 €/St."]],
         }
     )
-    with pytest.raises(UnreadableFile, match="was not recognised"):
-        compare(read(data))
-
     named = read(data, ImportOptions(sheets=(SheetChoice("A"),)))
     notice = compare(named).report("").notices[0]
     assert notice.warning

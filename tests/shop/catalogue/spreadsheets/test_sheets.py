@@ -85,11 +85,16 @@ def test_ids_are_unique_across_sheets_and_errors_name_the_sheet():
     assert "Listed more than once, and imported once: m" in list(format_report(report))
 
 
-def test_replacing_is_refused_while_a_sheet_may_have_been_overlooked():
+def test_replacing_warns_first_of_a_sheet_that_may_have_been_overlooked():
+    """Release 0.6.0 imported such a file, so a script must not be refused."""
     data = workbook({"Mugs": SHEETS["Mugs"], "Bowls": UNKNOWN})
 
-    with pytest.raises(UnreadableFile, match='sheet "Bowls" was not recognised'):
-        changes(data)
+    notice = compare(read(data)).report("").notices[0]
+
+    assert notice.warning
+    assert "will be removed from the shop" in notice.text
+    assert notice.text.endswith('"Bowls"')
+    assert len(changes(data)) == 2
     assert len(changes(data, options=options("Mugs"))) == 2
     assert len(changes(workbook(SHEETS, hidden=["Old"]))) == 3
 
