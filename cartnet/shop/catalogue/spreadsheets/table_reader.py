@@ -153,6 +153,12 @@ class TableReader:
     def _notices(self) -> Iterator[Notice]:
         yield from self._prices.notices()
         yield from self._unknown_columns.notices()
+        if self._hidden_rows is None:
+            yield Notice(
+                "This workbook does not reveal which rows are hidden, so all of them"
+                " were read. To check for hidden rows, save it as .xlsx.",
+                warning=True,
+            )
         if self._has_float_ids and (first := self._first_number):
             text = f'The id "{first}" was read as {first.removesuffix(".0")}'
             yield Notice(f"{text}, and other ids were shortened in the same way.")
@@ -218,7 +224,7 @@ class TableReader:
         if item is None and not _is_usable_id(item_row.id):
             parsed.has_unknown_ids = True
             return
-        if row.row in self._hidden_rows:
+        if row.row in (self._hidden_rows or ()):
             row.notes.append(_HIDDEN)
         # The table of items knows a row by its position in the whole file.
         row.row = position = self._offset + row.row

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from argparse import ArgumentParser
 from decimal import Decimal
+from pathlib import Path
 
 import pytest
 
@@ -241,6 +242,19 @@ def test_hidden_rows_of_a_libreoffice_workbook_get_a_warning():
 
     (warning,) = warnings(data)
     assert warning.endswith("hidden in the workbook: jug, cup")
+
+
+def test_hidden_rows_of_an_xls_workbook_get_a_warning(monkeypatch):
+    """The file has two sheets, in which the rows Old mug and Old pot are hidden."""
+    data = Path(__file__).with_name("hidden_rows.xls").read_bytes()
+
+    (warning,) = warnings(data)
+    assert warning.endswith("hidden in the workbook: old-mug, old-pot")
+
+    monkeypatch.setattr("xlrd.open_workbook", lambda **_: [][0])
+    (warning,) = warnings(data)
+    assert "does not reveal which rows are hidden" in warning
+    assert len(items(data)) == 5
 
 
 def test_replacing_does_not_overlook_a_sheet_whose_prices_have_remarks():

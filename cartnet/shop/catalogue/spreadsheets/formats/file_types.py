@@ -61,6 +61,7 @@ class Sheet:
     :ivar format: a description of the file's format, for the report.
     :ivar encoding: the name of the text encoding, or None for a workbook.
     :ivar name: the name of a workbook's sheet, and otherwise None.
+    :ivar hidden_rows: returns the numbers of the hidden rows, or None if unknown.
     :ivar fraction_read: tells how far the rows have been read.
     """
 
@@ -72,7 +73,7 @@ class Sheet:
     is_hidden: bool = False
     encoding_doubt: EncodingDoubt | None = None
     merged_cells: Callable[[], MergedCells] = dict
-    hidden_rows: Callable[[], frozenset[int]] = frozenset
+    hidden_rows: Callable[[], frozenset[int] | None] = frozenset
     fraction_read: Callable[[], float] = float
 
     def rows(self) -> Iterator[tuple[int, Row]]:

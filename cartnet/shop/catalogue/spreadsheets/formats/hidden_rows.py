@@ -1,4 +1,4 @@
-"""Finds hidden rows in ``.xlsx`` and ``.ods`` files. Calamine does not report them."""
+"""Finds hidden rows in workbooks. Calamine does not report them."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import html
 import io
 import re
 import zipfile
+from contextlib import suppress
 from typing import Final
 
 _ATTRIBUTE: Final = re.compile(r'(?<![\w:-])(?:\w+:)?([\w-]+)="([^"]*)"')
@@ -33,6 +34,30 @@ def hidden_ods_rows(data: bytes) -> dict[str, list[range]]:
         if attributes.get("visibility") in ("collapse", "filter"):
             hidden.append(range(number, end))
         number = end
+    return sheets
+
+
+def hidden_xls_rows(data: bytes) -> dict[str, frozenset[int]]:
+    """Return the hidden rows of each sheet, as far as xlrd can read the file."""
+    import xlrd
+
+    sheets = {}
+    # xlrd raises all kinds of errors for odd files that Calamine can still read.
+    with (
+        suppress(Exception),
+        xlrd.open_workbook(
+            file_contents=data,
+            logfile=io.StringIO(),
+            formatting_info=True,
+            on_demand=True,
+            ragged_rows=True,
+            ignore_workbook_corruption=True,
+        ) as book,
+    ):
+        for name in book.sheet_names():
+            rows = book.sheet_by_name(name).rowinfo_map
+            sheets[name] = frozenset(at + 1 for at in rows if rows[at].hidden)
+            book.unload_sheet(name)
     return sheets
 
 

@@ -21,6 +21,7 @@ from cartnet.shop.catalogue.spreadsheets.columns.letters import column_position
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.formats.hidden_rows import (
     hidden_ods_rows,
+    hidden_xls_rows,
     hidden_xlsx_rows,
 )
 
@@ -122,7 +123,10 @@ class Workbook:
                 merged[top + 1].append((left, bottom + 1))
         return merged
 
-    def hidden_rows(self, name: str) -> frozenset[int]:
+    def hidden_rows(self, name: str) -> frozenset[int] | None:
+        """Return the numbers of a sheet's hidden rows, or None if they are unknown."""
+        if self._data.startswith(_OLE):
+            return self._hidden_xls_rows.get(name)
         return hidden_xlsx_rows(self._data, name).union(
             *(
                 range(rows.start, min(rows.stop, IMPORT_WORKBOOK_ROWS_MAX + 1))
@@ -133,6 +137,10 @@ class Workbook:
     @cached_property
     def _hidden_ods_rows(self) -> dict[str, list[range]]:
         return hidden_ods_rows(self._data)
+
+    @cached_property
+    def _hidden_xls_rows(self) -> dict[str, frozenset[int]]:
+        return hidden_xls_rows(self._data)
 
     def _sheet(self, name: str) -> python_calamine.CalamineSheet:
         if self._loaded is None or self._loaded.name != name:
