@@ -49,7 +49,8 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
         metavar="NAMES",
         help="the title or the letter of the column that holds each item field, such "
         "as name=Titel,price=C; leave the column empty, as in stock=, to skip that "
-        "field; give it once, or once for each --sheet",
+        "field; name_suffix=B+C appends columns to the name; give the option "
+        "once, or once for each --sheet",
     )
     parser.add_argument(
         "--encoding",

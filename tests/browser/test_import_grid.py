@@ -114,3 +114,21 @@ def test_choices_are_not_replayed_onto_other_prices(browsers, shop):
         choose_file(page, "other.csv", b"SKU,Name,%b,Stock%b" % (other, rows))
         expect(page.get_by_text("no price column was found")).to_be_visible()
         expect(memory).to_have_count(0)
+
+
+def test_several_columns_are_added_to_the_name(browsers, shop):
+    page = open_page(browsers, shop, "import")
+    products = page.get_by_role("table", name="Products in the file")
+    content = b"Name,Size,Pack,Price\nCola,1 l,x6,6.00\nCola,2 l,x4,9.00\n"
+
+    choose_file(page, "drinks.csv", content)
+    field(page, "C").select_option(label="Add to name")
+    field(page, "B").select_option(label="Add to name")
+    expect(products).to_contain_text("Cola 2 l x4")
+
+    page.reload()
+    choose_file(page, "drinks-2.csv", content)
+    expect(products).to_contain_text("Cola 2 l x4")
+    field(page, "B").select_option("")
+    expect(products).to_contain_text("Cola x4")
+    expect(field(page, "C")).to_have_value("name_suffix")

@@ -13,6 +13,7 @@ const FIELD_LABELS = {
   category: "Category",
   description: "Description",
   option: "Size or colour",
+  name_suffix: "Add to name",
   sale_price: "Sale price",
   compare_at_price: "Compare-at price",
   visible: "For sale (yes or no)",

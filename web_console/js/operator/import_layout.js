@@ -17,7 +17,8 @@ export class ImportLayout {
   answers = {};
   /**
    * By sheet name: `{ chosen, headerRow, columns }`. `columns` has the position of each field's
-   * column, or null if the field is not imported. The map is empty until the first choice.
+   * column, or null if the field is not imported. `name_suffix` has a list of positions.
+   * The map is empty until the first choice.
    */
   sheets = new Map();
   #lastEdit = null;
@@ -147,9 +148,14 @@ function assign(columns, fields, position, field) {
   const chosen = Object.keys(columns).find((name) => columns[name] === position);
   const former = chosen ?? fields[position];
   if (chosen) delete columns[chosen];
+  const suffixes = (columns.name_suffix ?? []).filter((at) => at !== position);
+  if (field === "name_suffix") suffixes.push(position);
+  if (suffixes.length) columns.name_suffix = suffixes.sort((a, b) => a - b);
+  else delete columns.name_suffix;
+  if (field === "name_suffix") return;
   if (field) {
     columns[field] = position;
-  } else if (former) {
+  } else if (former && former !== "name_suffix") {
     // Several columns can form one field, such as a size and a colour.
     const others = [...fields.keys()].filter((at) => at !== position && fields[at] === former);
     columns[former] ??= others.length === 1 ? others[0] : null;
@@ -160,7 +166,7 @@ function formatColumns(columns) {
   // A bare letter could be the title of another column.
   const reference = (position) => (position === null ? "" : `column ${columnLetters(position)}`);
   return Object.entries(columns)
-    .map(([field, position]) => `${field}=${reference(position)}`)
+    .map(([field, position]) => `${field}=${[position].flat().map(reference).join("+")}`)
     .join(",");
 }
 

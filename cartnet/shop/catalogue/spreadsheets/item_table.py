@@ -71,6 +71,16 @@ class ItemTable:
         self._execute("UPDATE items SET item = NULL WHERE row = ?", (row,))
         self._execute("DELETE FROM repeats WHERE row = ?", (row,))
 
+    def namesakes(self) -> Iterator[int]:
+        """Yield the rows that share their name and options, but not their id."""
+        # The source of a row without a name is empty, or starts with a hyphen.
+        for (row,) in self._execute(
+            "SELECT row FROM items WHERE id NOT IN (SELECT id FROM repeats) AND source"
+            " IN (SELECT source FROM items WHERE source GLOB '[^-]*' GROUP BY source"
+            " HAVING count(*) > 1)"
+        ):
+            yield row
+
     def rename_repeats(self) -> Iterator[tuple[int, bool]]:
         """Give new ids to all rows that share one.
 

@@ -59,6 +59,12 @@ _OTHER_HEADER: Final = Note(
     is_warning=True,
 )
 _CONTINUED: Final = Note("Named after the row above, because they have no name")
+_MAY_CONTINUE: Final = Note(
+    "If these are further sizes of the product above, add the column with the size to"
+    f" the name (name_suffix). Left out, because {_NO_NAME}",
+    is_warning=True,
+    option=("columns", "name_suffix=TITLE"),
+)
 _LIKE_A_TOTAL: Final = Note(
     "Imported as products, although they may be totals", is_warning=True
 )
@@ -115,7 +121,8 @@ class ListRows:
         """
         positions, merged = self._header.positions, self._table.sheet.merged_cells()
         # A row with none of these is only a further line of the product above it.
-        roles = ("price", "option", *(("id", "sku") if self._has_ids else ("name",)))
+        names = ("id", "sku") if self._has_ids else ("name",)
+        roles = ("price", "option", "name_suffix", *names)
         telling = [at for role in roles for at in positions.get(role, ())]
         shared = self._used.difference(positions.get("stock", ()))
         spanning: dict[int, tuple[Cell, int]] = {}
@@ -166,6 +173,8 @@ class ListRows:
             _leave_out(row, _NO_PRICE)
         elif price and not self._is_identified(row) and not self._continues(row):
             _leave_out(row, _NO_NAME)
+            if self._above is not None and not self._used.issuperset(filled):
+                row.notes = [_MAY_CONTINUE]
 
     def _is_header(self, row: ProductRow, cells: Row) -> bool:
         """Skip a row that repeats or continues the header, or heads a new table."""
@@ -216,7 +225,7 @@ class ListRows:
         """Return whether a row is a further size or colour of the product above it."""
         return (
             self._above is not None
-            and bool(row.text("option") and row.text("price"))
+            and bool((row.text("option") or row.name_suffix) and row.text("price"))
             and not any(map(row.text, ("name", "handle", "group")))
         )
 

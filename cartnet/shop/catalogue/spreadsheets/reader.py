@@ -37,15 +37,12 @@ _NUMBERED: Final = Note(
     is_warning=True,
 )
 _SAME_NAME: Final = Note(
-    "Several products have the same name or SKU, and were given ids of their own. If a"
-    " column tells them apart, import it as their SKU, or as their size or colour",
+    "Several products have the same name or SKU, and are imported separately. If a"
+    " column such as a size or a pack tells them apart, add it to the name"
+    " (name_suffix). Without SKUs of their own, their ids may change with the next"
+    " list",
     is_warning=True,
-)
-_UNSTABLE_IDS: Final = Note(
-    "Several products have the same name or SKU. Their ids depend on ignored cells or"
-    " on the order of the rows, and may change with the next list. If a column tells"
-    " them apart, import it as their SKU, or as their size or colour",
-    is_warning=True,
+    option=("columns", "name_suffix=TITLE"),
 )
 
 
@@ -99,11 +96,14 @@ class FileReader:
                 yield (index + fraction) / len(self.chosen)
         if not parsed.item_rows and not parsed.errors.count:
             raise UnreadableFile(self._explain_missing_items())
+        if any(_may_have_name_suffix(table) for table in self.chosen):
+            for position in parsed.table.namesakes():
+                parsed.add_note(_SAME_NAME, position)
         for position, is_unstable in parsed.table.rename_repeats():
             if parsed.header.is_platform_export:
                 parsed.add_note(_NUMBERED if is_unstable else _RENAMED, position)
             else:
-                parsed.add_note(_UNSTABLE_IDS if is_unstable else _SAME_NAME, position)
+                parsed.add_note(_SAME_NAME, position)
         parsed.item_count = len(parsed.table)
 
     @property
@@ -131,6 +131,14 @@ class FileReader:
         for first in self.parsed.left_out.first[:1]:
             text += f"; for example, {first.place} was left out because {first.reason}"
         return text
+
+
+def _may_have_name_suffix(table: Table) -> bool:
+    """Return whether a price list has a column that may belong to its names."""
+    header = table.header
+    return header.source is None and bool(
+        header.left_out or not header.row or "description" in header.positions
+    )
 
 
 def _reject_too_many_items(table: Table) -> None:

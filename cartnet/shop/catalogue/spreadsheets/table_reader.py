@@ -59,8 +59,10 @@ _NUMBER: Final = re.compile(r"\d+(\.\d+)?")
 _COPY: Final = Note("Listed more than once, and imported once")
 _INEXACT_COPY: Final = Note(
     "Listed more than once with the same SKU, and imported once, although their rows"
-    " differ in ignored columns",
+    " differ in ignored columns. If they are different products, add such a column to"
+    " the name (name_suffix), and keep the rows with the same SKU",
     is_warning=True,
+    option=("columns", "name_suffix=TITLE"),
 )
 _FREE: Final = Note(
     "The price of these items is 0",
@@ -299,7 +301,7 @@ class TableReader:
 
 def _label(row: ProductRow) -> str:
     """Name a row that has no item."""
-    return shorten(row.text("name") or row.text("sku"), ITEM_ID_CHARACTERS_MAX)
+    return shorten(row.full_name or row.text("sku"), ITEM_ID_CHARACTERS_MAX)
 
 
 def _is_usable_id(item_id: str) -> bool:

@@ -10,6 +10,8 @@ import pytest
 
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem
+from cartnet.shop.catalogue.spreadsheets.columns.headers import parse_column_map
+from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.fields.context import (
     ImportOptions,
     SheetChoice,
@@ -310,3 +312,55 @@ def test_struck_out_text_and_exponents_are_not_garbled():
     assert item.description == "Now 10 €; 10³ uses; 1st 5"
     assert item.description_markdown == "**Now** 10 €; 10³ uses; 1st 5"
     assert "Struck-out text" in parse(text).notices[0].text
+
+
+SIZES = "Name,Size,Pack,Price\nCola,0.5 l,x6,6.00\nCola,1 l,,2.00\n,2 l,x4,9.00\n"
+
+
+@pytest.mark.parametrize(
+    "columns",
+    [
+        "name_suffix=Size+Pack",
+        "name_suffix=B + column C",
+        "name_suffix=B,name_suffix=C",
+    ],
+)
+def test_name_from_several_columns(columns):
+    options = ImportOptions(parse_column_map(columns))
+
+    assert [(each.item, each.name) for each in items(SIZES, options)] == [
+        ("cola-0-5-l-x6", "Cola 0.5 l x6"),
+        ("cola-1-l", "Cola 1 l"),
+        ("cola-2-l-x4", "Cola 2 l x4"),
+    ]
+    assert warnings(SIZES, options) == []
+
+
+def test_name_suffix_under_a_merged_name_and_without_a_price():
+    rows = [["Name", "ml", "Price"], ["Oil", 250, 2.5], [None, 500, 4.5], ["Gin", 700]]
+    data = workbook({"List": rows}, merged=["A2:A3"])
+    options = ImportOptions({"name_suffix": "ml"})
+
+    assert [each.name for each in items(data, options)] == ["Oil 250", "Oil 500"]
+    assert warnings(data, options)[0].endswith("no price: Gin 700 (row 4)")
+
+
+def test_missing_name_suffix_column_is_refused():
+    with pytest.raises(UnreadableFile, match=r'no column "Size\+Colour"'):
+        parse(SIZES, ImportOptions({"name_suffix": "Size+Colour"}))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Name,Size,Category,Price\nA,S,x,1.00\nA,M,x,2.00\nB,S,x,1.00\nB,S,y,2.00\n",
+        "SKU,Name,Size,Price\na,Mug,S,1.00\nb,Mug,M,2.00\n",
+        "SKU,Name,Size,Price\na,Mug,S,1.00\na,Mug,M,1.00\n",
+        "Name,Size,Price\nMug,S,1.00\n,M,2.00\n",
+    ],
+)
+def test_rows_of_one_name_get_one_warning_that_suggests_a_suffix(text):
+    (notice,) = parse(text).notices
+    assert notice.warning
+    assert "name_suffix" in notice.text
+    assert notice.options == {"columns": "name_suffix=TITLE"}

@@ -21,7 +21,7 @@ _INDIRECT_FIELDS: Final = (
 """The fields that a platform's columns determine without holding their values."""
 
 
-def locate_column(
+def _locate_column(
     reference: str, title_rows: Sequence[list[str]], width: int | None
 ) -> list[int] | None:
     """Find a column by its title, or else by its letters. Return None if none fits."""
@@ -33,6 +33,21 @@ def locate_column(
             return found[-1:]
     position = column_position(reference)
     return [position] if position is not None and position < (width or 0) else None
+
+
+def locate_columns(
+    name: Field, reference: str, title_rows: Sequence[list[str]], width: int | None
+) -> list[int] | None:
+    """Find a field's columns. ``name_suffix`` can have several, as in ``Size+D``."""
+    whole = _locate_column(reference, title_rows, width)
+    if whole is not None or name != "name_suffix":
+        return whole
+    positions: list[int] = []
+    for part in reference.split("+"):
+        if (found := _locate_column(part.strip(), title_rows, width)) is None:
+            return None
+        positions += found
+    return list(dict.fromkeys(positions))
 
 
 def apply_column_map(

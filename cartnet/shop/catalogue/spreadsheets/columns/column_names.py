@@ -40,9 +40,10 @@ Field = Literal[
     "description_markdown",
     "sale_price",
     "visible",
+    "name_suffix",
 ]
-"""A field that a column can hold. The last two are other ways to set an item's prices
-and its field ``hidden``.
+"""A field that a column can hold. The last three are other ways to set an item's
+prices, its field ``hidden`` and its name.
 """
 
 FIELDS: Final[tuple[Field, ...]] = get_args(Field)
@@ -184,7 +185,7 @@ _WIDER_FIELDS: Final[dict[Field, Field]] = {
 LIST_ROLES: Final = frozenset(
     (
         *("location stock", "new location stock", "category levels", "gallery"),
-        *("members", "variant sku", "choices"),
+        *("members", "variant sku", "choices", "name_suffix"),
         *("option name", "option value", "option list", "titled option"),
     )
 )

@@ -12,7 +12,7 @@ from typing import Final
 from cartnet.shop.catalogue.spreadsheets.columns import woocommerce
 from cartnet.shop.catalogue.spreadsheets.columns.chosen_columns import (
     apply_column_map,
-    locate_column,
+    locate_columns,
 )
 from cartnet.shop.catalogue.spreadsheets.columns.column_names import (
     FIELDS,
@@ -140,7 +140,8 @@ class Header:
 def parse_column_map(text: str) -> dict[Field, str]:
     """Parse a column mapping such as ``name=Titel,price=VK``.
 
-    An empty title means that the field is not imported.
+    An empty title means that the field is not imported. ``name_suffix`` may be
+    repeated, which is the same as joining its columns with ``+``.
 
     :raises UnreadableFile: if the mapping is malformed.
     """
@@ -154,7 +155,10 @@ def parse_column_map(text: str) -> dict[Field, str]:
     column_map: dict[Field, str] = {}
     for each, end in zip(found, ends, strict=True):
         name = next(name for name in FIELDS if name == each[1])
-        column_map[name] = text[each.end() : end].strip()
+        title = text[each.end() : end].strip()
+        if name == "name_suffix" and column_map.get(name):
+            title = f"{column_map[name]}+{title}"
+        column_map[name] = title
     return column_map
 
 
@@ -183,10 +187,11 @@ def parse_header(
     has_subtitles = platform is PRICE_LIST and continues_header(titles, below)
     if has_subtitles:
         titles, known_titles = join_titles(titles, below)
+    title_rows = titles, first_titles
     chosen = {
         name: found
         for name, title in column_map.items()
-        if (found := locate_column(title, (titles, first_titles), width)) is not None
+        if (found := locate_columns(name, title, title_rows, width)) is not None
     }
     padding = [""] * (1 + max(chain([0], *chosen.values())) - len(titles))
     titles = [*titles, *padding]

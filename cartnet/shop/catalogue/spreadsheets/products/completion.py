@@ -99,8 +99,8 @@ class RowCompleter:
         """Return a row's item, or else set its ``skip_reason`` and return None."""
         if self._header.is_own_export:
             item_id = row.text("id").strip(" \t\n\xa0")
-            name, group, label = map(row.text, ("name", "group", "option"))
-            return ItemRow(row, Product(), [], item_id, name, group, label)
+            group, label = map(row.text, ("group", "option"))
+            return ItemRow(row, Product(), [], item_id, row.full_name, group, label)
         parents = self._structure.parents(row)
         item = ItemRow(row, self._structure.product(row), parents, "", "")
         if self._platform.structure == "locations":
@@ -202,7 +202,7 @@ class RowCompleter:
                 row.lists[role] = parent.lists[role]
 
     def _name(self, row: ProductRow) -> str:
-        name = row.text("name")
+        name = row.full_name
         return plain_line(name) if self._header.is_platform_export else one_line(name)
 
     def _product_name(self, item: ItemRow) -> str:
@@ -244,7 +244,7 @@ class RowCompleter:
                 name
                 and item.group
                 and has_group_keys(header)
-                and not item.product.has_names
+                and not (item.product.has_names or row.name_suffix)
             ):
                 item.title = "" if name == item.group else name
         elif labels or (item.label and header.is_platform_export):

@@ -80,6 +80,19 @@ class ProductRow(msgspec.Struct):
         """The id that the row's cells give, or an empty string."""
         return self.text("chosen id") or self.text("sku") or self.text("id")
 
+    @property
+    def name_suffix(self) -> str:
+        """The text that the user has chosen to append to the name."""
+        return " ".join(filter(None, self.lists.get("name_suffix", ())))
+
+    @property
+    def full_name(self) -> str:
+        """The name with its suffix, or an empty string if the row has no name."""
+        name = self.text("name")
+        if name and self.lists and (suffix := self.name_suffix):
+            return f"{name} {suffix}"
+        return name
+
     def word(self, role: str) -> str:
         """Return a cell in lower case, with ``1.00`` as ``1``."""
         text = self.texts.get(role, "").casefold()
@@ -181,7 +194,11 @@ def _parse_row(header: Header, number: int, cells: Row) -> ProductRow:
             f" leaves {quoted(next(filter(None, cells[len(columns) :])))} over: put"
             " quotation marks around any cell that contains the separator"
         )
-    elif _filled_cells(texts) == 1 and not any(map(any, lists.values())):
+    elif _filled_cells(texts) == 1 and not any(
+        any(found)
+        for role, found in lists.items()
+        if role != "name_suffix" or texts.get("price")
+    ):
         row.skip_reason = "only one cell is filled in"
     elif not kind and _is_total(texts):
         row.skip_reason = "it is a total"
