@@ -40,6 +40,24 @@ _TOTAL: Final = re.compile(
 _POSSIBLE_TOTAL: Final = re.compile(rf"({_TOTAL_WORD}|summa|soma|{_TAX})\b")
 """Matches the beginning of a label that may be a total's or a product's."""
 
+_DITTO: Final = re.compile(
+    r"""[-–—/ ]*(["“”„〃″»]+|''|,,|//|[ií]dem|d[ie]t?to|dto|do|то же)[-–—/. ]*""",
+    re.IGNORECASE,
+)
+_PARTIAL_DITTO: Final = re.compile(
+    r"""(["“”„〃″]+ |([ií]dem|ditto|dito|dto)\b)""", re.IGNORECASE
+)
+_UNAVAILABLE: Final = re.compile(
+    r"\b(out of stock|sold out|discontinued|ausverkauft|nicht lieferbar|[ée]puis[ée]e?"
+    r"|rupture|sin stock|agotad[oa]s?|des?continuad[oa]|discontinuad[oa]|no hay"
+    r"|esaurito|esgotado|uitverkocht|нет в наличии)\b",
+    re.IGNORECASE,
+)
+_BULK_UNIT: Final = re.compile(
+    r"(per |por |pro |je |x ?|/ ?)?(kg|kilo|lb|m[2²]|dozen|doz|docena|кг)\.?",
+    re.IGNORECASE,
+)
+_REMARK_CHARACTERS_MAX: Final = 60
 _ZERO: Final = re.compile(r"0([.,]0+)?")
 _SHARED_BY_VARIANTS: Final = {
     "name": ("name", "group", "title"),
@@ -67,6 +85,20 @@ _MAY_CONTINUE: Final = Note(
 )
 _LIKE_A_TOTAL: Final = Note(
     "Imported as products, although they may be totals", is_warning=True
+)
+_REPEATED: Final = Note("A ditto mark was replaced by the cell above it")
+_PARTLY_REPEATED: Final = Note(
+    "Their names begin with a ditto mark, which was kept", is_warning=True
+)
+_MARKED_UNAVAILABLE: Final = Note(
+    "Imported like the others, although the list says that they are not available",
+    is_warning=True,
+)
+_SOLD_IN_BULK: Final = Note(
+    "An ignored column gives a unit such as a kilogram or a dozen, which is now sold as"
+    " one item. To show it, add that column to the name (name_suffix)",
+    is_warning=True,
+    option=("columns", "name_suffix=TITLE"),
 )
 _MERGED_PRICE: Final = Note(
     "Imported as products, although they have only a name, and a price that is merged"
@@ -231,6 +263,7 @@ class ListRows:
 
     def _complete(self, row: ProductRow, cells: Row) -> None:
         """Add what a product takes from the rows above it."""
+        self._replace_ditto_marks(row)
         if row.text("name"):
             self._above = row
         elif self._above is not None and self._continues(row):
@@ -245,6 +278,7 @@ class ListRows:
             cell for at, cell in enumerate(cells) if cell != "" and at not in self._used
         )
         row.ignored_hash = hash(ignored)
+        row.notes += _remark_notes(row.text("name"), ignored)
         if not self._has_ids:
             # Products of one name may differ in their heading, or in an ignored cell.
             row.texts["token"] = f"{self._heading} {row.text('category')}"
@@ -253,6 +287,28 @@ class ListRows:
                 for cell in ignored
                 if isinstance(cell, str) and not is_number(cell)
             )
+
+    def _replace_ditto_marks(self, row: ProductRow) -> None:
+        for role in ("name", "description", "category", "brand"):
+            if not (text := row.text(role)):
+                continue
+            if self._above and self._above.text(role) and _DITTO.fullmatch(text):
+                row.texts[role] = self._above.texts[role]
+                row.notes.append(_REPEATED)
+            elif role == "name" and _PARTIAL_DITTO.match(text):
+                row.notes.append(_PARTLY_REPEATED)
+
+
+def _remark_notes(name: str, ignored: Row) -> Iterator[Note]:
+    """Warn of remarks in a product's name or in its ignored cells."""
+    if name.endswith(")") and _UNAVAILABLE.search(name):
+        yield _MARKED_UNAVAILABLE
+    for cell in ignored:
+        if isinstance(cell, str) and len(cell) <= _REMARK_CHARACTERS_MAX:
+            if _UNAVAILABLE.search(cell):
+                yield _MARKED_UNAVAILABLE
+            elif _BULK_UNIT.fullmatch(cell.strip()):
+                yield _SOLD_IN_BULK
 
 
 def _leave_out(row: ProductRow, reason: str) -> None:

@@ -17,6 +17,7 @@ from cartnet.base.limits import (
 )
 from cartnet.shop.api.field_types import ItemId, is_valid
 from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.spreadsheets.columns.column_contents import ColumnContents
 from cartnet.shop.catalogue.spreadsheets.columns.known_platforms import PRICE_LIST
 from cartnet.shop.catalogue.spreadsheets.columns.titles import is_number
 from cartnet.shop.catalogue.spreadsheets.columns.unknown_columns import UnknownColumns
@@ -115,6 +116,7 @@ class TableReader:
         self._completer = RowCompleter(header, scratch)
         self._prices = PriceReader(self._context)
         self._unknown_columns = UnknownColumns(header, table.options.columns)
+        self._contents = ColumnContents(header, table.options.columns)
         self._hidden_rows = table.sheet.hidden_rows()
         # Without SKUs, two rows of one name need not be the same product.
         self._renames_repeats = (
@@ -153,8 +155,12 @@ class TableReader:
         yield 1
 
     def _notices(self) -> Iterator[Notice]:
+        explained: set[int] = set()
+        for notice, columns in self._contents.warnings():
+            explained |= columns
+            yield notice
         yield from self._prices.notices()
-        yield from self._unknown_columns.notices()
+        yield from self._unknown_columns.notices(explained)
         if self._hidden_rows is None:
             yield Notice(
                 "This workbook does not reveal which rows are hidden, so all of them"
@@ -166,7 +172,9 @@ class TableReader:
             yield Notice(f"{text}, and other ids were shortened in the same way.")
 
     def _check_rows_above_header(self) -> None:
-        above = (each for each in self._table.top if each[0] < self._header.row)
+        above = [each for each in self._table.top if each[0] < self._header.row]
+        for _, cells in above:
+            self._prices.survey_preamble(cells)
         for row in parse_rows(self._header, above):
             if row.text("name") and is_number(row.number("price")):
                 position = self._offset + row.row
@@ -181,6 +189,7 @@ class TableReader:
     def _watched_cells(self) -> Iterator[tuple[int, Row]]:
         for number, cells in self._table.rows():
             self._unknown_columns.survey(number, cells)
+            self._contents.survey(number, cells)
             yield number, cells
 
     def _survey(self, row: ProductRow) -> None:

@@ -12,4 +12,5 @@ Read in this order::
     known_platforms.py  a table for each platform whose exports are recognised
     woocommerce.py      recognises WooCommerce's columns in any language
     unknown_columns.py  warns of ignored columns that may affect prices or visibility
+    column_contents.py  warns of tables side by side, and of misread prices and names
 """

@@ -50,6 +50,28 @@ def locate_columns(
     return list(dict.fromkeys(positions))
 
 
+def follow_chosen_table(
+    positions: dict[str, list[int]],
+    located: Mapping[Field, list[int]],
+    titles: Sequence[str],
+) -> None:
+    """Of tables side by side, read all columns from the one that the user has chosen.
+
+    :param positions: the columns of each role, which are changed in place.
+    """
+
+    def namesakes(position: int) -> list[int]:
+        title = titles[position].casefold()
+        return [at for at, each in enumerate(titles) if each.casefold() == title]
+
+    for chosen in (*located.get("name", ()), *located.get("price", ())):
+        if titles[chosen] and len(tables := namesakes(chosen)) > 1:
+            for role, found in positions.items():
+                if len(found) == 1 and len(same := namesakes(found[0])) == len(tables):
+                    positions[role] = [same[tables.index(chosen)]]
+            return
+
+
 def apply_column_map(
     positions: dict[str, list[int]],
     located: Mapping[Field, list[int]],

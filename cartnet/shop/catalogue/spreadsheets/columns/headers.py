@@ -12,6 +12,7 @@ from typing import Final
 from cartnet.shop.catalogue.spreadsheets.columns import woocommerce
 from cartnet.shop.catalogue.spreadsheets.columns.chosen_columns import (
     apply_column_map,
+    follow_chosen_table,
     locate_columns,
 )
 from cartnet.shop.catalogue.spreadsheets.columns.column_names import (
@@ -200,6 +201,8 @@ def parse_header(
         # The chosen column replaces these, which may hide other items.
         for role in ("published", "status", "visible", "sellable", "hidden"):
             unknown |= dict.fromkeys(positions.get(role, ()), "visible")
+    if platform is PRICE_LIST:
+        follow_chosen_table(positions, chosen, titles)
     apply_column_map(positions, chosen, column_map, prices, platform)
     _drop_unusable_roles(positions, titles, chosen.keys(), platform)
     used = set(chain(*positions.values()))

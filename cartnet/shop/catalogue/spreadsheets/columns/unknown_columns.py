@@ -20,9 +20,10 @@ _SALE: Final = re.compile(
     r"\bsale\b|discount|rabat|remise|reduc|descuento|desconto|sconto|korting|скидк"
     r"|\bpromo|aktion|angebot|oferta|offerta"
 )
-_MONEY: Final = re.compile(
+MONEY_TITLE: Final = re.compile(
     r"price|preis|\bprix|precio|prezzo|\bpreco|prijs|pris\b|\bcena|цена|ціна|fiyat"
     rf"|価格|价格|surcharge|markup|aufschlag|{_SALE.pattern}"
+    r"|\b(valor|importe|monto|venta|vente|vendita|venda|publico|sugerido|p unit\w*)\b"
 )
 _VISIBILITY: Final = re.compile(
     r"visib|sichtbar|zichtbaar|видим|publish|\bhid(e|den)\b|\b(in)?a[ck]tive?\b"
@@ -67,7 +68,7 @@ class UnknownColumns:
                 self._watched[position] = "price"
             elif _HARMLESS.search(name):
                 continue
-            elif _MONEY.search(name):
+            elif MONEY_TITLE.search(name):
                 self._watched[position] = (
                     "sale_price" if _SALE.search(name) else "price"
                 )
@@ -113,8 +114,10 @@ class UnknownColumns:
         title = quoted(self._header.titles[position])
         return f"{title} ({quoted(text)} in row {number})"
 
-    def notices(self) -> Iterator[Notice]:
-        if title := self._repeated_title():
+    def notices(self, explained: Container[int]) -> Iterator[Notice]:
+        """Yield the warnings, except about columns that others have ``explained``."""
+        name_column = self._header.positions.get("name", [0])[0]
+        if name_column not in explained and (title := self._repeated_title()):
             yield Notice(
                 f"Several columns are titled {quoted(title)}, and only one of them was"
                 " read. If the sheet has tables side by side, import it once for each,"
@@ -122,6 +125,7 @@ class UnknownColumns:
                 warning=True,
             )
         found = self._examples | dict(self._flag_examples())
+        found = {at: text for at, text in found.items() if at not in explained}
         if not found:
             return
         examples = (found[position] for position in sorted(found))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
+from collections import Counter
 from decimal import ROUND_HALF_UP, Decimal
 from typing import TYPE_CHECKING, Final
 
@@ -21,7 +22,7 @@ from cartnet.shop.catalogue.spreadsheets.fields.price_remarks import (
     split_remarks,
 )
 from cartnet.shop.catalogue.spreadsheets.fields.sales import is_sale_running
-from cartnet.shop.catalogue.spreadsheets.products.rows import as_number
+from cartnet.shop.catalogue.spreadsheets.products.rows import StoredNumber, as_number
 from cartnet.shop.catalogue.spreadsheets.report import Notice, Remark
 from cartnet.shop.catalogue.spreadsheets.text import quoted
 
@@ -30,12 +31,29 @@ if TYPE_CHECKING:
 
     from cartnet.shop.catalogue.spreadsheets.fields.context import Context
     from cartnet.shop.catalogue.spreadsheets.fields.money import ParsedNumber
-    from cartnet.shop.catalogue.spreadsheets.formats.file_types import Cell
+    from cartnet.shop.catalogue.spreadsheets.formats.file_types import Cell, Row
     from cartnet.shop.catalogue.spreadsheets.products.completion import ItemRow
     from cartnet.shop.catalogue.spreadsheets.products.rows import ProductRow
 
-_NET: Final = re.compile(r"\b(excl|excluded|netto|ht|net|bez dph)\b")
+_WITHOUT_TAX: Final = re.compile(
+    r"\b(ex|ex[ck]l|excluding|plus|without|zzgl|ohne|hors|sin|s|mas|no incluyen?|senza"
+    r"|sem|bez|без) (\d+ )?(vat|tax|taxes?|mwst|ust|tva|iva|btw|dph|ндс|пдв)\b"
+)
+_NET: Final = re.compile(
+    rf"\b(excl|excluded|netto|neto|ht|net)\b|{_WITHOUT_TAX.pattern}"
+)
 """Words in a column title that indicate prices without tax."""
+
+_COST_OR_PACK: Final = re.compile(
+    r"\b(costo?|coste|custo|compra|purchase|ek|achat|wholesale|mayorista|mayor"
+    r"|case|box|pack|dozen|caja|bulto|docena|karton|kg|kilo|100)\b"
+)
+"""Words in a column title that indicate another price than one item's in the shop."""
+
+_PLUS_TAX: Final = re.compile(r"\+ ?(?=vat|tax|mwst|ust|tva|iva|btw)", re.IGNORECASE)
+_UNIT_CODE: Final = re.compile(r"\d ?[A-Z]{3}\Z")
+_FEW_THOUSANDS: Final = 50
+"""The number up to which a price such as 1.2 may stand for thousands, as in 1.200."""
 
 _DECLARED_CURRENCY: Final = re.compile(r"\bCurrency=([A-Z]{3})\b", re.IGNORECASE)
 """The way in which eBay names the currency, within the title of its first column."""
@@ -76,6 +94,15 @@ class PriceReader:
         self._dearest = ("", -1)
         self._rounded: Notice | None = None
         self._doubtful: Notice | None = None
+        self._tax_remark = ""
+        self._sizes = Counter[str]()
+        self._small_fraction: tuple[str, int] | None = None
+
+    def survey_preamble(self, cells: Row) -> None:
+        """Note whether a row above the header says that prices are without tax."""
+        for text in map(str, cells):
+            if _is_without_tax(text, _WITHOUT_TAX):
+                self._tax_remark = self._tax_remark or text
 
     def survey(self, row: ProductRow) -> None:
         """Note what a row's prices say about the notation of the whole column."""
@@ -93,6 +120,38 @@ class PriceReader:
             if number.is_money and self._options.prices is None:
                 self._are_cents = False
             self._are_unambiguous |= number.is_unambiguous
+            if self._header.source is None:
+                self._survey_size(row, number.value)
+
+    def _survey_size(self, row: ProductRow, value: Decimal) -> None:
+        is_whole = value == value.to_integral_value()
+        if value >= _FEW_THOUSANDS:
+            self._sizes["large" if is_whole else "large with cents"] += 1
+        elif value:
+            self._sizes["small"] += 1
+            # A spreadsheet stores 1.200 as 1.2, whereas people write 1.20.
+            text = row.text("price")
+            if not (is_whole or self._small_fraction) and value > 1:
+                is_stored = isinstance(text, StoredNumber)
+                if is_stored or text[-2:-1] in (".", ","):
+                    self._small_fraction = text, row.row
+
+    def _lost_thousands(self) -> Notice | None:
+        """Warn of prices such as 1.2 among large whole ones, such as 350 and 800."""
+        sizes = self._sizes
+        if (
+            self._small_fraction is None
+            or sizes["large with cents"]
+            or sizes["large"] < max(2, sizes["small"] / 10)
+        ):
+            return None
+        text, row = self._small_fraction
+        return Notice(
+            f"{quoted(text)} in row {row} is far below the whole prices in this list."
+            " If it means thousands, a spreadsheet has taken the thousands separator"
+            " for a decimal point: correct such prices in the file.",
+            warning=True,
+        )
 
     def _survey_cell(self, cell: Cell) -> ParsedNumber | None:
         try:
@@ -250,6 +309,9 @@ class PriceReader:
         if figure != cell:
             for warning in split_remarks(str(cell)).warnings:
                 row.note(warning, is_warning=True)
+        if _UNIT_CODE.search(str(figure)) and not currency_in(str(figure)):
+            text = "Their prices end in a word that was left out, and may be a unit"
+            row.note(text, is_warning=True)
         if is_rounded and self._rounded is None:
             text = f"Some prices were rounded, for example {quoted(cell)}"
             self._rounded = Notice(f"{text} in row {row.row}.")
@@ -278,10 +340,20 @@ class PriceReader:
         )
         if self._currency.decimals and self._first is not None and not is_unit_known:
             yield self._unit_notice(self._first, self._dearest)
-        if _NET.search(normalise_title(self._title)):
+        if _is_without_tax(self._title, _NET):
             text = "these look like prices without tax, and no tax was added to them."
             yield Notice(f"{self._title}: {text}", warning=True)
-        yield from filter(None, (self._rounded, self._doubtful))
+        elif self._tax_remark:
+            text = f"The list says {quoted(self._tax_remark)}, and no tax was added."
+            yield Notice(text, warning=True)
+        if (
+            self._header.source is None
+            and not self._is_confirmed()
+            and _COST_OR_PACK.search(normalise_title(self._title))
+        ):
+            text = "check that this is what customers pay for one item."
+            yield Notice(f"{self._title}: {text}", warning=True)
+        yield from filter(None, (self._rounded, self._doubtful, self._lost_thousands()))
         code, title = self._currency.code, quoted(self._title)
         labels = {
             *self._first_row_of_currency,
@@ -342,6 +414,10 @@ class PriceReader:
         other_unit = "whole" if self._are_cents else "cents"
         options = {"prices": other_unit}
         return Notice(f"{text}. Did you mean {other}?", options, warning=True)
+
+
+def _is_without_tax(text: str, pattern: re.Pattern[str]) -> bool:
+    return bool(_PLUS_TAX.search(text) or pattern.search(normalise_title(text)))
 
 
 def _figure(row: ProductRow, role: str) -> Cell:

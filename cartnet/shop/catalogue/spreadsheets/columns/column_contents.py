@@ -1,0 +1,244 @@
+"""Warns of a price list whose cells contradict the way its columns are read."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from dataclasses import dataclass, field
+from itertools import chain
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from cartnet.shop.catalogue.spreadsheets.columns.column_names import normalise_title
+from cartnet.shop.catalogue.spreadsheets.columns.letters import column_letters
+from cartnet.shop.catalogue.spreadsheets.columns.titles import title_role
+from cartnet.shop.catalogue.spreadsheets.columns.unknown_columns import MONEY_TITLE
+from cartnet.shop.catalogue.spreadsheets.fields.money import parse_number
+from cartnet.shop.catalogue.spreadsheets.fields.price_remarks import split_remarks
+from cartnet.shop.catalogue.spreadsheets.report import Notice
+from cartnet.shop.catalogue.spreadsheets.text import quoted
+
+if TYPE_CHECKING:
+    from collections.abc import Container, Iterator
+    from decimal import Decimal
+
+    from cartnet.shop.catalogue.spreadsheets.columns.headers import Header
+    from cartnet.shop.catalogue.spreadsheets.formats.file_types import Row
+
+_CELLS_MAX: Final = 10_000
+"""The number of cells at the top of a sheet that are examined."""
+
+_CELL_CHARACTERS_MAX: Final = 100
+_MOST: Final = 0.7
+_MARKUP_MAX: Final = 4
+"""The most that a selling price is expected to be, as a multiple of the cost."""
+
+_WORD: Final = re.compile(r"[^\W\d_]{3}|[^\W\d\x00-\u2e7f]")
+"""Matches three letters, or one of an East Asian script."""
+
+_PACK_TITLE: Final = re.compile(r"\b(pack|case|box|size|caja|bulto|karton|gebinde)\b")
+"""Matches the title of a pack or its price, which belong to the same product."""
+
+_CODE: Final = re.compile(r"(?=.*\d\d)[A-Z\d./_-]+")
+
+
+@dataclass
+class _Column:
+    """The cells of a column, by the numbers of their rows."""
+
+    texts: dict[int, str] = field(default_factory=dict)
+    numbers: dict[int, Decimal] = field(default_factory=dict)
+
+    @property
+    def has_numbers(self) -> bool:
+        return 2 * len(self.numbers) >= len(self.texts) > 0
+
+    @property
+    def has_names(self) -> bool:
+        """True if many cells are words, and differ from each other."""
+        words = set(filter(_WORD.search, self.texts.values()))
+        return not self.has_numbers and 2 * len(words) > len(self.texts)
+
+
+class _Pair(NamedTuple):
+    """The positions of the names and the prices of one table."""
+
+    name: int
+    price: int
+
+    def __str__(self) -> str:
+        return f"name={column_letters(self.name)},price={column_letters(self.price)}"
+
+
+class ColumnContents:
+    """Collects the first cells of each column, and compares the columns.
+
+    :param named: the fields whose columns the user has chosen.
+    """
+
+    def __init__(self, header: Header, named: Container[str]) -> None:
+        self._header = header
+        self._named = named
+        self._used = set(chain(*header.positions.values()))
+        self._columns: dict[int, _Column] = defaultdict(_Column)
+        is_list = header.source is None and not header.missing_fields
+        self._cells_left = _CELLS_MAX if is_list else 0
+        self._own = _Pair(*(header.positions.get(r, [0])[0] for r in _Pair._fields))
+
+    def survey(self, number: int, row: Row) -> None:
+        if self._cells_left <= 0 or tuple(row) == self._header.subtitles:
+            return
+        for at, cell in enumerate(row[: len(self._header.cells)]):
+            text = str(cell)[:_CELL_CHARACTERS_MAX].strip()
+            if not text or text == self._title(at):
+                continue
+            self._cells_left -= 1
+            column = self._columns[at]
+            column.texts[number] = text
+            figure = split_remarks(text).amount if isinstance(cell, str) else cell
+            try:
+                column.numbers[number] = parse_number(figure).value
+            except ValueError:
+                continue
+
+    def warnings(self) -> Iterator[tuple[Notice, set[int]]]:
+        """Yield each warning, with the positions of the columns that it explains."""
+        if not self._columns:
+            return
+        if len(tables := self._tables()) > 1:
+            yield self._tables_warning(tables), set(self._columns)
+            return
+        if "price" not in self._named:
+            yield from self._other_prices()
+        names = list(self._columns[self._own.name].texts.values())
+        codes = list(filter(_CODE.fullmatch, names))
+        if "name" not in self._named and len(codes) > max(1, _MOST * len(names)):
+            text = (
+                f"The names in {self._label(self._own.name)} look like article numbers,"
+                f" such as {quoted(codes[0])}. If another column holds the names,"
+                " choose that field for it, and the SKU for this one."
+            )
+            yield Notice(text, {"columns": "name=TITLE"}, warning=True), set()
+
+    def _title(self, at: int) -> str:
+        titles = self._header.titles
+        return (
+            titles[at] if at < len(titles) and at not in self._header.untitled else ""
+        )
+
+    def _label(self, at: int) -> str:
+        title = self._title(at)
+        return f"column {column_letters(at)}" + (f" ({quoted(title)})" if title else "")
+
+    def _tables(self) -> list[_Pair]:
+        """Find each column of names that is followed by a column of prices."""
+        own = self._own
+        tables: list[_Pair] = []
+        names: list[int] = []
+        for at in sorted(self._columns, reverse=own.price < own.name):
+            column = self._columns[at]
+            if at in self._used and at not in own:
+                continue
+            if at == own.name or (at != own.price and column.has_names):
+                names.append(at)
+            elif names and (at == own.price or column.has_numbers):
+                pair = _Pair(max(names, key=self._name_rank), at)
+                if at == own.price or self._is_table(pair):
+                    tables.append(pair)
+                    names = []
+        # Ignored columns between the names and the prices are not always a table.
+        has_own_names = any(
+            each.name == own.name and self._has_price_title(each.price)
+            for each in tables
+        )
+        has_own_prices = any(each.price == own.price for each in tables)
+        if not (has_own_names and has_own_prices):
+            return []
+        return sorted(map(self._align, tables)) if own in tables else sorted(tables)
+
+    def _align(self, pair: _Pair) -> _Pair:
+        """Of a table's amounts, such as cost and price, prefer the one that is read."""
+        own = self._own
+        at = pair.name + own.price - own.name
+        is_alike = self._title(at) == self._title(own.price)
+        if is_alike and at in self._columns and self._columns[at].has_numbers:
+            return _Pair(pair.name, at)
+        return pair
+
+    def _name_rank(self, at: int) -> tuple[bool, bool, int]:
+        length = sum(map(len, set(self._columns[at].texts.values())))
+        return at == self._own.name, title_role(self._title(at)) == "name", length
+
+    def _has_price_title(self, at: int) -> bool:
+        title = self._title(at)
+        is_same = title.casefold() == self._title(self._own.price).casefold()
+        return is_same or title_role(title) == "price"
+
+    def _is_table(self, pair: _Pair) -> bool:
+        """Return whether an ignored column of numbers may be the prices of names."""
+        name, title = pair.name, self._title(pair.price)
+        names, prices = self._columns[name].texts, self._columns[pair.price].numbers
+        if len(prices.keys() & names.keys()) < _MOST * len(prices):
+            return False
+        if _PACK_TITLE.search(normalise_title(f"{self._title(name)} {title}")):
+            return title == self._title(self._own.price)
+        if self._has_price_title(pair.price):
+            # Without titles, the price of one's own table is the chosen one.
+            return bool(title) or name != self._own.name
+        # Another table would have no use for a title such as Stock.
+        if name == self._own.name or title_role(title):
+            return False
+        return (
+            not title
+            or bool(MONEY_TITLE.search(normalise_title(title)))
+            or title_role(self._title(name)) == "name"
+            or (
+                name > 0 and not self._title(name - 1) and name - 1 not in self._columns
+            )
+            or not names.keys() <= self._columns[self._own.name].texts.keys()
+        )
+
+    def _tables_warning(self, tables: list[_Pair]) -> Notice:
+        read = f"only {self._own} was read"
+        if self._own not in tables:
+            read = f"{self._own} was read, which mixes two of them"
+        listed = "; ".join(
+            f"{each}, beginning with {quoted(self._first_name(each))}"
+            for each in tables
+        )
+        return Notice(
+            f"The sheet seems to have {len(tables)} tables side by side, and {read}."
+            " Import it once for each table, without replacing the catalogue, and"
+            f" choose these columns: {listed}.",
+            warning=True,
+        )
+
+    def _first_name(self, pair: _Pair) -> str:
+        names, prices = self._columns[pair.name].texts, self._columns[pair.price].texts
+        return next((names[row] for row in names if row in prices), "")
+
+    def _other_prices(self) -> Iterator[tuple[Notice, set[int]]]:
+        """Find an ignored column that has no title, or looks like a selling price."""
+        prices = self._columns[self._own.price].numbers
+        for at, column in sorted(self._columns.items()):
+            rows = [row for row in column.numbers if row in prices]
+            if at in self._used or not rows:
+                continue
+            higher = [
+                row
+                for row in rows
+                if prices[row] < column.numbers[row] <= _MARKUP_MAX * prices[row]
+            ]
+            if len(higher) > max(1, _MOST * len(rows)):
+                row, reason = higher[0], "its amounts are above the prices"
+            elif at > self._own.price and not self._title(at):
+                row, reason = rows[0], "it has numbers"
+            else:
+                continue
+            text = (
+                f"The prices were read from {self._label(self._own.price)}, and"
+                f" {self._label(at)} was ignored, although {reason}, such as"
+                f" {quoted(column.texts[row])} in row {row}. If customers pay those,"
+                " choose it as the price."
+            )
+            yield Notice(text, {"columns": "price=TITLE"}, warning=True), {at}
+            return
