@@ -62,9 +62,12 @@ QUOTED_CHARACTERS_MAX: Final = 60
 # --- Connections ----------------------------------------------------------------------
 
 CONNECTIONS_MAX: Final = 4_000
-"""The most connections to one port. A further one replaces the oldest unauthenticated
-connection, or is closed if there is none.
+"""The most connections to a replica's port. A further one replaces the oldest
+unauthenticated connection, or is closed if there is none.
 """
+
+BACKLOG_CONNECTIONS_MAX: Final = 4_096
+"""The listen backlog: connections that the kernel queues until they are accepted."""
 
 CONNECTIONS_PER_ADDRESS_MAX: Final = 256
 """The most connections to one port from one client address. Further ones are closed at

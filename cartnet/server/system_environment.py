@@ -31,7 +31,11 @@ from twisted.python import log
 from zope.interface import implementer
 
 from cartnet.base.environment import Environment
-from cartnet.base.limits import CONNECT_SECONDS_MAX, UNACKNOWLEDGED_SECONDS_MAX
+from cartnet.base.limits import (
+    BACKLOG_CONNECTIONS_MAX,
+    CONNECT_SECONDS_MAX,
+    UNACKNOWLEDGED_SECONDS_MAX,
+)
 from cartnet.replication.cluster.address import split
 from cartnet.replication.rpc.resolver import HostResolver
 from cartnet.replication.storage.database import ThreadedDisk
@@ -42,9 +46,6 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IListeningPort, IProtocolFactory
 
     from cartnet.base.environment import Network, Stopwatch
-
-BACKLOG_CONNECTIONS_MAX: Final = 512
-"""The listen backlog: connections that the kernel queues until they are accepted."""
 
 DESCRIPTORS_RESERVED: Final = 256
 """The file descriptors reserved for peers, files and the admin port."""

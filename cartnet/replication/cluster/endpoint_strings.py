@@ -16,6 +16,7 @@ _EVERY_INTERFACE = frozenset({"0.0.0.0", "::"})  # noqa: S104 - compared, not bo
 _LOCAL_KINDS = frozenset({"unix"})
 _TLS_KINDS = frozenset({"ssl", "tls"})
 _PORT_KINDS = frozenset({"tcp", "tcp6"}) | _TLS_KINDS
+_BACKLOG_KINDS = frozenset({"tcp", "tcp6", "ssl", "unix"})
 
 
 @dataclass(frozen=True)
@@ -80,6 +81,16 @@ def parse_endpoint(text: str) -> ListenEndpoint:
     if port is None or not re.fullmatch(r"[0-9]{1,5}", port) or int(port) > PORT_MAX:
         raise ValueError(f"{text!r} needs a port from 0 to {PORT_MAX}")
     return ListenEndpoint(kind, named.get("interface") or None, int(port))
+
+
+def with_backlog(text: str, backlog: int) -> str:
+    """Add a listen backlog to an endpoint string that accepts one and has none."""
+    kind, arguments, named = _parts(text)
+    # The backlog may also be one of the arguments that follow the port or path.
+    has_options_by_position = sum("=" not in each for each in arguments) > 1
+    if kind not in _BACKLOG_KINDS or "backlog" in named or has_options_by_position:
+        return text
+    return f"{text}:backlog={backlog}"
 
 
 class TlsFiles(NamedTuple):

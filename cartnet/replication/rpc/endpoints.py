@@ -8,7 +8,8 @@ from twisted.internet.endpoints import serverFromString
 from twisted.internet.error import CannotListenError
 from twisted.python.failure import Failure
 
-from cartnet.replication.cluster.endpoint_strings import parse_endpoint
+from cartnet.base.limits import BACKLOG_CONNECTIONS_MAX
+from cartnet.replication.cluster.endpoint_strings import parse_endpoint, with_backlog
 from cartnet.replication.storage.owner import StartError
 
 if TYPE_CHECKING:
@@ -37,7 +38,11 @@ def listen(
         reactor = ReloadingTlsFactory(reactor, text, factory, name)
     # Endpoints are plugins, so a wrong option or a bad file may raise anything.
     try:
-        serverFromString(reactor, text).listen(factory).addBoth(outcome.append)
+        # With Twisted's default backlog of 50, a rush of visitors waits for seconds.
+        endpoint = serverFromString(
+            reactor, with_backlog(text, BACKLOG_CONNECTIONS_MAX)
+        )
+        endpoint.listen(factory).addBoth(outcome.append)
     except Exception:
         outcome.append(Failure())
     assert outcome, "an endpoint of this kind listens without waiting"

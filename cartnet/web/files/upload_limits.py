@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
+from cartnet.base.counters import decrement
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     HTTP_BODY_BYTES_MAX,
@@ -108,6 +109,4 @@ class UploadLimiter:
         ended.addCallback(lambda _: self._release(address))
 
     def _release(self, address: str) -> None:
-        self._uploads_by_address[address] -= 1
-        if not self._uploads_by_address[address]:
-            del self._uploads_by_address[address]
+        decrement(self._uploads_by_address, address)

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
 from ipaddress import ip_address, ip_network
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from twisted.internet.address import IPv4Address, IPv6Address
 
@@ -12,6 +13,9 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IAddress
     from twisted.web.http_headers import Headers
+
+_ADDRESSES_CACHED_MAX: Final = 256
+"""Parsing an address is slow, and each request asks about its own several times."""
 
 
 class TrustedProxies:
@@ -22,6 +26,7 @@ class TrustedProxies:
 
     def __init__(self, networks: Iterable[str] = ()) -> None:
         self._networks = tuple(ip_network(each) for each in networks)
+        self._is_in_networks = lru_cache(_ADDRESSES_CACHED_MAX)(self._search_networks)
 
     def client_address(self, peer: IAddress, headers: Headers) -> IAddress:
         """Return the last forwarding address that is not a trusted proxy."""
@@ -31,7 +36,7 @@ class TrustedProxies:
         values = headers.getRawHeaders("X-Forwarded-For") or []
         for each in reversed(",".join(values).split(",")):
             try:
-                nearest = str(ip_address(each.strip()))
+                nearest = _normalise(each)
             except ValueError:
                 break  # Invalid entry: use the last valid address.
             if not self.is_trusted(nearest):
@@ -48,8 +53,9 @@ class TrustedProxies:
         return values[-1].rpartition(",")[2].strip().lower() == "https"
 
     def is_trusted(self, host: str) -> bool:
-        if not self._networks:
-            return False
+        return bool(self._networks) and self._is_in_networks(host)
+
+    def _search_networks(self, host: str) -> bool:
         try:
             address = ip_address(host)
         except ValueError:
@@ -57,3 +63,9 @@ class TrustedProxies:
         # A dual-stack socket reports IPv4 peers as IPv4-mapped IPv6 addresses.
         address = getattr(address, "ipv4_mapped", None) or address
         return any(address in network for network in self._networks)
+
+
+@lru_cache(_ADDRESSES_CACHED_MAX)
+def _normalise(text: str) -> str:
+    """Return an IP address in its standard form, or raise ``ValueError``."""
+    return str(ip_address(text.strip()))

@@ -16,10 +16,10 @@ from twisted.web.resource import Resource
 from typing_extensions import override
 from zope.interface import implementer
 
+from cartnet.base.counters import decrement
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CLOSE_SECONDS_MAX,
-    CONNECTIONS_MAX,
     CONNECTIONS_PER_ADDRESS_MAX,
     DRAIN_SECONDS_MAX,
     UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX,
@@ -48,6 +48,11 @@ if TYPE_CHECKING:
     from cartnet.web.http.requests import CallDispatcher
     from cartnet.web.monitoring.health_routes import ReportSource
     from cartnet.web.monitoring.metrics import ConsoleMetrics
+
+HTTP_CONNECTIONS_MAX: Final = 10_000
+"""The most connections to a web server, including WebSockets. Further ones are closed
+at once.
+"""
 
 HTTP_IDLE_SECONDS_MAX: Final = 60.0
 """An HTTP connection is closed after this long without a request."""
@@ -204,7 +209,7 @@ class ConsoleSite(WrappingFactory):
     def buildProtocol(self, addr: IAddress | None) -> Any:
         host = getattr(addr, "host", "")
         at_address_limit = self._by_address[host] >= CONNECTIONS_PER_ADDRESS_MAX
-        if len(self.protocols) >= CONNECTIONS_MAX:
+        if len(self.protocols) >= HTTP_CONNECTIONS_MAX:
             return None
         is_exempt = is_loopback(host) or self._proxies.is_trusted(host)
         if host and at_address_limit and not is_exempt:
@@ -235,9 +240,7 @@ class ConsoleSite(WrappingFactory):
 
     def on_connection_lost(self, connection: _TrackedConnection) -> None:
         """Update the connection counts after a connection has closed."""
-        self._by_address[connection.host] -= 1
-        if not self._by_address[connection.host]:
-            del self._by_address[connection.host]
+        decrement(self._by_address, connection.host)
         if self._all_closed is not None and not self._http_connections():
             closed, self._all_closed = self._all_closed, None
             closed.callback(None)

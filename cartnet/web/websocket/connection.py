@@ -27,12 +27,10 @@ from cartnet.replication.replica.request_dispatcher import (
     RequestDispatcher,
     RequestService,
 )
-from cartnet.web.http.cookies import session_from_cookies
 from cartnet.web.http.errors import HttpStatusError
 from cartnet.web.http.responses import raw_error_response
 
 if TYPE_CHECKING:
-    from autobahn.websocket.types import ConnectionRequest
     from twisted.python.failure import Failure
 
 REQUESTS_PER_WEBSOCKET_MAX: Final = 32
@@ -94,6 +92,7 @@ class WebSocketConnection(WebSocketServerProtocol):
     :class:`cartnet.replication.replica.request_dispatcher.RequestConnection`.
 
     :ivar address: the client's host.
+    :ivar cookie: the session that the handshake's cookie named.
     :ivar unread_bytes: the bytes written since the client stopped reading.
     """
 
@@ -101,13 +100,17 @@ class WebSocketConnection(WebSocketServerProtocol):
     is_supervisor = False
     log = _ErrorOnlyLogger()
 
-    def __init__(self, server: SocketOwner, address: str, is_secure: bool) -> None:
+    def __init__(
+        self, server: SocketOwner, address: str, is_secure: bool, cookie: str | None
+    ) -> None:
         super().__init__()
         self.address = address
+        self.cookie = cookie
         self._is_secure = is_secure
         self.unread_bytes = 0
         self._server = server
         self._dispatcher = RequestDispatcher(server, self, _LIMITS)
+        self._dispatcher.session = cookie
         # Received messages that wait for the client to read, or for earlier requests to
         # finish.
         self._queued: deque[bytes] = deque()
@@ -129,7 +132,7 @@ class WebSocketConnection(WebSocketServerProtocol):
 
     @property
     def session(self) -> str | None:
-        """Read the session from the handshake's cookie."""
+        """The session of requests that name none. A login or logout changes it."""
         return self._dispatcher.session
 
     @property
@@ -201,12 +204,6 @@ class WebSocketConnection(WebSocketServerProtocol):
         self._stream.registerProducer(self, True)
         super().connectionMade()
         self._server.on_socket_opened(self)
-
-    @override
-    def onConnect(self, request: ConnectionRequest) -> None:
-        """Read the session from the handshake's cookie. Limits were checked earlier."""
-        cookies = request.headers.get("cookie")
-        self._dispatcher.session = session_from_cookies(cookies, secure=self._is_secure)
 
     @override
     def sendHttpErrorResponse(

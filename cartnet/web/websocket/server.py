@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from autobahn.twisted.resource import WebSocketResource
@@ -10,6 +11,7 @@ from twisted.internet.defer import Deferred, succeed
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from typing_extensions import override
 
+from cartnet.base.counters import decrement
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import (
@@ -47,7 +49,7 @@ WEBSOCKET_REQUESTS_TOTAL_MAX: Final = 4_096
 ``overloaded``.
 """
 
-WEBSOCKETS_MAX: Final = 1_000
+WEBSOCKETS_MAX: Final = 4_000
 """The most WebSockets per console. Further ones get status 503."""
 
 WEBSOCKETS_PER_ADDRESS_MAX: Final = 256
@@ -96,6 +98,8 @@ class WebSocketServer:
         self._rejection_log = RejectionLog(logger, environment.clock)
         # A dict serves as an insertion-ordered set.
         self._sockets: dict[WebSocketConnection, None] = {}
+        self._by_address: Counter[str] = Counter()
+        self._by_cookie: Counter[str | None] = Counter()
         self._in_flight = 0
         self._stopping = False
         self._drain_waiters: list[Deferred[None]] = []
@@ -159,6 +163,8 @@ class WebSocketServer:
     def on_socket_opened(self, socket: WebSocketConnection) -> None:
         """Register a connection that is starting its WebSocket handshake."""
         self._sockets[socket] = None
+        self._by_address[socket.address] += 1
+        self._by_cookie[socket.cookie] += 1
         self._load.socket_opened()
         if self._sweep_timer is None:
             self._sweep()
@@ -169,15 +175,12 @@ class WebSocketServer:
             return ApiError("unavailable", "this console is stopping")
         if len(self._sockets) >= WEBSOCKETS_MAX:
             return ApiError("overloaded", "too many open WebSockets")
-        if session is not None:
-            count = sum(each.session == session for each in self._sockets)
-            if count >= WEBSOCKETS_PER_SESSION_MAX:
-                message = (
-                    f"a session may have at most {WEBSOCKETS_PER_SESSION_MAX} "
-                    "WebSockets"
-                )
-                return ApiError("rate_limited", message)
-        count = sum(each.address == address for each in self._sockets)
+        if session and self._by_cookie[session] >= WEBSOCKETS_PER_SESSION_MAX:
+            message = (
+                f"a session may have at most {WEBSOCKETS_PER_SESSION_MAX} WebSockets"
+            )
+            return ApiError("rate_limited", message)
+        count = self._by_address[address]
         if count >= WEBSOCKETS_PER_ADDRESS_MAX and not is_loopback(address):
             return ApiError(
                 "rate_limited", "too many open WebSockets from this address"
@@ -191,6 +194,8 @@ class WebSocketServer:
     def on_socket_closed(self, socket: WebSocketConnection) -> None:
         """Unregister a closed connection."""
         del self._sockets[socket]
+        decrement(self._by_address, socket.address)
+        decrement(self._by_cookie, socket.cookie)
         self._load.socket_closed()
         if not self._sockets:
             if self._sweep_timer is not None:
@@ -232,11 +237,15 @@ class _UpgradeResource(WebSocketResource):
     @override
     def render(self, request: HttpRequest) -> bytes | int:
         address = str(getattr(request.getClientAddress(), "host", "local socket"))
-        error = self._check_upgrade(request, address)
+        secure = request.isSecure()
+        session = session_from_cookies(header(request, "Cookie"), secure=secure)
+        error = _check_upgrade(request) or self._sockets.handshake_error(
+            address, session
+        )
         if error is None:
             # render() builds the protocol synchronously, so this cannot apply to
             # another client.
-            self._factory.next_client = address, request.isSecure()
+            self._factory.next_client = address, secure, session
             result: bytes | int = super().render(request)
             return result
         self._sockets.log_rejection(address, error.message)
@@ -248,37 +257,39 @@ class _UpgradeResource(WebSocketResource):
         request.setHeader("Content-Length", str(len(body)))
         return b"" if request.method == b"HEAD" else body
 
-    def _check_upgrade(self, request: HttpRequest, address: str) -> ApiError | None:
-        secure = request.isSecure()
-        origin, host = header(request, "Origin"), header(request, "Host")
-        if is_cross_origin(origin, host, secure=secure):
-            return ApiError(
-                "forbidden",
-                "cross-site requests are not allowed: this request comes from "
-                "another site's page",
-            )
-        if request.postpath:
-            return ApiError(
-                "not_found", "there is no such path; the WebSocket endpoint is /ws"
-            )
-        if request.method != b"GET":
-            message = f"/ws takes GET, not {quote_value(request.method)}"
-            return HttpStatusError(405, message, {"Allow": "GET"})
-        if header(request, "Upgrade") is None:
-            message = "/ws needs the header Upgrade: websocket"
-            return HttpStatusError(426, message, {"Upgrade": "websocket"})
-        session = session_from_cookies(header(request, "Cookie"), secure=secure)
-        return self._sockets.handshake_error(address, session)
+
+def _check_upgrade(request: HttpRequest) -> ApiError | None:
+    """Return why a request cannot become a WebSocket, or None if it can."""
+    secure = request.isSecure()
+    origin, host = header(request, "Origin"), header(request, "Host")
+    if is_cross_origin(origin, host, secure=secure):
+        return ApiError(
+            "forbidden",
+            "cross-site requests are not allowed: this request comes from "
+            "another site's page",
+        )
+    if request.postpath:
+        return ApiError(
+            "not_found", "there is no such path; the WebSocket endpoint is /ws"
+        )
+    if request.method != b"GET":
+        message = f"/ws takes GET, not {quote_value(request.method)}"
+        return HttpStatusError(405, message, {"Allow": "GET"})
+    if header(request, "Upgrade") is None:
+        message = "/ws needs the header Upgrade: websocket"
+        return HttpStatusError(426, message, {"Upgrade": "websocket"})
+    return None
 
 
 class _WebSocketFactory(WebSocketServerFactory):
     """Builds WebSocket connections.
 
-    :ivar next_client: the next connection's address, and whether it uses HTTPS.
+    :ivar next_client: the next connection's address, whether it uses HTTPS, and the
+        session in its cookie.
     """
 
     noisy = False
-    next_client = "", False
+    next_client: tuple[str, bool, str | None] = "", False, None
 
     def __init__(self, sockets: WebSocketServer) -> None:
         super().__init__(server="cartnet", reactor=sockets.clock)

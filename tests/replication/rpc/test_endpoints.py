@@ -10,6 +10,7 @@ from twisted.internet import reactor
 from twisted.internet.protocol import ServerFactory
 from twisted.trial.unittest import TestCase
 
+from cartnet.base.limits import BACKLOG_CONNECTIONS_MAX
 from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
 
@@ -36,6 +37,17 @@ class ListenTests(TestCase):
         where: Any = port.getHost()
         with socket.create_connection((where.host, where.port)):
             pass
+
+    def test_backlog(self) -> None:
+        """A port queues thousands of connections, unless its endpoint sets a number."""
+        for text, backlog in (
+            (TCP, BACKLOG_CONNECTIONS_MAX),
+            (f"{TCP}:backlog=7", 7),
+            ("tcp:0:127.0.0.1:8", 8),
+        ):
+            port: Any = listen(reactor, text, ServerFactory(), "console")
+            self.addCleanup(port.stopListening)
+            self.assertEqual(port.backlog, backlog)
 
     def test_taken(self) -> None:
         """The error for a port in use says so."""

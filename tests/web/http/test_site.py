@@ -10,12 +10,12 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import (
     CLOSE_SECONDS_MAX,
-    CONNECTIONS_MAX,
     CONNECTIONS_PER_ADDRESS_MAX,
     DRAIN_SECONDS_MAX,
     HTTP_BODY_BYTES_MAX,
     UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX,
 )
+from cartnet.web.http import site
 from cartnet.web.http.app import HTTP_REQUESTS_MAX
 from cartnet.web.http.channel import (
     HTTP_HEAD_BYTES_MAX,
@@ -357,7 +357,8 @@ class LimitTests(SiteTestCase):
 
     def test_total_connection_limit(self) -> None:
         """The total number of connections is limited."""
-        for _ in range(CONNECTIONS_MAX):
+        self.patch(site, "HTTP_CONNECTIONS_MAX", 300)
+        for _ in range(300):
             self.assertTrue(self.console.connect().is_open)
 
         self.assertFalse(self.console.connect().is_open)

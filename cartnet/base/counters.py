@@ -1,0 +1,17 @@
+"""A helper for counters of things that come and go, such as connections."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, TypeVar
+
+if TYPE_CHECKING:
+    from collections import Counter
+
+K = TypeVar("K")
+
+
+def decrement(counter: Counter[K], key: K) -> None:
+    """Subtract one, and remove the key at zero so that the counter stays small."""
+    counter[key] -= 1
+    if not counter[key]:
+        del counter[key]
