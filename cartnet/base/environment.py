@@ -77,6 +77,12 @@ class Disk(Protocol):
     def remove(self, path: Path) -> None:
         """Delete the database at ``path``, if there is one. It must not be open."""
 
+    def replace(self, source: Path, target: Path) -> None:
+        """Durably rename a database that has no WAL. Call this in a worker thread.
+
+        A database at ``target`` is deleted. It must not be open.
+        """
+
     def inode(self, path: Path) -> tuple[int, int] | None:
         """Return the device and inode numbers of a file, or None if there is none.
 

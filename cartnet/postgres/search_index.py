@@ -79,6 +79,8 @@ _DAMAGE: Final = (
 class DatabaseIndex:
     """Implements :class:`~cartnet.shop.search.schema.Index`."""
 
+    draft = None
+
     def __init__(self, pool: ConnectionPool, schema: str, logger: Logger) -> None:
         self._pool = pool
         self._schema = schema

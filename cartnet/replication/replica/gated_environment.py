@@ -170,6 +170,9 @@ class GatedDisk:
     def remove(self, path: Path) -> None:
         self._disk.remove(path)
 
+    def replace(self, source: Path, target: Path) -> None:
+        self._disk.replace(source, target)
+
     def inode(self, path: Path) -> tuple[int, int] | None:
         return self._disk.inode(path)
 

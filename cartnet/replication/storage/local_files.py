@@ -24,6 +24,14 @@ class LocalFiles:
         for suffix in ("-wal", "-shm", ""):
             path.with_name(path.name + suffix).unlink(missing_ok=True)
 
+    def replace(self, source: Path, target: Path) -> None:
+        # SQLite would apply a WAL of the old database to the new one.
+        for suffix in ("-wal", "-shm"):
+            target.with_name(target.name + suffix).unlink(missing_ok=True)
+        sync_folder(target.parent)
+        source.replace(target)
+        sync_folder(target.parent)
+
     def inode(self, path: Path) -> tuple[int, int] | None:
         try:
             status = path.stat()

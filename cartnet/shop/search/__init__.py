@@ -11,6 +11,7 @@ Read in this order::
     cursors.py       positions in a list of results
     schema.py        the index's tables, and the interfaces of its engines
     updates.py       writes items to the index
+    bulk.py          writes a whole catalogue to an empty index
     finder.py        finds a page of products
     forgiving.py     searches for other words if the typed ones find nothing
     readings.py      lists what a typed word may have been meant as
@@ -19,6 +20,7 @@ Read in this order::
     samples.py       finds a few items that match such patterns
     listings.py      reads the categories, the stock summary and the sitemap's ids
     sqlite_index.py  the engine for replicas: a file beside each one
+    builder.py       builds a new file in bulk, while the catalogue changes
     indexer.py       follows the catalogue, and rebuilds a damaged index
     handlers.py      handles the calls on any replica of the inventory
     routes.py        forwards the calls from a balancer

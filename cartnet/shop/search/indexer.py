@@ -3,6 +3,9 @@
 Each step reads the items that have changed since the last one. If those cannot be
 listed, a pass compares the whole catalogue with the index, one page in each step. The
 index answers during every pass but its first.
+
+A bulk build takes the place of the first pass, and of any that would rewrite many
+items. The old index stays in its pass meanwhile, and only follows the changes.
 """
 
 from __future__ import annotations
@@ -16,10 +19,11 @@ from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
-from cartnet.replication.objects.group import group_id, original_id
-from cartnet.shop.catalogue import view
+from cartnet.replication.objects.group import original_id
+from cartnet.shop.catalogue import size, view
 from cartnet.shop.catalogue.handlers import require_initialised
 from cartnet.shop.catalogue.rules import to_response
+from cartnet.shop.search.builder import Builder, read_changes
 from cartnet.shop.search.schema import IndexDamaged, State, read_state, write_state
 from cartnet.shop.search.updates import update
 
@@ -54,6 +58,11 @@ INDEX_PAGE_ITEMS_MAX: Final = 500
 INDEX_CHANGES_MAX: Final = 4_000
 """The most changed items that the search index takes at once. More start a pass."""
 
+INDEX_REWRITES_MAX: Final = 4_000
+"""The most items that a pass rewrites in a replica's search index. For more, a new file
+is built in bulk.
+"""
+
 _BUSY_PAUSE_SECONDS: Final = 0.25
 _REST_SECONDS_MAX: Final = 0.05
 
@@ -65,13 +74,14 @@ class _Step(msgspec.Struct):
 
     :ivar state: The index's state after the step, apart from its totals.
     :ivar changed: The changed items, by id; None for a removed one.
-    :ivar page: During a pass, the next items after ``state.pass_after``.
+    :ivar page: During a pass, the next items after ``state.pass_after``. None if the
+        step compares nothing.
     :ivar descriptions: Those of all these items; None if only their stock has changed.
     """
 
     state: State
     changed: dict[str, Item | None]
-    page: list[Item]
+    page: list[Item] | None
     descriptions: dict[str, str] | None
 
 
@@ -90,6 +100,11 @@ class Indexer:
         self._logger = logger
         self._state: State | None = None  # None until the index is open.
         self._needs_pass = False
+        self._builder: Builder | None = None
+        self._has_build_failed = False
+        # The items that the current pass has rewritten, and the catalogue's size.
+        self._rewritten = self._catalogue_items = 0
+        self._queries = 0
         self._damage: IndexDamaged | None = None
         self._failures = 0
         self._is_due = self._is_stepping = self._is_stopped = False
@@ -143,6 +158,7 @@ class Indexer:
 
         if self._state is None or self._damage is not None:
             raise _not_ready()
+        self._queries += 1
         try:
             return await self._index.read(run)
         except IndexDamaged as damage:
@@ -150,6 +166,8 @@ class Indexer:
                 self._damage = damage
                 self.on_applied()
             raise _not_ready() from None
+        finally:
+            self._queries -= 1
 
     def _has_reached(self, revision: int) -> bool:
         state = self._state
@@ -163,7 +181,7 @@ class Indexer:
         state = self._state
         if state is None or state.pass_after is None:
             return False
-        return state.items > INDEX_CHANGES_MAX
+        return max(state.items, self._catalogue_items) > INDEX_CHANGES_MAX
 
     async def _wait_for(self, revision: int) -> None:
         if self._rests_until > self._clock.seconds() + INDEX_WAIT_SECONDS_MAX:
@@ -214,18 +232,25 @@ class Indexer:
             self._is_due = True
         else:
             # However many searches wait, following changes takes half the time at most.
-            rest = min(self._clock.seconds() - started_at, _REST_SECONDS_MAX)
+            took = self._clock.seconds() - started_at
+            rest = min(took, _REST_SECONDS_MAX)
             if state.pass_after is None:
-                self._failures = 0
+                self._failures = self._rewritten = 0
+                self._has_build_failed = False
             else:
-                rest, self._is_due = 0.0, True
+                # A query waits for the GIL at every row, so endless steps starve it.
+                rest = min(took, _BUSY_PAUSE_SECONDS) if self._queries else 0.0
+                self._is_due = True
         self._rests_until = self._clock.seconds() + rest
+        self._wake_waiters()
+        self._is_stepping, self._running = False, None
+        self._schedule()
+
+    def _wake_waiters(self) -> None:
         for waiter, revision in list(self._waiters.items()):
             if self._has_reached(revision) and not waiter.called:
                 del self._waiters[waiter]
                 waiter.callback(None)
-        self._is_stepping, self._running = False, None
-        self._schedule()
 
     def _on_failure(self, error: Exception) -> float:
         """Handle a failed step, and return the number of seconds to pause."""
@@ -243,27 +268,80 @@ class Indexer:
     async def _step(self) -> State:
         if self._damage is not None:
             self._logger.warn("rebuilding the search index: {why}", why=self._damage)
-            self._state = None
+            self._state = self._builder = None
+            self._has_build_failed = False
             await self._index.discard()
             if self._is_stopped:
                 raise CancelledError
             self._damage = None
         if self._state is None:
-            self._needs_pass = await self._index.open()
+            await self._open()
         elif await self._can_collect_more(self._state):
             self._is_due = True
             return self._state
         self._collects_until = self._clock.seconds() + INDEX_STOCK_DELAY_SECONDS
         before = await self._index.read(read_state)
-        query = require_initialised(partial(_read_step, before, self._needs_pass))
-        step = await self._store.read(query, stale=True)
-        if step.state == before and before.pass_after is None:
-            self._state = before
-        else:
-            self._state = await self._index.write(partial(_write_step, before, step))
-            self._needs_pass = False
-            if self._state.is_ready and not before.is_ready:
-                self._logger.info("the search index is ready")
+        query = partial(_read_step, before, self._needs_pass, self._builder is None)
+        step = await self._store.read(require_initialised(query), stale=True)
+        if step.page is not None and await self._is_build_better(before):
+            assert self._index.draft is not None
+            self._builder = Builder(
+                self._index.draft, self._store, INDEX_PAGE_ITEMS_MAX, INDEX_CHANGES_MAX
+            )
+            step.page = None
+        state = before
+        if step.state != before or step.page is not None:
+            state, count = await self._index.write(partial(_write_step, before, step))
+            self._rewritten += count
+        self._state, self._needs_pass = state, False
+        if self._builder is not None:
+            self._wake_waiters()
+            state = await self._build(self._builder) or state
+        if state.is_ready and not before.is_ready:
+            self._logger.info("the search index is ready")
+        return state
+
+    async def _open(self) -> None:
+        """Open the index, and let it answer at once: the first step may be slow."""
+        self._needs_pass = await self._index.open()
+        state = await self._index.read(read_state)
+        origin = await self._store.read(require_initialised(original_id), stale=True)
+        if self._needs_pass and state.is_ready and state.origin == origin:
+            self._state = replace(state, pass_after="")
+            self._wake_waiters()
+
+    async def _is_build_better(self, state: State) -> bool:
+        """Return whether a bulk build should take the place of the current pass."""
+        if self._index.draft is None or self._has_build_failed:
+            return False
+        self._catalogue_items = await self._store.read(_count_items, stale=True)
+        rewrites = self._rewritten + abs(self._catalogue_items - state.items)
+        return rewrites > (INDEX_REWRITES_MAX if state.is_ready else 0)
+
+    async def _build(self, builder: Builder) -> State | None:
+        """Take a step of the bulk build. After the last, return the new state."""
+        is_installing = False
+        try:
+            if not await builder.step():
+                return None
+            is_installing = True
+            await builder.draft.install()
+        except (ApiError, CancelledError):
+            raise
+        except Exception as error:
+            self._logger.warn(
+                "cannot build a new search index, so the old one is updated: {why}",
+                why=error,
+            )
+            self._builder, self._has_build_failed = None, True
+            if is_installing:
+                self._state = None  # Opening the index again discards the draft.
+            else:
+                await builder.draft.discard()
+            return None
+        # Any damage that a query has found meanwhile was in the old file.
+        self._state, self._builder, self._damage = builder.state, None, None
+        self._rewritten = 0
         return self._state
 
     async def _can_collect_more(self, state: State) -> bool:
@@ -276,24 +354,25 @@ class Indexer:
         return await self._store.read(query, stale=True)
 
 
-def _read_step(before: State, needs_pass: bool, tables: Tables) -> _Step:
-    """Read the changes since the state ``before``, and the next page of a pass."""
-    state = replace(
-        before,
-        origin=original_id(tables),
-        history=f"{group_id(tables)} {view.reloaded_at(tables)}",
-        revision=view.revision(tables),
-    )
+def _count_items(tables: Tables) -> int:
+    return size.current(tables).items
+
+
+def _read_step(
+    before: State, needs_pass: bool, compares: bool, tables: Tables
+) -> _Step:
+    """Read the changes since the state ``before``, and the next page of a pass.
+
+    :param compares: False if a bulk build has taken the place of the pass.
+    """
+    state, changed = read_changes(tables, before, INDEX_CHANGES_MAX)
     if before.origin not in ("", state.origin):
         # Report this from the write, as a read of the catalogue must not fail.
-        return _Step(state, {}, [], {})
-    changed = None
-    if state.history == before.history and state.revision >= before.revision:
-        changed = view.changed_since(tables, before.revision, INDEX_CHANGES_MAX)
+        return _Step(state, {}, None, {})
     if changed is None or needs_pass:
         state.pass_after = ""
     changed, page = changed or [], []
-    if state.pass_after is not None:
+    if compares and state.pass_after is not None:
         page = view.page(tables, state.pass_after, INDEX_PAGE_ITEMS_MAX)
     descriptions = None
     is_in_pass = state.pass_after is not None
@@ -302,22 +381,22 @@ def _read_step(before: State, needs_pass: bool, tables: Tables) -> _Step:
     return _Step(
         state,
         {row.item: None if row.removed else to_response(row) for row in changed},
-        [to_response(row) for row in page],
+        [to_response(row) for row in page] if compares and is_in_pass else None,
         descriptions,
     )
 
 
-def _write_step(before: State, step: _Step, sql: Sql) -> State:
-    """Write a step to the index, and return the index's new state."""
+def _write_step(before: State, step: _Step, sql: Sql) -> tuple[State, int]:
+    """Write a step. Return the index's new state and the number of rewritten items."""
     state, items = replace(step.state), dict(step.changed)
     if before.origin not in ("", state.origin):
         raise IndexDamaged("it belongs to another shop")
     if (current := read_state(sql)) != before:
         # Another process has taken this step. Leave a whole pass to that process.
         if current.pass_after is None and current.revision >= state.revision:
-            return current
+            return current, 0
         raise ApiError("unavailable", "another process is updating the search index")
-    if state.pass_after is not None:
+    if step.page is not None:
         rows = sql.rows(
             "SELECT id FROM search_items WHERE id > :after ORDER BY id LIMIT :limit",
             after=state.pass_after,
@@ -331,9 +410,9 @@ def _write_step(before: State, step: _Step, sql: Sql) -> State:
         items |= {item: None for item in indexed if end is None or item <= end}
         items |= {item.id: item for item in step.page if end and item.id <= end}
         state.is_ready |= end is None
-    update(sql, state, items, step.descriptions)
+    rewritten = update(sql, state, items, step.descriptions)
     write_state(sql, state)
-    return state
+    return state, 0 if step.page is None else rewritten
 
 
 def _not_ready() -> ApiError:

@@ -158,11 +158,37 @@ class Sql(Protocol):
         """
 
 
+class Draft(Protocol):
+    """A new SQLite file that is built beside an open index, and then replaces it.
+
+    Its methods raise :class:`IndexDamaged`. It must be discarded after any failure.
+    """
+
+    async def create(self) -> None:
+        """Start a file with empty tables, and without ``INDEXES``."""
+
+    async def write(self, job: Callable[[Sql], T], *, sync: bool = False) -> T:
+        """Run a job, and with ``sync`` wait until the whole file is on the disk."""
+
+    async def install(self) -> None:
+        """Make the file the index. Reads of the index wait meanwhile.
+
+        After a failure, :meth:`Index.open` must be called again.
+        """
+
+    async def discard(self) -> None:
+        """Delete the file, if there is one."""
+
+
 class Index(Protocol):
     """The storage of the index.
 
     Its methods raise :class:`IndexDamaged`, or ``ApiError`` for a passing failure.
     """
+
+    @property
+    def draft(self) -> Draft | None:
+        """The file for bulk builds, or None if the engine has none."""
 
     async def open(self) -> bool:
         """Create the tables if there are none. It may be called again after a failure.
@@ -180,7 +206,7 @@ class Index(Protocol):
         """Run a job in a transaction, while no other job writes."""
 
     async def discard(self) -> None:
-        """Delete the index. :meth:`open` must be called next."""
+        """Delete the index and its draft. :meth:`open` must be called next."""
 
     def close(self) -> None:
         """Release all resources. No calls follow."""
@@ -191,6 +217,12 @@ def too_much_work() -> ApiError:
     return ApiError(
         "too_large", "this search takes too long: add a word or choose a category"
     )
+
+
+def run_all(statements: Sequence[str], sql: Sql) -> None:
+    """Run statements that have no parameters."""
+    for statement in statements:
+        sql.rows(statement)
 
 
 def read_state(sql: Sql) -> State:

@@ -13,18 +13,23 @@ from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
-from twisted.internet.defer import CancelledError, DeferredList
+from twisted.internet.defer import CancelledError, Deferred, DeferredList
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.search.schema import INDEXES, TABLES, IndexDamaged, too_much_work
+from cartnet.base.timeouts import observe
+from cartnet.shop.search.schema import (
+    INDEXES,
+    TABLES,
+    IndexDamaged,
+    run_all,
+    too_much_work,
+)
 from cartnet.shop.search.text import path_and_ancestors
 from cartnet.shop.search.updates import list_number
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Awaitable, Callable, Sequence
     from pathlib import Path
-
-    from twisted.internet.defer import Deferred
 
     from cartnet.base.environment import Disk, Worker
     from cartnet.shop.search.schema import Sql, Text
@@ -49,15 +54,16 @@ _TYPES: Final = {
     "integer": "INTEGER NOT NULL",
     "text": "TEXT NOT NULL",
 }
-_CREATE: Final = (
+_CREATE_TABLES: Final = (
     *(
         f"CREATE TABLE {name} ({columns.format_map(_TYPES)})"
         f"{'' if '{key}' in columns else ' WITHOUT ROWID'}"
         for name, columns in TABLES.items()
     ),
-    *(f"CREATE {index}" for index in INDEXES),
     "CREATE VIRTUAL TABLE search_tokens USING fts5"
     "(tokens, content='', columnsize=0, detail=none, tokenize=ascii)",
+)
+_CREATE_STATISTICS: Final = (
     # Fixed statistics tell the planner that a list is long, so that it looks products
     # up instead of scanning for them. ANALYZE creates their table, then loads them.
     "ANALYZE sqlite_master",
@@ -69,6 +75,13 @@ _CREATE: Final = (
     " ('search_products', 'search_stocked_by_name', '500000 500000 1 1 1'),"
     " ('search_products', 'search_stocked_by_price', '500000 500000 10 1 1')",
     "ANALYZE sqlite_master",
+)
+
+_DRAFT_PRAGMAS: Final = (
+    # A draft is deleted after any failure, so it needs no journal.
+    "journal_mode = OFF",
+    # Otherwise SQLite would sort a whole table in memory to create an index.
+    "temp_store = FILE",
 )
 
 _LIST: Final = re.compile(r"\bIN (:\w+)")
@@ -90,6 +103,11 @@ def index_path(database: Path) -> Path:
     return database.with_name(database.name.removesuffix(".db") + _SUFFIX)
 
 
+def draft_path(index: Path) -> Path:
+    """Return the path at which an index's replacement is built."""
+    return index.with_name(f"{index.name.removesuffix(_SUFFIX)}.new{_SUFFIX}")
+
+
 def is_index(path: Path) -> bool:
     """Return whether a database file is a search index, and not a replica's."""
     return path.name.endswith(_SUFFIX)
@@ -98,7 +116,7 @@ def is_index(path: Path) -> bool:
 class SqliteIndex:
     """Implements :class:`~cartnet.shop.search.schema.Index`.
 
-    One thread writes and another reads, so a build does not delay searches.
+    One thread writes and another reads, so updates do not delay searches.
     """
 
     def __init__(self, disk: Disk, path: Path) -> None:
@@ -106,60 +124,155 @@ class SqliteIndex:
         self._path = path
         self._writer: Worker | None = None
         self._reader: Worker | None = None
+        # The reads that wait while the file is being replaced.
+        self._held: list[Deferred[None]] | None = None
+        self.draft = _Draft(disk, draft_path(path), self)
 
     async def open(self) -> bool:
         if self._writer is None:
             self._writer = self._disk.open(self._path, read_only=False)
-        await self._run(self._writer, _create, writes=True)
+        await _run(self._writer, _create, writes=True)
+        await self.draft.discard()  # A stop or a crash may have left one.
         if self._reader is None:
             self._reader = self._disk.open(self._path, read_only=True)
         return True
 
     async def read(self, job: Callable[[Sql], T]) -> T:
-        return await self._run(self._reader, partial(_read, job), writes=False)
+        if self._held is not None:
+            self._held.append(Deferred())
+            await self._held[-1]
+        return await _run(self._reader, partial(_read, job), writes=False)
 
     async def write(self, job: Callable[[Sql], T]) -> T:
         if not self._disk.exists(self._path):
             raise IndexDamaged("its file was deleted")
-        return await self._run(self._writer, partial(_transact, job), writes=True)
+        return await _run(self._writer, partial(_transact, job), writes=True)
 
-    async def _run(
-        self, worker: Worker | None, job: Callable[[Any], T], *, writes: bool
-    ) -> T:
-        if worker is None:
-            raise ApiError("unavailable", "the search index is closed: try again")
+    async def remove_file(self, path: Path) -> None:
+        """Delete another database in the writer's thread, as a large one takes long."""
+        await _run(self._writer, lambda _: self._disk.remove(path), writes=True)
+
+    async def replace_file(self, rename: Callable[[Path], Awaitable[None]]) -> None:
+        """Close the file, have ``rename`` move another to its path, and open that."""
+        self._held = []
         try:
-            result: T = await worker.run(job)
-        except (ApiError, CancelledError, IndexDamaged):
+            # The writer closes last, because only it can merge the WAL into the file.
+            reader, self._reader = self._reader, None
+            await _close(reader)
+            await self._close()
+            await rename(self._path)
+            await self.open()
+        except Exception:
+            self._release_reads()
             raise
-        except Exception as error:
-            # This includes a full disk, where the replica needs the space more.
-            if writes or _DAMAGE.search(str(error)):
-                raise IndexDamaged(str(error)) from error
-            raise
-        return result
+        self._release_reads()
+
+    def _release_reads(self) -> None:
+        held, self._held = self._held or [], None
+        for read in held:
+            if not read.called:
+                read.callback(None)
 
     async def discard(self) -> None:
+        await self.draft.close()
         await self._close()
         self._disk.remove(self._path)
+        self._disk.remove(draft_path(self._path))
 
     def close(self) -> None:
         for worker in (self._reader, self._writer):
             if worker is not None:
                 worker.interrupt()
         self._close()
+        self.draft.close()
 
     def _close(self) -> Deferred[Any]:
-        workers = [each for each in (self._reader, self._writer) if each is not None]
+        workers = self._reader, self._writer
         self._reader = self._writer = None
-        return DeferredList([each.close() for each in workers], consumeErrors=True)
+        return _close(*workers)
+
+
+class _Draft:
+    """Implements :class:`~cartnet.shop.search.schema.Draft`, with its own thread."""
+
+    def __init__(self, disk: Disk, path: Path, index: SqliteIndex) -> None:
+        self._disk = disk
+        self._path = path
+        self._index = index
+        self._worker: Worker | None = None
+
+    async def create(self) -> None:
+        def configure(connection: Any) -> None:
+            for pragma in _DRAFT_PRAGMAS:
+                connection.cursor().execute(f"PRAGMA {pragma}").fetchall()
+
+        await self.discard()
+        self._worker = self._disk.open(self._path, read_only=False)
+        await _run(self._worker, configure, writes=True)
+        await self.write(partial(run_all, _CREATE_TABLES))
+
+    async def write(self, job: Callable[[Sql], T], *, sync: bool = False) -> T:
+        def run(connection: Any) -> T:
+            level = "FULL" if sync else "OFF"
+            connection.cursor().execute(f"PRAGMA synchronous = {level}")
+            return _transact(job, connection)
+
+        return await _run(self._worker, run, writes=True)
+
+    async def install(self) -> None:
+        async def rename(target: Path) -> None:
+            def run(connection: Any) -> None:
+                # A simulated disk keeps this connection, which must roll back again.
+                connection.cursor().execute("PRAGMA journal_mode = MEMORY").fetchall()
+                # After a stop, both paths may belong to the restarted replica.
+                if self._worker is not None:
+                    self._disk.replace(self._path, target)
+
+            await _run(self._worker, run, writes=True)
+            await self.close()
+
+        await self.write(partial(run_all, _CREATE_STATISTICS), sync=True)
+        await self._index.replace_file(rename)
+
+    async def discard(self) -> None:
+        await self.close()
+        if self._disk.exists(self._path):
+            await self._index.remove_file(self._path)
+
+    def close(self) -> Deferred[Any]:
+        """Interrupt the running statement, and close the file."""
+        worker, self._worker = self._worker, None
+        if worker is not None:
+            worker.interrupt()
+        return _close(worker)
+
+
+async def _run(worker: Worker | None, job: Callable[[Any], T], *, writes: bool) -> T:
+    if worker is None:
+        raise ApiError("unavailable", "the search index is closed: try again")
+    try:
+        result: T = await worker.run(job)
+    except (ApiError, CancelledError, IndexDamaged):
+        raise
+    except Exception as error:
+        # This includes a full disk, where the replica needs the space more.
+        if writes or _DAMAGE.search(str(error)):
+            raise IndexDamaged(str(error)) from error
+        raise
+    return result
+
+
+def _close(*workers: Worker | None) -> Deferred[Any]:
+    """Close workers. Cancelling the result fails it, but lets them finish."""
+    closing = [each.close() for each in workers if each is not None]
+    return observe(DeferredList(closing, consumeErrors=True))
 
 
 def _create(connection: Any) -> None:
     def create(sql: Sql) -> None:
         if not sql.rows("SELECT 1 FROM sqlite_master"):
-            for statement in _CREATE:
-                sql.rows(statement)
+            indexes = [f"CREATE {index}" for index in INDEXES]
+            run_all([*_CREATE_TABLES, *indexes, *_CREATE_STATISTICS], sql)
 
     # A power cut may lose the last changes. The index then follows them again.
     connection.cursor().execute("PRAGMA synchronous = NORMAL")

@@ -30,7 +30,7 @@ _Sums = dict[tuple[int, int, str], tuple[int, int]]
 """The number of items and their stock, by product, availability and category."""
 
 
-class _Entry(NamedTuple):
+class Entry(NamedTuple):
     """Everything that the index stores about an item."""
 
     availability: int
@@ -54,8 +54,8 @@ class _Change(NamedTuple):
 
     id: str
     number: int
-    old: _Entry | None
-    new: _Entry | None
+    old: Entry | None
+    new: Entry | None
 
 
 def id_hash(item: str) -> int:
@@ -74,6 +74,11 @@ def list_number(path: str) -> int:
 def group_key(group: str) -> str:
     """Return the key of the product that a group of variants forms."""
     return f"g{group}"
+
+
+def group_name_key(key: str, title: str) -> str:
+    """Return a group's sort key, given its own key and a variant's ``Text.title``."""
+    return name_key(title.partition("\n")[2] or key.removeprefix(group_key("")))
 
 
 def _availability(item: Item) -> int:
@@ -105,11 +110,12 @@ def _details(item: Item, category: str, description: str) -> str:
     return " ".join(details)
 
 
-def _entry(item: Item, description: str) -> _Entry:
+def make_entry(item: Item, description: str) -> Entry:
+    """Return the index's entry for an item."""
     title = fold(_names(item))
     category = category_path(item.category or "")
     details = fold(_details(item, category, description))
-    return _Entry(
+    return Entry(
         _availability(item),
         item.price,
         item.stock,
@@ -128,14 +134,15 @@ def update(
     state: State,
     items: Mapping[str, Item | None],
     descriptions: Mapping[str, str] | None,
-) -> None:
+) -> int:
     """Store items, delete those that map to None, and update ``state``'s totals.
 
     :param descriptions: None if only the items' stock has changed.
+    :return: the number of items that differed in more than their stock.
     """
     changes = _compare(sql, items, descriptions)
     if not changes:
-        return
+        return 0
     known = sql.rows(
         "SELECT product_key, number, name_key FROM search_products"
         " WHERE list = 0 AND product_key IN :keys",
@@ -154,8 +161,8 @@ def update(
             moved.append(change)
             if new and (item := items[change.id]):
                 names[new.product_key] = name_key(item.title or item.name)
-        _count(state, old, -1)
-        _count(state, new, 1)
+        add_to_totals(state, old, -1)
+        add_to_totals(state, new, 1)
     sql.write("UPDATE search_items SET stock = ? WHERE number = ?", restocked)
     _replace_items(sql, state, moved, products)
     before, after = _update_sums(sql, changes, products)
@@ -166,6 +173,7 @@ def update(
         replaced |= _name_groups(sql, replaced)
         _replace_products(sql, replaced, before, after)
         _update_categories(sql, before, after)
+    return len(moved)
 
 
 def _product_keys(changes: Iterable[_Change]) -> list[str]:
@@ -184,14 +192,14 @@ def _compare(
         " AND t.number = i.number",
         ids=list(items),
     )
-    stored = {row[0]: (row[1], _Entry(*row[2:])) for row in rows}
+    stored = {row[0]: (row[1], Entry(*row[2:])) for row in rows}
     changes = []
     for item_id, item in items.items():
         number, old = stored.get(item_id, (0, None))
         if item is None:
             new = None
         elif descriptions is not None:
-            new = _entry(item, descriptions.get(item_id, ""))
+            new = make_entry(item, descriptions.get(item_id, ""))
         else:
             new = old and old._replace(
                 availability=_availability(item), stock=item.stock
@@ -201,7 +209,8 @@ def _compare(
     return changes
 
 
-def _count(state: State, entry: _Entry | None, sign: int) -> None:
+def add_to_totals(state: State, entry: Entry | None, sign: int) -> None:
+    """Add an item to the state's totals, or subtract it if ``sign`` is -1."""
     if entry is not None:
         state.items += sign
         state.hidden += sign * (entry.availability >= Availability.HIDDEN)
@@ -262,9 +271,9 @@ def _name_groups(
         " WHERE product = s.product ORDER BY availability, price, id LIMIT 1)",
         groups=list(groups),
     )
-    titles = {product: names.partition("\n")[2] for product, names in rows}
+    titles = dict(rows)
     return {
-        product: (key, name_key(titles.get(product) or key.removeprefix(prefix)))
+        product: (key, group_name_key(key, titles.get(product, "")))
         for product, key in groups.items()
     }
 

@@ -145,6 +145,10 @@ class SimulatedDisk:
         self.files.pop(path, None)
         self.indexes.pop(path, None)
 
+    def replace(self, source: Path, target: Path) -> None:
+        files = self.indexes if is_index(source) else self.files
+        files[target] = files.pop(source)
+
     def inode(self, path: Path) -> tuple[int, int] | None:
         return (0, id(self.files[path])) if path in self.files else None
 

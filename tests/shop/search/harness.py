@@ -124,6 +124,7 @@ class ModelCase(TestCase):
         self.patch(finder, "_TESTED_MAX", 12)
         self.patch(indexer, "INDEX_PAGE_ITEMS_MAX", 7)
         self.patch(indexer, "INDEX_CHANGES_MAX", 12)
+        self.patch(indexer, "INDEX_REWRITES_MAX", 20)
         self.patch(listings, "IDS_PER_PART", 10)
         self.patch(listings, "IDS_PER_PAGE_MAX", 4)
 

@@ -50,6 +50,9 @@ class MemoryDisk:
     def remove(self, path: Path) -> None:
         self.files.pop(path, None)
 
+    def replace(self, source: Path, target: Path) -> None:
+        self.files[target] = self.files.pop(source)
+
     def inode(self, path: Path) -> tuple[int, int] | None:
         raise AssertionError("a search index is not watched")
 

@@ -40,7 +40,7 @@ def test_sales_are_collected_for_longer_than_edits(monkeypatch):
 
     def update(sql, state, items, descriptions, original=indexer.update):
         steps.append(sorted(items))
-        original(sql, state, items, descriptions)
+        return original(sql, state, items, descriptions)
 
     monkeypatch.setattr(indexer, "update", update)
     for _ in range(3):

@@ -1,0 +1,167 @@
+"""Builds a new index file in bulk, in short steps, while the catalogue changes.
+
+The steps append the items in the order of their ids, and then finish the tables. Items
+that change after they were appended are listed in the file, and are updated last. The
+file is then as current as the index that it replaces.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from msgspec.structs import replace
+
+from cartnet.replication.objects.group import group_id, original_id
+from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.rules import to_response
+from cartnet.shop.search import bulk
+from cartnet.shop.search.schema import State, run_all, write_state
+from cartnet.shop.search.updates import update
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.store import Store
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.catalogue.tables import ItemRow
+    from cartnet.shop.search.schema import Draft, Sql
+
+_STEPS_PER_SYNC: Final = 32
+"""One sync of a whole large file would hold up the replica's syncs on the same disk."""
+
+_CREATE_OUTDATED: Final = "CREATE TABLE outdated (id TEXT PRIMARY KEY) WITHOUT ROWID"
+
+
+def read_changes(
+    tables: Tables, before: State, limit: int
+) -> tuple[State, list[ItemRow] | None]:
+    """Return a state at the catalogue's revision, and the items changed since before.
+
+    The items are None if they cannot be listed, or if there are more than ``limit``.
+    """
+    state = replace(
+        before,
+        origin=original_id(tables),
+        history=f"{group_id(tables)} {view.reloaded_at(tables)}",
+        revision=view.revision(tables),
+    )
+    if state.history != before.history or state.revision < before.revision:
+        return state, None
+    return state, view.changed_since(tables, before.revision, limit)
+
+
+class _Reading(NamedTuple):
+    """The data of one step, as read from the catalogue at one revision.
+
+    :ivar changed: The ids of the items that have changed since the previous step.
+    :ivar items: The items to write.
+    """
+
+    state: State
+    changed: list[str]
+    items: list[Item]
+    descriptions: dict[str, str]
+
+
+class Builder:
+    """One bulk build. A step that fails to read the catalogue may be repeated.
+
+    :ivar state: The draft's state. If some changes could not be listed, it asks for a
+        pass. Starting again instead might never end.
+    """
+
+    def __init__(
+        self, draft: Draft, store: Store, page_items: int, changes_max: int
+    ) -> None:
+        self.draft = draft
+        self.state = State(is_ready=True)
+        self._store = store
+        self._page_items = page_items
+        self._changes_max = changes_max
+        self._steps = 0
+        # The last id appended, or None once all items are.
+        self._after: str | None = ""
+        self._statements = list(bulk.FINISH)
+
+    async def step(self) -> bool:
+        """Take the next step, and return whether the draft is complete."""
+        if not self._steps:
+            await self.draft.create()
+            await self.draft.write(partial(run_all, (*bulk.PREPARE, _CREATE_OUTDATED)))
+        self._steps += 1
+        if self._after is not None:
+            await self._append_page(self._after)
+        elif self._statements:
+            await self._finish_tables()
+        else:
+            return await self._update_outdated()
+        return False
+
+    async def _append_page(self, after: str) -> None:
+        def read(tables: Tables) -> _Reading:
+            state, changed = self._follow(tables)
+            rows = view.page(tables, after, self._page_items)
+            return _reading(tables, state, [i for i in changed if i <= after], rows)
+
+        def write(sql: Sql) -> None:
+            _add_outdated(sql, changed)
+            bulk.append(sql, state, items, descriptions)
+
+        state, changed, items, descriptions = await self._store.read(read, stale=True)
+        await self.draft.write(write, sync=self._steps % _STEPS_PER_SYNC == 0)
+        self.state = state
+        self._after = items[-1].id if len(items) == self._page_items else None
+
+    async def _finish_tables(self) -> None:
+        def write(sql: Sql) -> None:
+            _add_outdated(sql, changed)
+            run_all(self._statements[:count], sql)
+
+        state, changed = await self._store.read(self._follow, stale=True)
+        is_large = state.items > self._page_items
+        count = 1 if is_large else len(self._statements)
+        await self.draft.write(write, sync=is_large)
+        self.state = state
+        del self._statements[:count]
+
+    async def _update_outdated(self) -> bool:
+        def read(tables: Tables) -> _Reading:
+            state, changed = self._follow(tables)
+            ids = sorted({*outdated, *changed})
+            return _reading(tables, state, ids, view.get_many(tables, ids))
+
+        def write(sql: Sql) -> None:
+            found = dict.fromkeys(ids) | {item.id: item for item in items}
+            update(sql, state, found, descriptions)
+            sql.rows("DELETE FROM outdated WHERE id IN :ids", ids=ids)
+            if is_last:
+                sql.rows("DROP TABLE outdated")
+                write_state(sql, state)
+
+        query = f"SELECT id FROM outdated LIMIT {self._page_items}"
+        outdated = [i for (i,) in await self.draft.write(lambda sql: sql.rows(query))]
+        is_last = len(outdated) < self._page_items
+        state, ids, items, descriptions = await self._store.read(read, stale=True)
+        await self.draft.write(write, sync=self._steps % _STEPS_PER_SYNC == 0)
+        self.state = state
+        return is_last
+
+    def _follow(self, tables: Tables) -> tuple[State, list[str]]:
+        """Return the state at the current revision, and the ids changed on the way."""
+        state, changed = read_changes(tables, self.state, self._changes_max)
+        if self.state.history:  # Nothing can be outdated before the first page.
+            state.origin = self.state.origin
+            if changed is None:
+                state.pass_after = ""
+        return state, [row.item for row in changed or ()]
+
+
+def _reading(
+    tables: Tables, state: State, changed: list[str], rows: list[ItemRow]
+) -> _Reading:
+    descriptions = view.descriptions(tables, [row.item for row in rows])
+    return _Reading(state, changed, [to_response(row) for row in rows], descriptions)
+
+
+def _add_outdated(sql: Sql, ids: list[str]) -> None:
+    sql.write("INSERT OR IGNORE INTO outdated VALUES (?)", [(each,) for each in ids])

@@ -1,0 +1,124 @@
+"""Writes a whole catalogue to an empty SQLite index, with the rows of ``updates.py``.
+
+Inserting into an index at random places rewrites a page of the file for each row. So
+items are only appended here, and the other tables and the indexes are derived from them
+at the end, in sorted order. The tables ``bulk_*`` exist only until then.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.shop.search.schema import INDEXES, VISIBLE
+from cartnet.shop.search.text import (
+    CATEGORY_SEPARATOR,
+    category_key,
+    name_key,
+    path_and_ancestors,
+)
+from cartnet.shop.search.updates import (
+    add_to_totals,
+    group_key,
+    group_name_key,
+    id_hash,
+    list_number,
+    make_entry,
+)
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.search.schema import Sql, State
+
+PREPARE: Final = (
+    # The keys that an item's product has if that item stands for it.
+    "CREATE TABLE bulk_keys (number INTEGER PRIMARY KEY, product_key, name_key)",
+    "CREATE TABLE bulk_groups (product_key TEXT PRIMARY KEY, product) WITHOUT ROWID",
+    # The lists that an item of each category is in.
+    "CREATE TABLE bulk_paths (category TEXT, path TEXT, list, parent, sort_key,"
+    " PRIMARY KEY (category, path)) WITHOUT ROWID",
+)
+"""The statements to run before the first :func:`append`."""
+
+_SUMS_AND_PATHS: Final = (
+    "search_sums s CROSS JOIN bulk_paths p ON p.category = s.category"
+)
+
+FINISH: Final = (
+    *(f"CREATE {index}" for index in INDEXES if "ON search_items" in index),
+    "INSERT INTO search_sums"
+    " SELECT product, availability, category, count(*), sum(stock)"
+    " FROM search_items GROUP BY 1, 2, 3 ORDER BY 1, 2, 3",
+    "INSERT OR IGNORE INTO search_products"
+    " SELECT p.list, s.product, k.product_key, k.name_key, i.availability, i.price,"
+    f" i.id FROM {_SUMS_AND_PATHS} CROSS JOIN search_items i CROSS JOIN bulk_keys k"
+    " WHERE k.number = i.number AND i.number = (SELECT number FROM search_items"
+    " WHERE product = s.product ORDER BY availability, price, id LIMIT 1)"
+    " ORDER BY 1, 2",
+    "INSERT INTO search_categories"
+    " SELECT path, parent, sort_key, count(DISTINCT product),"
+    f" count(DISTINCT CASE WHEN {VISIBLE} THEN product END)"
+    f" FROM {_SUMS_AND_PATHS} WHERE path <> '' GROUP BY path",
+    *(f"DROP TABLE bulk_{name}" for name in ("keys", "groups", "paths")),
+    *(f"CREATE {index}" for index in INDEXES if "ON search_items" not in index),
+)
+"""The statements to run after the last :func:`append`. They may take seconds each."""
+
+
+def append(
+    sql: Sql, state: State, items: Sequence[Item], descriptions: Mapping[str, str]
+) -> None:
+    """Store items that the index does not have yet, and update ``state``'s totals."""
+    known = dict(
+        sql.rows(
+            "SELECT product_key, product FROM bulk_groups WHERE product_key IN :keys",
+            keys=sorted({group_key(item.group) for item in items if item.group}),
+        )
+    )
+    rows, keys, groups, texts = [], [], [], {}
+    for item in items:
+        entry = make_entry(item, descriptions.get(item.id, ""))
+        key = entry.product_key
+        number = state.last_number = state.last_number + 1
+        product = known.setdefault(key, number)
+        if item.group:
+            keys.append((number, key, group_name_key(key, entry.title)))
+            if product == number:
+                groups.append((key, product))
+        else:
+            keys.append((number, key, name_key(item.title or item.name)))
+        rows.append((number, product, item.id, id_hash(item.id), *entry[:7]))
+        texts[number] = entry.text
+        add_to_totals(state, entry, 1)
+        state.products += product == number
+    sql.write("INSERT INTO search_items VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", rows)
+    sql.write(
+        "INSERT INTO search_texts VALUES (?, ?, ?)",
+        [(number, text.title, text.words) for number, text in texts.items()],
+    )
+    sql.index_texts({}, texts)
+    sql.write("INSERT INTO bulk_keys VALUES (?, ?, ?)", keys)
+    sql.write("INSERT INTO bulk_groups VALUES (?, ?)", groups)
+    _add_paths(sql, {text.category for text in texts.values()})
+
+
+def _add_paths(sql: Sql, categories: set[str]) -> None:
+    known = sql.rows(
+        "SELECT category FROM bulk_paths WHERE category IN :categories AND path = ''",
+        categories=sorted(categories),
+    )
+    sql.write(
+        "INSERT INTO bulk_paths VALUES (?, ?, ?, ?, ?)",
+        [
+            (
+                category,
+                path,
+                list_number(path),
+                path.rpartition(CATEGORY_SEPARATOR)[0],
+                category_key(path),
+            )
+            for category in sorted(categories - {each for (each,) in known})
+            for path in ("", *path_and_ancestors(category))
+        ],
+    )
