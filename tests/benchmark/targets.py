@@ -148,10 +148,19 @@ def measure_loads(
             yield title, measure(cluster, clients, timing, target)
 
 
-def measure_idle() -> Figure:
-    with layouts.one_server() as cluster:
+def measure_idle() -> Iterator[Figure]:
+    """Measure two starts. Only the first hashes a password, which takes memory."""
+
+    def measure_memory(name: str) -> Figure:
         time.sleep(IDLE_SECONDS)
-        return Figure("MiB", processes.mebibytes(*pids(cluster)), "<= 100")
+        return Figure(name, processes.mebibytes(*pids(cluster)), "<= 100")
+
+    with layouts.one_server() as cluster:
+        yield measure_memory("MiB after the first start")
+        cluster.stop()
+        cluster.start("all", "--role", "all")
+        layouts.wait_until_ready(cluster)
+        yield measure_memory("MiB after a restart")
 
 
 def parse() -> argparse.Namespace:
@@ -195,7 +204,7 @@ def main() -> None:
                 for title, figures in loads:
                     table.add(f"{title}, {CONNECTIONS} connections", name, figures)
             if "idle" in options.only:
-                table.add("one idle server", "cartnet", [measure_idle()])
+                table.add("one idle server", "cartnet", measure_idle())
     finally:  # Print partial results even after a failure.
         print(f"\n{table.markdown()}")
 

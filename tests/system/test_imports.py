@@ -7,13 +7,13 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from tests.benchmark import layouts
 from tests.system.clusters import temporary_cluster
 
 OWN = {
     "lb0": {
         "cartnet.shop.assembly.directory_handlers",
         "cartnet.shop.assembly.router",
-        "markdown_it",
     },
     "s1r0": {"cartnet.shop.assembly.shard_handlers"},
     "it0": {"cartnet.shop.assembly.inventory_handlers"},
@@ -34,10 +34,27 @@ OPTIONAL_MODULES = {
     "cartnet.tools",
     "cartnet.replication.rpc.tls.cluster",
     "klein",
+    "markdown_it",
     "twisted.mail",
     "twisted.web",
 }
 """The modules that a replica must not import unless it is configured to use them."""
+
+HEAVY_MODULES = {
+    "PIL",
+    "babel.messages",
+    "cartnet.shop.catalogue.spreadsheets.importer",
+    "cartnet.shop.catalogue.spreadsheets.reader",
+    "cartnet.web.http.openapi",
+    "charset_normalizer",
+    "fontTools",
+    "fpdf",
+    "markdown_it",
+    "psycopg",
+    "python_calamine",
+    "Stemmer",
+}
+"""The modules that a whole shop imports only on first use, to save memory."""
 
 
 class ImportTests(SynchronousTestCase):
@@ -63,3 +80,14 @@ class ImportTests(SynchronousTestCase):
                 stderr_file.write_text(lines.sub("", stderr_file.read_text()))
 
         self.assertEqual(found, OWN)
+
+    def test_started_shop_has_imported_no_heavy_module(self) -> None:
+        with layouts.configured(layouts.ONE_SERVER) as cluster:
+            cluster.environment["PYTHONPROFILEIMPORTTIME"] = "1"
+            cluster.start("all", "--role", "all")
+            layouts.wait_until_ready(cluster)
+            report = (cluster.folder / "all.err").read_text()
+
+        imported = set(re.findall(r"(?m)^import time:.*\| +(.+)$", report))
+        self.assertIn("cartnet.web.http.app", imported)
+        self.assertEqual(imported & HEAVY_MODULES, set())

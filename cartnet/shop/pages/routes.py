@@ -18,15 +18,19 @@ if TYPE_CHECKING:
     from cartnet.shop.routing.routes import Routes
 
 
+def render_markdown(text: str) -> str:
+    """Return a text's HTML. The first call imports the parser, which is large."""
+    from cartnet.shop.pages.markdown import render
+
+    return render(text)
+
+
 class PageRoutes:
     """Renders pages in a thread, because a long text would stall the reactor."""
 
     def __init__(self, routes: Routes, environment: Environment) -> None:
-        # Every process imports this module, but only routers need the parser.
-        from cartnet.shop.pages.markdown import render
-
         self._routes = routes
-        self._render = partial(environment.in_thread, render)
+        self._render = partial(environment.in_thread, render_markdown)
         # This caches Deferreds, so visitors also share a rendering that is under way.
         self._render_once = lru_cache(OWN_PAGES_MAX)(self._render)
         routes.add(calls.GET_PAGE, self._get)

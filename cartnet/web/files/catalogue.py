@@ -1,4 +1,7 @@
-"""``/api/v1/catalogue``: imports and exports the catalogue as a spreadsheet."""
+"""``/api/v1/catalogue``: imports and exports the catalogue as a spreadsheet.
+
+The spreadsheet modules take several MiB, so they are imported on first use.
+"""
 
 from __future__ import annotations
 
@@ -20,14 +23,7 @@ from cartnet.base.timeouts import gather, pause
 from cartnet.shop.assembly.shop_info import ShopLocale
 from cartnet.shop.catalogue.results import DescribedItems
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
-from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions, WeightUnit
-from cartnet.shop.catalogue.spreadsheets.fields.money import IntegerUnit
-from cartnet.shop.catalogue.spreadsheets.importer import Importer, Progress, read_plan
-from cartnet.shop.catalogue.spreadsheets.options import with_layout
-from cartnet.shop.catalogue.spreadsheets.report import Report, format_remark
-from cartnet.shop.catalogue.spreadsheets.writer import DECIMALS, SEPARATORS, CsvExport
 from cartnet.web.files.downloads import ResponseStream
-from cartnet.web.files.plan_runners import PlanHost, needs_child
 from cartnet.web.files.retry import call_with_retry
 from cartnet.web.http.errors import body_of
 from cartnet.web.http.requests import parse_query, read_query, reject_cross_origin
@@ -40,6 +36,9 @@ if TYPE_CHECKING:
     from twisted.web.server import Request
 
     from cartnet.base.environment import Environment
+    from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
+    from cartnet.shop.catalogue.spreadsheets.importer import Progress
+    from cartnet.shop.catalogue.spreadsheets.report import Report
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
@@ -110,6 +109,8 @@ class CatalogueFileHandlers:
 
     async def import_own_file(self, request: HttpRequest, file: IO[bytes]) -> Report:
         """Import a file that the server has made, for a user who has the permission."""
+        from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
+
         status = _ImportStatus(request, self._environment.clock, needs_client=False)
         return await self._import(request, file, "the file", ImportOptions(), status)
 
@@ -123,6 +124,10 @@ class CatalogueFileHandlers:
         check: bool = False,
         replace: bool = False,
     ) -> Report:
+        from cartnet.shop.catalogue.spreadsheets.importer import Importer, read_plan
+        from cartnet.shop.catalogue.spreadsheets.report import format_remark
+        from cartnet.web.files.plan_runners import PlanHost, needs_child
+
         environment = self._environment
         shop = StaffShop(self._calls, environment.clock, request)
         # One child process at a time bounds the memory that imports need.
@@ -160,6 +165,12 @@ class CatalogueFileHandlers:
         :raises ApiError: only before anything was sent. A later error aborts the
             connection, so that the client cannot take the file for complete.
         """
+        from cartnet.shop.catalogue.spreadsheets.writer import (
+            DECIMALS,
+            SEPARATORS,
+            CsvExport,
+        )
+
         reject_cross_origin(request)
         query = read_query(request, ("separator", "decimal"))
         separator = _one_of("separator", query.get("separator", ","), SEPARATORS)
@@ -214,6 +225,8 @@ class _ImportStatus:
     def __init__(
         self, request: HttpRequest, clock: IReactorTime, *, needs_client: bool
     ) -> None:
+        from cartnet.shop.catalogue.spreadsheets.importer import Progress
+
         self._request = request
         self._needs_client = needs_client
         self._progress = Progress("waiting")
@@ -316,6 +329,13 @@ async def require_catalogue_permission(
 
 
 def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
+    from cartnet.shop.catalogue.spreadsheets.fields.context import (
+        ImportOptions,
+        WeightUnit,
+    )
+    from cartnet.shop.catalogue.spreadsheets.fields.money import IntegerUnit
+    from cartnet.shop.catalogue.spreadsheets.options import with_layout
+
     stock = query.get("stock")
     prices: Any = None
     if "prices" in query:

@@ -15,8 +15,6 @@ from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.redirects.results import Redirect, RedirectList
 from cartnet.shop.redirects.rules import REDIRECTS_MAX, REDIRECTS_PER_CALL_MAX, TOO_MANY
 from cartnet.web.files.csv_format import CSV_TYPE, CsvFormat
-from cartnet.web.files.plan_runners import needs_child
-from cartnet.web.files.redirect_plan import RedirectReport, plan_upload
 from cartnet.web.files.retry import call_with_retry
 from cartnet.web.http.requests import header, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
@@ -26,6 +24,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.config.shop import ShopConfig
+    from cartnet.web.files.redirect_plan import RedirectReport
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
@@ -82,6 +81,10 @@ class RedirectFileHandlers:
         self, data: bytes, hosts: Sequence[str], stored: Sequence[Redirect]
     ) -> tuple[list[Redirect], RedirectReport]:
         """Plan an upload, in a child process if that would hold the GIL for long."""
+        # These import the spreadsheet modules, which take several MiB.
+        from cartnet.web.files.plan_runners import needs_child
+        from cartnet.web.files.redirect_plan import plan_upload
+
         plan: tuple[list[Redirect], RedirectReport] | UnreadableFile
         if len(stored) > _STORED_IN_PROCESS_MAX or needs_child(BytesIO(data)):
             module = plan_upload.__module__

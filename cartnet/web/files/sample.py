@@ -12,7 +12,6 @@ from cartnet.base.i18n import use_language
 from cartnet.base.resources import resource
 from cartnet.shop.assembly.shop_info import ShopLocale
 from cartnet.shop.catalogue.results import DescribedItems, Item, SelectedItems
-from cartnet.shop.catalogue.spreadsheets.writer import CsvExport
 from cartnet.shop.pictures.names import is_intact
 from cartnet.web.files.catalogue import StaffShop, require_catalogue_permission
 from cartnet.web.files.sample_items import sample_extras, sample_items
@@ -68,6 +67,8 @@ class SampleHandlers:
 
     async def load(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Import the sample items whose ids are free, in the shop's language."""
+        from cartnet.shop.catalogue.spreadsheets.writer import CsvExport
+
         shop, taken, samples = await self._look_up(request)
         info = msgspec.json.decode(await shop.call("get_shop", {}), type=ShopLocale)
         with use_language(info.language):

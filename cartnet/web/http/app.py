@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Awaitable, Callable, Mapping
-from functools import partial
+from functools import cache, partial
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 from urllib.parse import quote, unquote, unquote_to_bytes
 
@@ -36,7 +36,6 @@ from cartnet.web.files.sample import SAMPLE, SampleHandlers
 from cartnet.web.http.connection_info import CONNECTION, describe_connection
 from cartnet.web.http.cookies import Cookie, cookie_name, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of
-from cartnet.web.http.openapi import document
 from cartnet.web.http.requests import (
     CallDispatcher,
     HttpCaller,
@@ -109,6 +108,13 @@ def _finish(body: bytes, request: HttpRequest) -> None:
         request.finish()
 
 
+@cache
+def _encode_openapi(*, secure: bool) -> bytes:
+    from cartnet.web.http.openapi import document  # Most servers are never asked.
+
+    return msgspec.json.encode(document(secure=secure))
+
+
 class HttpApp:
     """Routes HTTP requests to their handlers."""
 
@@ -130,10 +136,6 @@ class HttpApp:
         self._settings = settings
         self._clock = environment.clock
         self._logger = logger
-        self._openapi = {
-            secure: msgspec.json.encode(document(secure=secure))
-            for secure in (False, True)
-        }
         self._literal_routes: dict[tuple[bytes, bytes], IResource] = {}
         self._app = app = Klein()
         app.url_map.merge_slashes = False
@@ -461,7 +463,7 @@ class HttpApp:
     async def _openapi_document(
         self, request: HttpRequest, _: Mapping[str, str]
     ) -> bytes:
-        return respond(request, self._openapi[request.isSecure()])
+        return respond(request, _encode_openapi(secure=request.isSecure()))
 
     # --- Pages -----------------------------------------------------------------------
 

@@ -14,7 +14,7 @@ from cartnet.base import i18n
 from cartnet.base.currencies import Currency
 from cartnet.base.limits import STOCK_MAX
 from cartnet.base.translations import catalogue_for
-from cartnet.shop.pages import markdown
+from cartnet.shop.pages.routes import render_markdown
 from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.placeholders import placeholder
 from cartnet.web.pages.script_constants import CONSTANTS
@@ -89,7 +89,7 @@ class Templates:
             "content_text": content_text,
             "integer": i18n.format_number,
             "item_url": item_url,
-            "markdown": lru_cache(DESCRIPTIONS_CACHED_MAX)(markdown.render),
+            "markdown": lru_cache(DESCRIPTIONS_CACHED_MAX)(render_markdown),
             "picture_url": picture_url,
             "placeholder": placeholder,
             "unit_price": unit_price,

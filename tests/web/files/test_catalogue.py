@@ -318,11 +318,11 @@ class CatalogueFileTests(SynchronousTestCase):
     def test_only_an_import_outlives_its_connection(self) -> None:
         for query, goes_on in (("check=true", False), ("", True)):
             self.console.calls.holds = "get_shop"
-            client = self.begin("POST", f"{PATH}?progress=true&{query}", PRICES)
-            client.transport.loseConnection()
-            self.console.clock.advance(1)
-            self.console.calls.holds = None
-            with patch.object(catalogue, "Importer", wraps=importer.Importer) as run:
+            with patch.object(importer, "Importer", wraps=importer.Importer) as run:
+                client = self.begin("POST", f"{PATH}?progress=true&{query}", PRICES)
+                client.transport.loseConnection()
+                self.console.clock.advance(1)
+                self.console.calls.holds = None
                 self.console.calls.release()
             self.assertEqual((run.called, "mug" in self.items()), (goes_on, goes_on))
 
