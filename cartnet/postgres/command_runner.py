@@ -34,11 +34,10 @@ from cartnet.replication.objects.group import GroupRow, group_id
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.checkout import allocation, messages
-from cartnet.shop.checkout.commands import BeginCheckout, Decision, FinishRestock
+from cartnet.shop.checkout.commands import Decision, FinishRestock
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.orders.tables import InventoryCountersRow, ShardCountersRow
-from cartnet.shop.payments.tables import PaymentSessionRow
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -138,8 +137,6 @@ class CommandRunner:
             self.uses_backlog = True
             objects.entry, event = backlog.Entry(), base[0][0] + index
         objects.cache(ShardCountersRow(events=event - 1))
-        if isinstance(command, BeginCheckout):
-            objects.cache_absent(PaymentSessionRow, index)
         participant = _Participant(self._machine, objects, index, now)
         result = participant.apply(command)
         if isinstance(result, CheckoutBegun | RestockBegun):

@@ -29,6 +29,7 @@ from cartnet.shop.orders.tables import (
     OrderRow,
     ShardCountersRow,
 )
+from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.pricing.sale import encode_breakdown
 from cartnet.shop.refunds import rules as refunds
@@ -314,6 +315,8 @@ def place(
     )
     if payment_seconds:
         tables.add(HoldRow(order.log_index, now + payment_seconds))
+        # The response looks for a session, and a cache miss delays all later entries.
+        tables.cache_absent(PaymentSessionRow, order.log_index)
     if versions.FULFILMENT.is_available(group.version(tables)):
         order_events.record(tables, now, placed, placed.status or "placed")
     else:
