@@ -47,9 +47,10 @@ _UNDECIDED: Final = msgspec.Raw(b"null")
 class AllocationBatcher:
     """Sends allocations to the inventory group, with one request in flight.
 
-    An allocation is sent at once if no request is in flight. Those that arrive in the
-    meantime form the next batch. Allocations are idempotent, so an order for which a
-    batch brings no decision can safely be sent again on its own.
+    If no request is in flight, the allocations of one reactor turn are sent together at
+    its end. Those that arrive in the meantime form the next batch. Allocations are
+    idempotent, so an order for which a batch brings no decision can safely be sent
+    again on its own.
 
     :param call: Sends a call's name and arguments to the inventory group.
     """
@@ -72,7 +73,11 @@ class AllocationBatcher:
         """Fire with the order's encoded decision, or fail as a single call would."""
         allocation = _Allocation(command, Deferred())
         self._queue.append(allocation)
-        self._send_queued()
+        if self._latest is None and self._timer is None:
+            # The checkouts that were committed together all arrive in this turn.
+            self._timer = self._clock.callLater(0, self._on_timer)
+        elif self._latest is not None:
+            self._send_queued()
         return allocation.decision
 
     def stop(self) -> None:

@@ -169,6 +169,8 @@ class ShopFixture:
         plain = dict(args or {})
         line = encode_request(next(self._ids), call, plain, **fields)
         result = self.calls[replica].call(decode_request(line, CALL_TABLE), caller)
+        if call == "checkout":
+            self.clock.advance(0)  # Its allocation is sent when the turn ends.
         return result.addCallback(_plain)
 
     def call(self, *args: Any, **options: Any) -> Deferred[msgspec.Raw]:

@@ -624,6 +624,7 @@ class CheckoutTests(ShardTestCase):
 
         for _ in range(3):
             self.shop.shard.commit()
+            self.shop.clock.advance(0)
             self.shop.inventory.commit()
             self.shop.shard.commit()
 

@@ -38,6 +38,11 @@ class BatcherTests(SynchronousTestCase):
         return self.in_flight[-1][1]
 
     def allocate(self, *indexes: int, lines: int = 1) -> None:
+        """Allocate each order in a reactor turn of its own."""
+        for index in indexes:
+            self.allocate_together(index, lines=lines)
+
+    def allocate_together(self, *indexes: int, lines: int = 1) -> None:
         # Every field is set, and the escape makes the decoder count the delimiters.
         wanted = tuple(RequestedLine(f"i{at}", 1) for at in range(lines))
         choice = Choice("US", "NY", "post", "\\", "card")
@@ -46,6 +51,7 @@ class BatcherTests(SynchronousTestCase):
             self.batcher.allocate(take).addCallbacks(
                 msgspec.json.decode, lambda failure: failure.value.code
             ).addCallback(lambda outcome, at=index: self.outcomes.update({at: outcome}))
+        self.clock.advance(0)
 
     def sent(self) -> list[list[int]]:
         return [indexes for indexes, _ in self.in_flight]
@@ -64,6 +70,15 @@ class BatcherTests(SynchronousTestCase):
             self.allocate(index)
             self.assertEqual((self.sent(), self.clock.calls), ([[index]], []))
             self.answer()
+
+    def test_orders_of_one_turn_share_a_request(self) -> None:
+        self.allocate_together(1, 2, 3)
+        self.assertEqual((self.sent(), self.clock.calls), ([[1, 2, 3]], []))
+
+    def test_stop_drops_the_orders_of_this_turn(self) -> None:
+        self.batcher.allocate(AllocateStock("s", 1, (RequestedLine("i", 1),), 1, 0))
+        self.batcher.stop()
+        self.assertEqual((self.sent(), self.clock.calls), ([], []))
 
     def test_waiting_orders_form_the_next_request(self) -> None:
         self.allocate(1, 2, 3)

@@ -7,6 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import Terms
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.api.errors import LeadershipLostError
 from cartnet.shop.checkout.batches import BATCH_WAIT_SECONDS_MAX
 from cartnet.shop.checkout.commands import Allocated, FinishCheckout
@@ -20,6 +21,7 @@ from cartnet.shop.checkout.saga import SagaOutcome
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import CancelOrder
 from cartnet.shop.orders.results import Order
+from cartnet.shop.payments.tables import PaymentSessionRow
 from tests.shop.checkout.world import REQUEST_TIMEOUT, World
 
 
@@ -37,10 +39,10 @@ class CoordinatorTests(SynchronousTestCase):
             coordinator.on_step_down()
         self.assertEqual(self.world.clock.getDelayedCalls(), [])
 
-    def _checkout(self, user: str = "ada") -> Deferred[SagaOutcome]:
-        begun = self.world.begin(user, key=f"key of {user}")
+    def _checkout(self, user: str = "ada", key: str = "key") -> Deferred[SagaOutcome]:
+        begun = self.world.begin(user, key=f"{key} of {user}")
         assert isinstance(begun, CheckoutBegun)
-        return self.world.leader.run_saga(begun)
+        return self.world.run_saga(begun)
 
     def test_order_is_placed_and_cart_emptied(self) -> None:
         outcome = self.successResultOf(self._checkout())
@@ -155,6 +157,22 @@ class CoordinatorTests(SynchronousTestCase):
         self.world.clock.pump([PENDING_SCAN_SECONDS] * 2)
         self.assertEqual(self.world.stock_of("A"), 100)
 
+    def test_unpaid_order_is_placed_without_reading_the_disk(self) -> None:
+        """A cache miss would hold up all later entries, on every replica."""
+        self.tearDown()
+        self.world = World(Terms(payment_seconds=5))
+        self.world.register("ada")
+        self.world.fill("ada", A=2)
+        self.successResultOf(self._checkout())
+        self.world.fill("ada", A=2)
+        read, missed = Tables._read, []
+        self.patch(Tables, "_read", lambda *args: missed.append(args[1]) or read(*args))
+
+        order = self.successResultOf(self._checkout(key="second"))
+
+        self.assertEqual(order.status, "unpaid")
+        self.assertNotIn(PaymentSessionRow, missed)
+
     def test_cancellation_waits_for_restock_while_checkout_is_in_flight(self) -> None:
         self.world.inventory.holds = True
         checkout = self._checkout()
@@ -167,7 +185,7 @@ class CoordinatorTests(SynchronousTestCase):
 
         begun = self.world.do(CancelOrder(None, None, order, by="boss"))
         assert isinstance(begun, RestockBegun)
-        cancelled = self.world.leader.run_saga(begun)
+        cancelled = self.world.run_saga(begun)
 
         self.world.inventory.deliver()
         self.assertNoResult(cancelled)
@@ -223,7 +241,7 @@ class CoordinatorTests(SynchronousTestCase):
             assert isinstance(begun, CheckoutBegun)
             self.world.shard.answers_lost = 1
 
-            waiting = self.world.leader.run_saga(begun)
+            waiting = self.world.run_saga(begun)
 
             self.assertNoResult(waiting)
             self.world.clock.advance(REQUEST_TIMEOUT)
@@ -234,7 +252,7 @@ class CoordinatorTests(SynchronousTestCase):
         self.world.inventory.holds = True
         begun = self.world.begin("ada", key="k")
         assert isinstance(begun, CheckoutBegun)
-        waiting = [self.world.leader.run_saga(begun) for _ in range(5)]
+        waiting = [self.world.run_saga(begun) for _ in range(5)]
         self.world.clock.advance(PENDING_SCAN_SECONDS)
 
         self.assertEqual(len(self.world.inventory.in_flight), 1)
@@ -259,6 +277,7 @@ class CoordinatorTests(SynchronousTestCase):
         assert isinstance(begun, CheckoutBegun)
 
         waiting = self.world.leader.wait_for_checkout(begun.order)
+        self.world.clock.advance(0)
 
         self.assertNoResult(waiting)
         self.world.inventory.deliver()
@@ -297,7 +316,7 @@ class CoordinatorTests(SynchronousTestCase):
         world.clock.advance(PENDING_SCAN_SECONDS)
         begun = world.begin("bob")
         assert isinstance(begun, CheckoutBegun)
-        self.successResultOf(world.leader.run_saga(begun))
+        self.successResultOf(world.run_saga(begun))
 
         answer = world.inventory.do(late)
 

@@ -80,7 +80,7 @@ class Interleavings(RuleBasedStateMachine):
             return
         self.last_key[user] = key
         if isinstance(result, CheckoutBegun):
-            settled = self.world.leader.run_saga(result)
+            settled = self.world.run_saga(result)
             settled.addCallbacks(
                 self._on_outcome, self._on_step_down, callbackArgs=(key,)
             )

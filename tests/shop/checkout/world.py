@@ -38,6 +38,8 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import RequestHandler
     from cartnet.shop.carts.results import Cart
+    from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+    from cartnet.shop.checkout.saga import SagaOutcome
 
 REQUEST_TIMEOUT = 3.0
 INITIAL_STOCK = 100
@@ -225,6 +227,12 @@ class World:
         return self.do(
             BeginCheckout(session=user, key=key, expected_total=expected_total)
         )
+
+    def run_saga(self, begun: CheckoutBegun | RestockBegun) -> Deferred[SagaOutcome]:
+        """Start a saga on the leader, and end the reactor's turn."""
+        outcome = self.leader.run_saga(begun)
+        self.clock.advance(0)
+        return outcome
 
     # --- Inspecting the state --------------------------------------------------------
 
