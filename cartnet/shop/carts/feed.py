@@ -13,6 +13,7 @@ from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
 from cartnet.shop.carts import rules as carts
+from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
 
 if TYPE_CHECKING:
@@ -118,12 +119,16 @@ class CartFeed(StoreFeed[_CartSubscription]):
             tables: Tables,
         ) -> tuple[dict[str, carts.CartState], dict[str, Cart]]:
             states = carts.states(tables, sessions, time_at(tables, now))
-            changed: dict[str, Cart] = {}
-            for session, state in sent:
-                latest = states.get(session)
-                if latest not in (None, state) and latest.username not in changed:
-                    cart = carts.read(tables, latest.username)
-                    changed[latest.username] = replace(cart, checkout_takes=accepted)
+            usernames = [
+                latest.username
+                for session, state in sent
+                if (latest := states.get(session)) not in (None, state)
+            ]
+            tables.load(CartRow, usernames)
+            changed = {
+                username: replace(carts.read(tables, username), checkout_takes=accepted)
+                for username in usernames
+            }
             return states, changed
 
         return self._read(query)
