@@ -5,6 +5,7 @@ Read in this order::
     site.py       the server on the console's port
     channel.py    one HTTP connection and its limits
     app.py        the Klein application with all routes
+    request_queue.py  limits how many requests are worked on at once
     routes.py     derives API routes from the calls' definitions
     openapi.py    the OpenAPI document
     requests.py   turns an HTTP request into a call

@@ -36,6 +36,7 @@ from cartnet.web.files.sample import SAMPLE, SampleHandlers
 from cartnet.web.http.connection_info import CONNECTION, describe_connection
 from cartnet.web.http.cookies import Cookie, cookie_name, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of
+from cartnet.web.http.request_queue import RequestQueue
 from cartnet.web.http.requests import (
     CallDispatcher,
     HttpCaller,
@@ -131,6 +132,7 @@ class HttpApp:
     ) -> None:
         self._in_flight: set[Deferred[bytes]] = set()
         self._idle_waiters: list[Deferred[None]] = []
+        self._queue = RequestQueue(environment.clock)
         self._calls = calls
         self._pages = pages
         self._settings = settings
@@ -247,7 +249,7 @@ class HttpApp:
                     f"{HTTP_REQUESTS_MAX}); try again later"
                 )
                 raise ApiError("overloaded", message)
-            return await handle(request, params)
+            return await self._queue.run(partial(handle, request, params))
 
         return limited
 

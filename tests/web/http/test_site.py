@@ -327,8 +327,9 @@ class LimitTests(SiteTestCase):
 
         self.assertEqual(response.status_and_code, (503, "overloaded"))
         self.assertEqual(self.console.request("GET", "/healthz").status, 200)
-        self.console.calls.release()
         self.console.calls.holds = None
+        self.console.calls.release()
+        self.clock.advance(0)  # The queued requests start.
         self.assertEqual(self.console.api("GET", "/inventory").status, 200)
 
     def test_http_1_0(self) -> None:
