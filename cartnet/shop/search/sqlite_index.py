@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 from contextlib import suppress
 from functools import lru_cache, partial
+from operator import add
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
@@ -370,31 +371,42 @@ def _token_query(wanted: Text) -> str:
 
 
 def _tokens(text: Text) -> str:
+    title = _runs(text.title)
+    return " ".join(
+        (
+            title and "title" + title.replace(" ", " title"),
+            _runs(text.words),
+            _category_tokens(text.category),
+        )
+    )
+
+
+def _runs(text: str) -> str:
+    """Return a text's tokens. Only short words are cached, to bound the memory."""
     return " ".join(
         [
-            *[_runs("title", word) for word in text.title.split()],
-            *[_runs("", word) for word in text.words.split()],
-            *map(_category_token, path_and_ancestors(text.category)),
+            _cached_runs(word) if len(word) <= 16 else _make_runs(word)
+            for word in text.split()
         ]
     )
 
 
-def _runs(prefix: str, word: str) -> str:
-    """Return a word's tokens. Only short words are cached, to bound the memory."""
-    return (_cached_runs if len(word) <= 16 else _make_runs)(prefix, word)
-
-
-def _make_runs(prefix: str, word: str) -> str:
-    word = word.translate(_AS_LETTERS)
-    runs = [
-        word[at : at + length]
-        for length in range(1, _RUN + 1)
-        for at in range(len(word) - length + 1)
-    ]
-    return prefix + f" {prefix}".join(dict.fromkeys(runs))
+def _make_runs(word: str) -> str:
+    if not word.isalnum():
+        word = word.translate(_AS_LETTERS)
+    runs = longer = list(word)
+    for skipped in range(1, _RUN):
+        longer = list(map(add, longer, word[skipped:]))
+        runs += longer
+    return " ".join(dict.fromkeys(runs))
 
 
 _cached_runs: Final = lru_cache(20_000)(_make_runs)
+
+
+@lru_cache(2_000)
+def _category_tokens(category: str) -> str:
+    return " ".join(map(_category_token, path_and_ancestors(category)))
 
 
 def _category_token(path: str) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
+from functools import lru_cache
 from typing import TYPE_CHECKING, Final, NamedTuple
 from zlib import crc32
 
@@ -28,6 +29,8 @@ SEARCHED_DESCRIPTION_CHARACTERS_MAX: Final = 200
 
 _Sums = dict[tuple[int, int, str], tuple[int, int]]
 """The number of items and their stock, by product, availability and category."""
+
+_cached_path: Final = lru_cache(2_000)(category_path)
 
 
 class Entry(NamedTuple):
@@ -113,7 +116,7 @@ def _details(item: Item, category: str, description: str) -> str:
 def make_entry(item: Item, description: str) -> Entry:
     """Return the index's entry for an item."""
     title = fold(_names(item))
-    category = category_path(item.category or "")
+    category = _cached_path(item.category or "")
     details = fold(_details(item, category, description))
     return Entry(
         _availability(item),

@@ -302,20 +302,17 @@ def test_the_old_index_answers_at_every_step_and_follows_edits(tmp_path):
         return sql.rows("SELECT id FROM search_items WHERE id = 'new'")
 
     searches = []
-    while not replica.disk.renames or replica.disk.jobs:
-        waiting = len(replica.disk.jobs)
+    while not replica.disk.renames or not all(searches):
+        if not replica.disk.jobs:
+            replica.step()
         searches.append(replica.start(replica.indexer.query(find)))
-        for _ in range(len(replica.disk.jobs) if waiting else 0):
-            replica.disk.jobs.pop(0)()
-        if not waiting:
-            while not searches[-1]:
-                replica.step()
+        for _ in range(len(replica.disk.jobs)):
             replica.step()
     assert all(each == [[("new",)]] for each in searches)
     replica.check_and_stop()
 
 
-@pytest.mark.parametrize("stride", [19, pytest.param(1, marks=pytest.mark.full)])
+@pytest.mark.parametrize("stride", [41, pytest.param(1, marks=pytest.mark.full)])
 def test_a_crash_at_any_step(tmp_path, stride):
     replica = before_rebuild(tmp_path / "running")
     for number in replica.steps():
@@ -329,7 +326,7 @@ def test_a_crash_at_any_step(tmp_path, stride):
 
 
 @pytest.mark.parametrize("fault", ["stop", "full disk"])
-@pytest.mark.parametrize("stride", [31, pytest.param(1, marks=pytest.mark.full)])
+@pytest.mark.parametrize("stride", [67, pytest.param(1, marks=pytest.mark.full)])
 def test_a_fault_at_any_step(tmp_path, fault, stride):
     for steps in range(0, 1_000, stride):
         replica = before_rebuild(tmp_path / str(steps))
@@ -390,9 +387,7 @@ def test_a_pass_gives_way_to_a_build_only_if_many_items_differ(tmp_path):
     assert replica.disk.renames == 2
 
 
-def test_a_large_index_answers_before_the_first_step_after_a_start(
-    tmp_path, monkeypatch
-):
+def test_after_a_start_searches_need_not_wait_for_a_step(tmp_path, monkeypatch):
     replica = before_rebuild(tmp_path)
     replica.check_and_stop()
     replica = Replica(replica.store, tmp_path)
