@@ -304,8 +304,6 @@ RULES: Final = {
         [
             (0, ["badge dot bad", "Sold out"]),
             (5, ["badge dot warn", "Only 5 left"]),
-            (6, ["badge dot ok", "6 in stock"]),
-            (STOCK_MAX - 1, ["badge dot ok", "999,999,999 in stock"]),
             (STOCK_MAX, ["badge dot ok", "In stock"]),
         ],
     ),

@@ -24,6 +24,8 @@ from cartnet.web.monitoring.metrics import ConsoleMetrics
 from cartnet.web.monitoring.observer import ClusterObserver
 from cartnet.web.monitoring.stock_levels import StockLevels
 from cartnet.web.monitoring.timeline import Timeline
+from cartnet.web.pages.catalogue import PageCaching
+from cartnet.web.pages.lease import PageLease
 from cartnet.web.websocket.live_carts import LiveCarts
 from cartnet.web.websocket.server import WebSocketServer
 
@@ -131,6 +133,8 @@ class Console:
         self._pdfs = PdfRenderer(
             environment, logger, configuration.fonts, configuration.shop.translations
         )
+        lease = PageLease(inventory, self._catalogue, self._settings, environment.clock)
+        calls.add_call_listener(lease.on_call)
         self._site = ConsoleSite(
             calls,
             self._sockets.resource,
@@ -144,6 +148,7 @@ class Console:
             pictures,
             TrustedProxies(configuration.proxies),
             self._pdfs,
+            PageCaching(lease, self._router.rate_limits, self._catalogue),
         )
         self._port: IListeningPort | None = None
 

@@ -45,6 +45,8 @@ from cartnet.web.monitoring.report import (
     LoadReport,
     ReplicaReport,
 )
+from cartnet.web.pages.catalogue import PageCaching
+from cartnet.web.pages.lease import PageLease
 from cartnet.web.websocket.server import WebSocketServer
 from tests.shop.api.groups_fixture import REQUEST_TIMEOUT, ShopFixture
 from tests.shop.memory import MemoryGroup, counting_bytes, memory_seams
@@ -250,6 +252,8 @@ class ConsoleHarness:
         pictures: PictureLibrary | None = None,
         proxies: TrustedProxies | None = None,
         settings: Settings | None = None,
+        *,
+        caches_pages: bool = False,
     ) -> None:
         self.crowded = False
         self.shop = ShopFixture(OPERATOR_PASSWORD).open()
@@ -295,6 +299,17 @@ class ConsoleHarness:
         self.calls = HoldingDispatcher(calls)
         load = LoadMeter(cast("Any", self.clock))
         self.sockets = WebSocketServer(calls, environment, REQUEST_TIMEOUT, load, log)
+        self.inventory = clients["it"]
+        caching = None
+        if caches_pages:
+            lease = PageLease(
+                cast("Any", self.inventory),
+                self.catalogue,
+                self.settings,
+                environment.clock,
+            )
+            calls.add_call_listener(lease.on_call)
+            caching = PageCaching(lease, self.router.rate_limits, self.catalogue)
         self.site = ConsoleSite(
             self.calls,
             self.sockets.resource,
@@ -308,6 +323,7 @@ class ConsoleHarness:
             settings=self.settings,
             proxies=proxies,
             pdfs=PdfRenderer(environment, log),
+            caching=caching,
         )
         self.refresh_catalogue()
 

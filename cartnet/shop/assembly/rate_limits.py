@@ -13,7 +13,7 @@ from cartnet.shop.api.throttle import CALLERS_COUNTED_MAX, RateLimit
 from cartnet.shop.assembly.definitions import ROUTED
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable
+    from collections.abc import Awaitable, Iterable
 
     from twisted.internet.interfaces import IReactorTime
 
@@ -64,6 +64,15 @@ class CallRateLimits:
             return handler
         return partial(self._admit_and_call, handler)
 
+    def admit(self, calls: Iterable[str], caller: Caller) -> None:
+        """Count calls without a session that a cache answers, as one request.
+
+        :raises ApiError: ``rate_limited``. None of the calls is counted then.
+        """
+        limits, address = self._address_limits, caller.address
+        if limits and address and not is_loopback(address):
+            _admit([(limits, client_network(address))], calls, caller)
+
     def _admit_and_call(
         self, handler: Handler, context: RequestContext
     ) -> Awaitable[object]:
@@ -78,24 +87,28 @@ class CallRateLimits:
         user = self._users.get(request.session) if is_limited_account else None
         if user is not None:
             callers.append((self._account_limits, user))
-        shared_limits = (
-            () if isinstance(context.caller, FollowUpCaller) else (ALL_CALLS,)
-        )
-        counted = [
-            (limits[call], key)
-            for limits, key in callers
-            for call in (request.call, *shared_limits)
-            if call in limits
-        ]
-        for limit, key in counted:
-            limit.check(key)
-        for limit, key in counted:
-            limit.count(key)
+        _admit(callers, (request.call,), context.caller)
         if is_limited_account and user is None:
             # Do not wait for the lookup, or later requests on the connection could
             # overtake this one.
             Deferred.fromCoroutine(self._users.load(context))
         return handler(context)
+
+
+def _admit(
+    keys: Iterable[tuple[dict[str, RateLimit], str]],
+    calls: Iterable[str],
+    caller: Caller,
+) -> None:
+    """Count calls towards each key's limits, unless one of those has been reached."""
+    names = (*calls, *(() if isinstance(caller, FollowUpCaller) else (ALL_CALLS,)))
+    counted = [
+        (limits[name], key) for limits, key in keys for name in names if name in limits
+    ]
+    for limit, key in counted:
+        limit.check(key)
+    for limit, key in counted:
+        limit.count(key)
 
 
 def _limits(rates: PerMinute, clock: IReactorTime) -> dict[str, RateLimit]:

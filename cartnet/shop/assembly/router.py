@@ -52,6 +52,7 @@ class Router:
 
     :ivar users: A cache of the username behind each recently seen session.
     :ivar tracker: Follows the items of the catalogue that callers are waiting for.
+    :ivar rate_limits: The configured limits on calls per minute.
     :ivar pricer: Adds names and prices to carts.
     :ivar stripe: The service for card payments, or None if the shop takes none.
     :param groups: A client for each group, by name.
@@ -125,6 +126,7 @@ class Router:
         gate = ReleaseGate(topology, groups, clock, shard_map)
         audit = Audit(self.users, clock, logger)
         limits = CallRateLimits(settings.config, self.users, routes.rights, clock)
+        self.rate_limits = limits
         self._routed: dict[str, tuple[Call[Arguments], Handler]] = {}
         for name, call in ROUTED.items():
             route = gate.wrap(call, routes.find(call), routes.require_right)

@@ -19,6 +19,7 @@ Read in this order::
     machine.py          lists the tables, and passes each command to its rule
     merger.py           proposes the background steps of import jobs
     stock_ledger.py     checks that stock is conserved
+    page_revision.py    tells a web server whether its cached pages are current
     handlers.py         handles catalogue calls in the inventory
     plain_descriptions.py  derives a description's plain text from its Markdown
     feed.py             serves watch_inventory from an inventory replica

@@ -11,6 +11,7 @@ from twisted.internet import defer
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.shop.api.feeds import STALE_EVENTS_MAX
 from cartnet.shop.catalogue.results import CatalogueChanges, Inventory, Item
+from cartnet.shop.catalogue.view import LOW_STOCK_MAX
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable
@@ -55,6 +56,7 @@ class CatalogueCache:
     :ivar complete: Whether ``items`` is the whole catalogue.
     :ivar stale: Whether the values may be outdated, because the feed is disconnected or
         its replica knows no leader.
+    :ivar shown_changes: The number of events that may have changed the shop's pages.
     :param capacity: The most items that an incomplete cache keeps, if not
         :data:`CACHED_ITEMS_MAX`.
     """
@@ -65,6 +67,7 @@ class CatalogueCache:
         self.ready = False
         self.complete = False
         self.stale = True
+        self.shown_changes = 0
         self._inventory = inventory
         self._capacity = capacity or CACHED_ITEMS_MAX
         self._absent: OrderedDict[str, None] = OrderedDict()
@@ -262,6 +265,8 @@ class CatalogueCache:
     def _update(self, event: InventoryEvent) -> None:
         values: dict[str, Item | None] = dict.fromkeys(event.removed)
         values.update({item.id: item for item in event.items})
+        if not all(_is_ordinary_sale(self.items.get(i), v) for i, v in values.items()):
+            self.shown_changes += 1
         self._changed_at.update(dict.fromkeys(values, self.revision))
         if len(self._changed_at) > 2 * SMALL_CATALOGUE_ITEMS_MAX:
             self._changed_at.clear()
@@ -276,6 +281,7 @@ class CatalogueCache:
     def _reset(self, event: InventoryEvent) -> None:
         self.items = OrderedDict({item.id: item for item in event.items})
         self.complete = event.full
+        self.shown_changes += 1
         self._absent.clear()
         self._ahead.clear()
         self._changed_at.clear()
@@ -300,3 +306,10 @@ class CatalogueCache:
             self._ahead.pop(self.items.popitem(last=False)[0], None)
         while len(self._absent) > CACHED_ABSENCES_MAX:
             self._ahead.pop(self._absent.popitem(last=False)[0], None)
+
+
+def _is_ordinary_sale(old: Item | None, new: Item | None) -> bool:
+    """Return whether an item has only lost stock, and still has plenty."""
+    if old is None or new is None or not LOW_STOCK_MAX < new.stock < old.stock:
+        return False
+    return msgspec.structs.replace(old, stock=new.stock) == new

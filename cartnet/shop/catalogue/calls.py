@@ -80,6 +80,11 @@ class GetInventoryArgs(Arguments, frozen=True):
 class GetItemArgs(Arguments, frozen=True):
     item: ItemId
     all: Annotated[Flag, Omittable(versions.V5)] = False
+    with_revision: Annotated[Trusted[Flag], Omittable(versions.V8)] = False
+
+
+class GetPageRevisionArgs(Arguments, frozen=True):
+    settings_version: Revision
 
 
 class ItemIdsArgs(Arguments, frozen=True):
@@ -488,6 +493,10 @@ FIND_ITEM: Final = Call(
     "find_item", FindItemArgs, "replica", is_read=True, group="inventory"
 )
 
+GET_PAGE_REVISION: Final = Call(
+    "get_page_revision", GetPageRevisionArgs, "replica", group="inventory"
+)
+
 SET_STOCK: Final = Call("set_stock", SetStockArgs, "replica", group="inventory")
 
 CONSERVATION: Final = Call(
@@ -515,6 +524,7 @@ CALLS: Final = (
     CANCEL_IMPORT,
     GET_IMPORT,
     FIND_ITEM,
+    GET_PAGE_REVISION,
     SET_STOCK,
     CONSERVATION,
 )

@@ -16,7 +16,14 @@ from cartnet.shop.accounts import staff_rules
 from cartnet.shop.api.dispatcher import Listener
 from cartnet.shop.api.errors import read_timed_out, still_upgrading
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
-from cartnet.shop.catalogue import calls, import_jobs, size, stock_ledger
+from cartnet.shop.catalogue import (
+    calls,
+    import_jobs,
+    page_revision,
+    size,
+    stock_ledger,
+    view,
+)
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
@@ -72,6 +79,7 @@ class CatalogueHandlers(Listener):
         dispatcher.serve(calls.GET_ITEMS, self._get_items)
         dispatcher.serve(calls.WATCH_INVENTORY, self._watch_inventory)
         dispatcher.serve(calls.FIND_ITEM, self._find_item)
+        dispatcher.serve(calls.GET_PAGE_REVISION, self._get_page_revision)
         dispatcher.serve(calls.LIST_ITEMS, self._list_items)
         dispatcher.serve(calls.GET_IMPORT, self._get_import)
         for call in calls.CALLS:
@@ -181,7 +189,19 @@ class CatalogueHandlers(Listener):
                 ITEM_UNKNOWN.raise_()
             return catalogue.with_description(tables, found)
 
-        return await self._dispatcher.read_response(context, require_initialised(query))
+        read = require_initialised(query)
+        if not context.args.with_revision:
+            return await self._dispatcher.read_response(context, read)
+        return await self._dispatcher.read(
+            context, lambda t: page_revision.AtRevision(view.revision(t), read(t))
+        )
+
+    async def _get_page_revision(
+        self, context: RequestContext[calls.GetPageRevisionArgs]
+    ) -> object:
+        version = context.args.settings_version
+        query = require_initialised(lambda tables: page_revision.read(tables, version))
+        return await self._dispatcher.read_linearizable(context, query)
 
     async def _get_items(self, context: RequestContext[calls.ItemIdsArgs]) -> object:
         hidden = await self._include_hidden(context)

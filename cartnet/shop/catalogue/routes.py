@@ -16,6 +16,7 @@ from cartnet.shop.catalogue import calls
 from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
 from cartnet.shop.catalogue.cache_item_feed import ItemFeed
 from cartnet.shop.catalogue.feed import too_large_to_watch
+from cartnet.shop.catalogue.page_revision import PageCaller
 from cartnet.shop.catalogue.results import (
     Inventory,
     InventoryChanged,
@@ -117,7 +118,10 @@ class CatalogueRoutes:
 
     async def _get_item(self, context: RequestContext[calls.GetItemArgs]) -> object:
         await self._include_hidden(context)
-        return await self._forwarder.forward(context, self._forwarder.inventory)
+        args = None
+        if isinstance(context.caller, PageCaller):
+            args = {"item": context.args.item, "with_revision": True}
+        return await self._forwarder.forward(context, self._forwarder.inventory, args)
 
     async def _get_items(self, context: RequestContext[calls.ItemIdsArgs]) -> object:
         hidden = await self._include_hidden(context)

@@ -245,6 +245,7 @@ def set_stock(
         operator_changes = old.operator_changes + stock - old.stock
         _write(
             tables,
+            old,
             replace(
                 old, stock=stock, revision=index, operator_changes=operator_changes
             ),
@@ -290,7 +291,7 @@ def sell(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> None:
         else:
             refilled = old.operator_changes + quantity
             new = replace(old, operator_changes=refilled, revision=index)
-        _write(tables, new)
+        _write(tables, old, new)
 
 
 def restock(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> None:
@@ -304,6 +305,7 @@ def restock(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> Non
         room = 0 if old.removed else min(quantity, STOCK_MAX - old.stock)
         _write(
             tables,
+            old,
             replace(
                 old,
                 stock=old.stock + room,
@@ -319,16 +321,18 @@ def write(tables: Tables, old: ItemRow | None, new: ItemRow) -> None:
     :param old: The row that :func:`cartnet.shop.catalogue.view.get` returned.
     """
     size.record_change(tables, old, new)
-    _write(tables, new, only_stock=False)
+    _write(tables, old, new, only_stock=False)
 
 
-def _write(tables: Tables, item: ItemRow, *, only_stock: bool = True) -> None:
+def _write(
+    tables: Tables, old: ItemRow | None, item: ItemRow, *, only_stock: bool = True
+) -> None:
     if (catalogue := view.merge_pending(tables, item.item)) is not None:
         # The new row includes the import's changes, so the merge must skip it.
         set_description(tables, item.item, view.description(tables, item.item))
         tables.put(ImportedItemRow(catalogue.number, item.item))
     tables.put(item)
-    view.note_change(tables, item, only_stock=only_stock)
+    view.note_change(tables, old, item, only_stock=only_stock)
 
 
 def _existing_row(tables: Tables, item: str) -> ItemRow:

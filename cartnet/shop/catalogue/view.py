@@ -32,6 +32,9 @@ RECENT_CHANGES_MAX: Final = 8_192
 from the table.
 """
 
+LOW_STOCK_MAX: Final = 5
+"""The shop's pages say "Only 5 left" for this many units or fewer."""
+
 _HANDLE_CANDIDATES_MAX: Final = 2_500
 """The most items that a search for a handle checks in each table during a merge.
 Shopify allows 2,048 variants.
@@ -44,6 +47,11 @@ since that revision, by id.
 
 _EDITED_AT: Final = "items edited at"
 """The key under which a revision is cached, after which only stock has changed."""
+
+_SHOWN_AT: Final = "items shown at"
+"""The key under which a revision is cached, after which only stock that is not low has
+changed.
+"""
 
 LATEST_REVISION: Final = "SELECT COALESCE(MAX(revision), 0) FROM items"
 CHANGED_SINCE: Final = "revision > ? ORDER BY revision LIMIT ?"
@@ -214,8 +222,23 @@ def has_only_stock_changed(tables: Tables, after: int) -> bool:
     return edited_at is not None and max(edited_at, reloaded_at(tables)) <= after
 
 
-def note_change(tables: Tables, item: ItemRow, *, only_stock: bool) -> None:
+def shown_at(tables: Tables) -> int:
+    """Return a revision after which nothing has changed that the shop's pages show."""
+    noted: int | None = tables.notes.get(_SHOWN_AT)
+    return revision(tables) if noted is None else max(noted, reloaded_at(tables))
+
+
+def is_shown(old: ItemRow | None, new: ItemRow) -> bool:
+    """Return whether pages show a change of stock. They show only low stock."""
+    return old is None or min(old.stock, new.stock) <= LOW_STOCK_MAX
+
+
+def note_change(
+    tables: Tables, old: ItemRow | None, item: ItemRow, *, only_stock: bool
+) -> None:
     """Remember a stored change, so that feeds need not read the table."""
+    if not only_stock or is_shown(old, item) or _SHOWN_AT not in tables.notes:
+        tables.note(_SHOWN_AT, item.revision)
     if not only_stock or _EDITED_AT not in tables.notes:
         tables.note(_EDITED_AT, item.revision)
     if tables.notes.get(ItemRow) != item.revision:

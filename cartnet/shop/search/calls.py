@@ -90,6 +90,7 @@ class FindItemsArgs(Arguments, frozen=True):
     max_stock: Stock | None = None
     forgiving: Annotated[Flag, Omittable(versions.V8)] = False
     language: Annotated[Trusted[LanguageTag], Omittable(versions.V8)] | None = None
+    with_revision: Annotated[Trusted[Flag], Omittable(versions.V8)] = False
 
     def __post_init__(self) -> None:
         if not self.all and (self.hidden or self.max_stock is not None):
@@ -110,6 +111,7 @@ class ListCategoriesArgs(Arguments, frozen=True):
     after: Category | None = None
     limit: CategoriesLimit = CATEGORIES_PER_PAGE_MAX
     all: Flag = False
+    with_revision: Annotated[Trusted[Flag], Omittable(versions.V8)] = False
 
 
 class GetStockSummaryArgs(Arguments, frozen=True):

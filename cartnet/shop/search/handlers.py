@@ -16,6 +16,7 @@ from cartnet.base.timeouts import IterativeSemaphore
 from cartnet.shop.api.dispatcher import Listener
 from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.page_revision import AtRevision
 from cartnet.shop.catalogue.rules import to_response
 from cartnet.shop.search import calls, finder, listings
 from cartnet.shop.search.forgiving import ForgivingSearch
@@ -135,11 +136,9 @@ class SearchHandlers(Listener):
         assert search.exact is not None
         return search.exact, is_current, None
 
-    async def _find_items(
-        self, context: RequestContext[calls.FindItemsArgs]
-    ) -> FoundItems:
+    async def _find_items(self, context: RequestContext[calls.FindItemsArgs]) -> object:
         args, revision = context.args, None
-        if args.all and args.group:
+        if args.with_revision or (args.all and args.group):
             revision = await self._read(context, view.revision)
         (hits, has_more, total), is_current, searched_for = await self._search(context)
         ids = [item for hit in hits for item in (hit.item, hit.pictured) if item]
@@ -162,21 +161,26 @@ class SearchHandlers(Listener):
             if length > _PAGE_BYTES_MAX and hit is not hits[-1]:
                 has_more = True
                 break
-        return FoundItems(
+        found = FoundItems(
             tuple(products),
             hit.cursor.encode() if has_more else None,
             min(total, finder.RESULTS_COUNTED_MAX),
             total > finder.RESULTS_COUNTED_MAX,
             searched_for=searched_for,
-            revision=revision if is_current else revision and 0,
         )
+        if revision is not None and args.with_revision:
+            return AtRevision(revision if is_current else -1, found)
+        return replace(found, revision=revision if is_current else revision and 0)
 
     async def _list_categories(
         self, context: RequestContext[calls.ListCategoriesArgs]
     ) -> object:
         job = partial(listings.categories, args=context.args)
-        categories, _ = await self._query(context, job)
-        return categories
+        if not context.args.with_revision:
+            return (await self._query(context, job))[0]
+        revision = await self._read(context, view.revision)
+        categories, is_current = await self._query(context, job)
+        return AtRevision(revision if is_current else -1, categories)
 
     async def _get_stock_summary(
         self, context: RequestContext[calls.GetStockSummaryArgs]

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from cartnet.shop.catalogue.page_revision import PageCaller
 from cartnet.shop.search import calls
 
 if TYPE_CHECKING:
@@ -57,6 +58,8 @@ class SearchRoutes:
 
     async def _forward(self, context: RequestContext, args: Any = None) -> object:
         request = context.request
+        if isinstance(context.caller, PageCaller):
+            args = (args or msgspec.to_builtins(context.args)) | {"with_revision": True}
         return await self._inventory.call_any_member(
             request.call,
             request.args if args is None else args,

@@ -63,6 +63,7 @@ if TYPE_CHECKING:
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.routes import HttpRoute
     from cartnet.web.monitoring.health_routes import MonitoringEndpoints
+    from cartnet.web.pages.catalogue import PageCaching
     from cartnet.web.pages.static_files import StaticFile, StaticFiles
 
 HTTP_REQUESTS_MAX: Final = 4_096
@@ -129,6 +130,7 @@ class HttpApp:
         settings: SettingsCache,
         pictures: PictureLibrary | None,
         pdfs: PdfRenderer | None,
+        caching: PageCaching | None,
     ) -> None:
         self._in_flight: set[Deferred[bytes]] = set()
         self._idle_waiters: list[Deferred[None]] = []
@@ -172,8 +174,11 @@ class HttpApp:
             self._add_route("GET", DOCUMENTS_ZIP, archive.send)
         self._add_route("GET", f"{PREFIX}/openapi.json", self._openapi_document)
         self._add_route("POST", STRIPE_WEBHOOK, self._stripe_webhook)
-        storefront = Storefront(calls, Templates(pages), settings, environment.clock)
+        storefront = Storefront(
+            calls, Templates(pages), settings, environment.clock, caching
+        )
         self._storefront = storefront
+        self.send_cached = storefront.send_cached
         sitemap = Sitemap(calls, settings.config, environment.clock)
         for path, handle in (
             ("/", storefront.home),

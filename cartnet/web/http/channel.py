@@ -82,6 +82,9 @@ class SiteServices(Protocol):
     async def acquire_upload_slot(self, request: HttpRequest) -> None:
         """Wait until the upload may be read, or raise ``ApiError`` to reject it."""
 
+    def send_cached(self, request: HttpRequest) -> bool:
+        """Respond with a current cached page, or return False if there is none."""
+
     def new_id(self) -> str:
         """Generate a request id."""
 
@@ -208,14 +211,16 @@ class HttpRequest(server.Request):
 
     @override
     def process(self) -> None:
-        for name, value in headers_for(self.id, secure=self.isSecure()).items():
-            self.setHeader(name, value)
         # Accept the absolute form of the request target (RFC 9112, 3.2.2).
         self.path = _ABSOLUTE.sub(b"", self.path, count=1) or b"/"
         problem = self._validation_error()
         if problem is not None:
             self.channel.reject(ApiError("bad_request", problem))
             return
+        if self._services.send_cached(self):
+            return
+        for name, value in headers_for(self.id, secure=self.isSecure()).items():
+            self.setHeader(name, value)
         super().process()
 
     @override

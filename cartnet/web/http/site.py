@@ -37,6 +37,8 @@ from cartnet.web.monitoring.health_routes import MonitoringEndpoints
 from cartnet.web.pages.static_files import StaticFiles
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from twisted.internet.interfaces import IAddress
     from twisted.logger import Logger
     from twisted.python.failure import Failure
@@ -48,6 +50,7 @@ if TYPE_CHECKING:
     from cartnet.web.http.requests import CallDispatcher
     from cartnet.web.monitoring.health_routes import ReportSource
     from cartnet.web.monitoring.metrics import ConsoleMetrics
+    from cartnet.web.pages.catalogue import PageCaching
 
 HTTP_CONNECTIONS_MAX: Final = 10_000
 """The most connections to a web server, including WebSockets. Further ones are closed
@@ -72,6 +75,7 @@ class _TwistedSite(server.Site):
         logger: Logger,
         proxies: TrustedProxies,
         uploads: UploadLimiter,
+        send_cached: Callable[[HttpRequest], bool],
     ) -> None:
         super().__init__(
             resource,
@@ -81,6 +85,7 @@ class _TwistedSite(server.Site):
             parsePOSTFormSubmission=False,
         )
         self.proxies = proxies
+        self.send_cached = send_cached
         self.record_request = metrics.record_request
         self.seconds = environment.clock.seconds
         self._token_bytes = environment.token_bytes
@@ -165,6 +170,7 @@ class ConsoleSite(WrappingFactory):
         pictures: PictureLibrary | None = None,
         proxies: TrustedProxies | None = None,
         pdfs: PdfRenderer | None = None,
+        caching: PageCaching | None = None,
     ) -> None:
         """:param sockets: the resource that serves ``/ws``.
         :param reporter: the source of cluster reports.
@@ -174,6 +180,7 @@ class ConsoleSite(WrappingFactory):
         :param pictures: the item pictures. Without them, their routes are absent.
         :param proxies: the proxies whose ``X-Forwarded-*`` headers are trusted.
         :param pdfs: makes PDF files of invoices. Without it, their routes are absent.
+        :param caching: without it, every request for a page reads the catalogue.
         """
         self._proxies = proxies = proxies or TrustedProxies()
         self._clock = environment.clock
@@ -189,13 +196,22 @@ class ConsoleSite(WrappingFactory):
             settings,
             pictures,
             pdfs,
+            caching,
         )
         self._by_address: Counter[str] = Counter()
         self._all_closed: Deferred[None] | None = None
         root = _Root(sockets, self._api)
         uploads = UploadLimiter(calls, environment.clock)
         super().__init__(
-            _TwistedSite(root, environment, metrics, logger, proxies, uploads)
+            _TwistedSite(
+                root,
+                environment,
+                metrics,
+                logger,
+                proxies,
+                uploads,
+                self._api.send_cached,
+            )
         )
 
     def acceptableProtocols(self) -> list[bytes]:  # noqa: N802 # Twisted's name

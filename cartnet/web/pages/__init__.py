@@ -6,6 +6,8 @@ Read in this order::
     script_constants.py  the limits and lists that the scripts import
     static_files.py      assets and static pages, kept in memory
     urls.py              the addresses of pages and pictures
+    lru.py               a cache that is limited in bytes
+    lease.py             finds out whether cached pages are still current
     catalogue.py         reads the catalogue, or recent results during an outage
     prices.py            the note on tax and shipping below a price
     unit_prices.py       the price per kilogram, litre or other unit

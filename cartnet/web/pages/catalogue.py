@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from contextlib import suppress
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
@@ -14,7 +15,9 @@ from cartnet.base.timeouts import observe, with_timeout
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.assembly.rate_limits import FollowUpCaller
 from cartnet.shop.catalogue import gtin
+from cartnet.shop.catalogue.page_revision import PageCaller
 from cartnet.shop.search.results import Product
+from cartnet.web.pages.lease import Response
 
 if TYPE_CHECKING:
     from collections.abc import Coroutine
@@ -22,7 +25,10 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.replica.interfaces import Caller
+    from cartnet.shop.assembly.rate_limits import CallRateLimits
+    from cartnet.shop.catalogue.cache import CatalogueCache
     from cartnet.web.http.requests import CallDispatcher
+    from cartnet.web.pages.lease import Generation, PageLease
 
 PAGE_WAIT_SECONDS_MAX: Final = 4.0
 """The longest that a shop page waits for the catalogue. It then has status 503."""
@@ -46,6 +52,10 @@ EXTRAS_PAUSE_SECONDS: Final = 5.0
 
 _OUTAGES: Final = frozenset({"unavailable", "not_leader", "overloaded", "timeout"})
 _ENTRY_OVERHEAD_BYTES: Final = 256
+_SHARED_CALLS: Final = frozenset(
+    {"get_item", "find_items", "list_categories", "get_shop"}
+)
+"""The calls whose responses stay valid for a generation."""
 
 T = TypeVar("T")
 
@@ -90,14 +100,37 @@ class DisplayItems(msgspec.Struct, frozen=True):
     total_capped: bool = False
 
 
+@dataclass(frozen=True)
+class PageCaching:
+    """The parts of a web server that cached pages depend on.
+
+    :ivar items: the process's cache of the catalogue, which knows of hidden items.
+    """
+
+    lease: PageLease
+    rate_limits: CallRateLimits
+    items: CatalogueCache
+
+
+class _AtRevision(msgspec.Struct):
+    """A response to ``with_revision``. An older replica sends neither field."""
+
+    at_revision: int = -1
+    result: msgspec.Raw = msgspec.Raw()
+
+
 class RecentResults:
     """The latest responses to calls, limited in total size and in age.
 
     :ivar extras_paused_until: the time before which pages do not ask for extras.
+    :param items: tells which items have been hidden or removed since.
     """
 
-    def __init__(self, clock: IReactorTime) -> None:
+    def __init__(
+        self, clock: IReactorTime, items: CatalogueCache | None = None
+    ) -> None:
         self.extras_paused_until = 0.0
+        self._items = items
         self._clock = clock
         self._entries: OrderedDict[bytes, tuple[float, bytes]] = OrderedDict()
         self._bytes = 0
@@ -121,6 +154,24 @@ class RecentResults:
             _, response = self._entries.pop(key)
             self._bytes -= len(key) + len(response) + _ENTRY_OVERHEAD_BYTES
 
+    def without_hidden(self, call: str, response: bytes) -> bytes | None:
+        """Take the items that are no longer for sale out of a recent response."""
+        if call not in ("get_item", "find_items"):
+            return response
+        result = msgspec.json.decode(response)
+        if call == "get_item":
+            return response if self._for_sale([result["id"]]) else None
+        result["items"] = [i for i in result["items"] if self._for_sale([i["id"]])]
+        for item in result["items"]:
+            if "variant_ids" in item:
+                item["variant_ids"] = self._for_sale(item["variant_ids"])
+        return msgspec.json.encode(result)
+
+    def _for_sale(self, ids: list[str]) -> list[str]:
+        known = self._items.lookup(ids) if self._items else {}
+        gone = {each for each, item in known.items() if item is None or item.hidden}
+        return [each for each in ids if each not in gone]
+
 
 class CatalogueReader:
     """Makes the calls for one page, which share a deadline.
@@ -128,7 +179,9 @@ class CatalogueReader:
     The calls carry no session, so a page is the same for every visitor.
 
     :ivar is_stale: whether the page uses a recent result in place of a current one.
+    :ivar is_current: whether every response so far is valid for the whole generation.
     :ivar responses: the response to each call so far, or b"" if the call failed.
+    :ivar call_names: the name of each call so far.
     """
 
     def __init__(
@@ -139,12 +192,20 @@ class CatalogueReader:
         recent: RecentResults | None = None,
     ) -> None:
         self.is_stale = False
+        self.is_current = False
         self.responses: list[bytes] = []
+        self.call_names: list[str] = []
+        self._shared: tuple[Generation, CallRateLimits] | None = None
         self._calls = calls
         self._caller = caller
         self._clock = clock
         self._recent = recent
         self._started_at = clock.seconds()
+
+    def share(self, generation: Generation, rate_limits: CallRateLimits) -> None:
+        """Share calls and responses with the other pages of a generation."""
+        self._shared = generation, rate_limits
+        self.is_current = True
 
     async def read(self, kind: type[T], call: str, **arguments: Any) -> T:
         """Make a call, leaving out the arguments that are None.
@@ -171,17 +232,22 @@ class CatalogueReader:
         even ask, so they neither wait nor add to the load.
         """
         recent, clock = self._recent, self._clock
-        response = b""
+        response = Response(b"")
         is_paused = recent is not None and clock.seconds() < recent.extras_paused_until
         if not (self.is_stale or is_paused):
             deadline = clock.seconds() + EXTRA_WAIT_SECONDS_MAX
             fetch = self._call(call, msgspec.json.encode(arguments))
             with suppress(ApiError):
                 response = await self._wait(fetch, EXTRA_WAIT_SECONDS_MAX)
-            if recent and not response and clock.seconds() >= deadline:
+            if recent and not response.body and clock.seconds() >= deadline:
                 recent.extras_paused_until = deadline + EXTRAS_PAUSE_SECONDS
-        self.responses.append(response)
-        return msgspec.json.decode(response, type=kind) if response else None
+        self._record(call, response)
+        return msgspec.json.decode(response.body, type=kind) if response.body else None
+
+    def _record(self, call: str, response: Response) -> None:
+        self.call_names.append(call)
+        self.responses.append(response.body)
+        self.is_current &= response.is_current
 
     async def _read(
         self, kind: type[T], call: str, arguments: dict[str, Any], seconds: float
@@ -195,30 +261,66 @@ class CatalogueReader:
         try:
             response = await self._wait(self._fetch(call, args, key), remaining)
         except ApiError as error:
-            self.responses.append(b"")
-            if not recent or not is_outage(error):
+            self._record(call, Response(b""))
+            if not (self._recent and recent and is_outage(error)):
                 raise
-            self.is_stale, response = True, recent
-        else:
-            self.responses.append(response)
-        return msgspec.json.decode(response, type=kind)
+            if (fallback := self._recent.without_hidden(call, recent)) is None:
+                raise
+            self.is_stale = True
+            return msgspec.json.decode(fallback, type=kind)
+        self._record(call, response)
+        return msgspec.json.decode(response.body, type=kind)
 
     def _wait(
-        self, call: Coroutine[Any, Any, bytes], seconds: float
-    ) -> Deferred[bytes]:
+        self, call: Coroutine[Any, Any, Response], seconds: float
+    ) -> Deferred[Response]:
         # The call outlives the timeout, so that a late response serves the next page.
         running = Deferred.fromCoroutine(call)
         outcome = with_timeout(self._clock, seconds, observe(running), _timeout_error)
         running.addErrback(lambda _: None)  # ``outcome`` reports the error.
         return outcome
 
-    async def _call(self, call: str, args: bytes) -> bytes:
+    async def _call(self, call: str, args: bytes) -> Response:
         request = Request(id=0, call=call, args=msgspec.Raw(args), stale=True)
         # A page counts as one call towards the rate limit on all calls.
         caller, self._caller = self._caller, FollowUpCaller(self._caller)
-        return msgspec.json.encode(await self._calls.call(request, caller))
+        if self._shared is None or call not in _SHARED_CALLS:
+            return Response(
+                msgspec.json.encode(await self._calls.call(request, caller))
+            )
+        generation, rate_limits = self._shared
+        rate_limits.admit((call,), caller)
+        key = call.encode() + args
+        if response := generation.responses.get(key):
+            return response
+        outcome: Deferred[Response] = Deferred()
+        waiters = generation.waiters.setdefault(key, [])
+        waiters.append(outcome)
+        if len(waiters) == 1:
 
-    async def _fetch(self, call: str, args: bytes, key: bytes) -> bytes:
+            def finish(result: Any) -> None:
+                for waiter in generation.waiters.pop(key):
+                    waiter.callback(result)  # A Failure goes to the errbacks.
+
+            running = self._call_shared(request, generation, key)
+            Deferred.fromCoroutine(running).addBoth(finish)
+        return await outcome
+
+    async def _call_shared(
+        self, request: Request, generation: Generation, key: bytes
+    ) -> Response:
+        body = msgspec.json.encode(await self._calls.call(request, PageCaller()))
+        read = msgspec.json.decode(body, type=_AtRevision)
+        response = Response(
+            bytes(read.result) or body,
+            # The settings belong to the generation, so they need no revision.
+            request.call == "get_shop" or read.at_revision >= generation.shown_at,
+        )
+        if response.is_current:
+            generation.responses.put(key, response, len(response.body))
+        return response
+
+    async def _fetch(self, call: str, args: bytes, key: bytes) -> Response:
         """Make a call, and update its entry among the recent results."""
         try:
             response = await self._call(call, args)
@@ -227,7 +329,7 @@ class CatalogueReader:
                 self._recent.discard(key)
             raise
         if self._recent:
-            self._recent.put(key, response)
+            self._recent.put(key, response.body)
         return response
 
 

@@ -27,6 +27,7 @@ from cartnet.shop.addresses.model import EU_COUNTRIES
 from cartnet.shop.api import field_types
 from cartnet.shop.books.calls import FIRST_COUNT_MAX, PREFIX_CHARACTERS_MAX
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
+from cartnet.shop.catalogue.view import LOW_STOCK_MAX
 from cartnet.shop.discounts.calls import DISCOUNT_CODE_CHARACTERS_MAX
 from cartnet.shop.notifications.handlers import MAILS_LISTED_MAX
 from cartnet.shop.orders.move_to_cart import MOVED_TO_CART_NOTE
@@ -52,9 +53,6 @@ from cartnet.web.files.upload_limits import REDIRECT_FILE_BYTES_MAX
 from cartnet.web.monitoring.history import HISTORY_EVENTS_MAX
 from cartnet.web.pages import placeholders, unit_prices
 from cartnet.web.websocket.server import WEBSOCKETS_PER_SESSION_MAX
-
-LOW_STOCK_MAX: Final = 5
-"""The shop's pages say "Only 5 left" for this many units or fewer."""
 
 CONSTANTS: Final[dict[str, object]] = {
     # Connections

@@ -9,8 +9,9 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
+from cartnet.web.http.cookies import session_from_cookies
 from cartnet.web.http.errors import headers_of
-from cartnet.web.http.requests import HttpCaller, header
+from cartnet.web.http.requests import HttpCaller, bearer, header
 from cartnet.web.http.responses import respond
 from cartnet.web.pages import urls
 from cartnet.web.pages.catalogue import CatalogueReader, RecentResults
@@ -22,8 +23,14 @@ from cartnet.web.pages.listings import (
     home_page,
     search_page,
 )
+from cartnet.web.pages.lru import SegmentedLru
 from cartnet.web.pages.redirects import Moved, or_redirect
-from cartnet.web.pages.rendered import PageInputs, RenderedPages
+from cartnet.web.pages.rendered import (
+    RENDERED_PAGES_BYTES_MAX,
+    PageInputs,
+    RenderedPage,
+    address_of,
+)
 from cartnet.web.pages.static_files import StaticFile
 from cartnet.web.pages.templates import Page
 
@@ -36,6 +43,8 @@ if TYPE_CHECKING:
     from cartnet.shop.settings.model import Settings
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
+    from cartnet.web.pages.catalogue import PageCaching
+    from cartnet.web.pages.lease import Generation
     from cartnet.web.pages.templates import Templates
 
 PAGE_RETRY_AFTER_SECONDS: Final = 30
@@ -48,6 +57,7 @@ class Visit:
 
     :ivar base_url: the prefix of absolute addresses, or "" if it is not known.
     :ivar knows_decimals: whether ``shop.decimals`` is certain.
+    :ivar generation: the generation to which the page belongs, if there is a lease.
     """
 
     catalogue: CatalogueReader
@@ -55,6 +65,7 @@ class Visit:
     query: Mapping[str, str]
     base_url: str
     knows_decimals: bool
+    generation: Generation | None = None
 
     def preview(self, kind: str, title: str, description: str) -> dict[str, str]:
         """Return the Open Graph properties that every preview has."""
@@ -79,6 +90,8 @@ class Storefront:
 
     Each of them, even an error page, also loads the scripts that show the cart, the
     checkout and the customer's account.
+
+    :param caching: without it, every request for a page reads the catalogue.
     """
 
     def __init__(
@@ -87,13 +100,47 @@ class Storefront:
         templates: Templates,
         settings: SettingsCache,
         clock: IReactorTime,
+        caching: PageCaching | None = None,
     ) -> None:
         self._calls = calls
         self._templates = templates
         self._settings = settings
         self._clock = clock
-        self._recent = RecentResults(clock)
-        self._rendered = RenderedPages()
+        self._caching = caching
+        self._recent = RecentResults(clock, caching.items if caching else None)
+        self._rendered: SegmentedLru[RenderedPage] = SegmentedLru(
+            RENDERED_PAGES_BYTES_MAX
+        )
+
+    def send_cached(self, request: HttpRequest) -> bool:
+        """Respond with a current cached page, or return False if there is none."""
+        caching = self._caching
+        if (
+            caching is None
+            or request.method not in (b"GET", b"HEAD")
+            or request.path.startswith((b"/api/", b"/static/", b"/pictures/"))
+        ):
+            return False
+        base_url = urls.base_url(request, self._settings.config)
+        page = self._rendered.get(address_of(request, base_url))
+        if page is None or _wants_fresh_page(request):
+            return False
+        if not self._admit(request, page, caching.lease.current()):
+            return False
+        page.send(request, self._clock.seconds())
+        return True
+
+    def _admit(
+        self, request: HttpRequest, page: RenderedPage, generation: Generation | None
+    ) -> bool:
+        """Return whether a page is current and within the visitor's rate limits."""
+        if not (self._caching and generation and page.generation == generation.number):
+            return False
+        try:
+            self._caching.rate_limits.admit(page.calls, HttpCaller(request))
+        except ApiError:
+            return False  # The page's calls report this.
+        return True
 
     async def home(self, request: HttpRequest, _params: Mapping[str, str]) -> bytes:
         return await self._serve(request, home_page)
@@ -155,33 +202,48 @@ class Storefront:
 
         :param missing: what the address names, if that may not exist.
         """
-        shop = await self._settings.get()
-        with use_language(shop.language):
-            return await self._serve_shop(request, shop, build, missing)
-
-    async def _serve_shop(
-        self,
-        request: HttpRequest,
-        shop: Settings,
-        build: Callable[[Visit], Awaitable[Page | str]],
-        missing: str | None,
-    ) -> bytes:
-        config = self._settings.config
+        await self._settings.get()
+        catalogue = CatalogueReader(
+            self._calls, HttpCaller(request), self._clock, self._recent
+        )
+        generation = None
+        if self._caching and not self._settings.is_loading:
+            generation = await self._caching.lease.acquire(
+                fresh=_wants_fresh_page(request)
+            )
+            if generation is not None:
+                catalogue.share(generation, self._caching.rate_limits)
+        shop, config = self._settings.current, self._settings.config
         visit = Visit(
-            CatalogueReader(
-                self._calls, HttpCaller(request), self._clock, self._recent
-            ),
+            catalogue,
             shop,
             urls.query_of(request),
             urls.base_url(request, config),
             knows_decimals=bool(shop.version) or config.decimals is not None,
+            generation=generation,
         )
+        with use_language(shop.language):
+            return await self._serve_visit(request, visit, build, missing)
+
+    async def _serve_visit(
+        self,
+        request: HttpRequest,
+        visit: Visit,
+        build: Callable[[Visit], Awaitable[Page | str]],
+        missing: str | None,
+    ) -> bytes:
+        address = address_of(request, visit.base_url)
+        cached = self._rendered.get(address)
+        if cached and self._admit(request, cached, visit.generation):
+            return _respond_with_page(request, cached.file)
         status = 200
         headers: dict[str, str] = {}
         try:
             if not visit.knows_decimals:
                 currency = await visit.catalogue.read(_ShopCurrency, "get_shop")
-                visit.shop = msgspec.structs.replace(shop, decimals=currency.decimals)
+                visit.shop = msgspec.structs.replace(
+                    visit.shop, decimals=currency.decimals
+                )
                 visit.knows_decimals = True
             page = await (
                 or_redirect(build(visit), request, visit.catalogue)
@@ -203,27 +265,24 @@ class Storefront:
         if isinstance(page, str):
             return respond(request, b"", 302, {"Location": page})
         if status == 200 and not visit.catalogue.is_stale:
-            file = self._render_cached(request, page, visit)
+            file = self._render_cached(address, request.route, page, visit)
         else:
             file = self._render(page, visit, is_stale=status == 200)
-        cached_tags = header(request, "If-None-Match") if status == 200 else None
-        found, file_headers, body = file.render(
-            header(request, "Accept-Encoding") or "", cached_tags or ""
-        )
-        if status != 200:
-            found, headers = status, {**headers, "Cache-Control": "no-store"}
-        return respond(request, body, found, file_headers | headers)
+        return _respond_with_page(request, file, status, headers)
 
     def _render_cached(
-        self, request: HttpRequest, page: Page, visit: Visit
+        self, address: bytes, route: str, page: Page, visit: Visit
     ) -> StaticFile:
-        address = b"%s %s" % (visit.base_url.encode(), request.uri)
-        inputs = PageInputs(visit.shop, tuple(visit.catalogue.responses))
-        file = self._rendered.get(address, inputs)
-        if file is None:
+        catalogue = visit.catalogue
+        inputs = PageInputs.of(visit.shop, catalogue.responses)
+        rendered = self._rendered.get(address)
+        if rendered is None or rendered.inputs != inputs:
             file = self._render(page, visit, is_stale=False)
-            self._rendered.put(address, inputs, file)
-        return file
+            rendered = RenderedPage(inputs, file, route, tuple(catalogue.call_names))
+            self._rendered.put(address, rendered, rendered.size)
+        if visit.generation and catalogue.is_current:
+            rendered.generation = max(rendered.generation, visit.generation.number)
+        return rendered.file
 
     def _render(self, page: Page, visit: Visit, *, is_stale: bool) -> StaticFile:
         body = self._templates.render(
@@ -234,6 +293,35 @@ class Storefront:
             is_stale=is_stale,
         )
         return StaticFile.rendered(body)
+
+
+def _wants_fresh_page(request: HttpRequest) -> bool:
+    """Return whether a visitor reloads the page, or has logged in and so may be staff.
+
+    A guest has a session, but no device cookie.
+    """
+    if bearer(request) or header(request, "Cache-Control") in ("no-cache", "max-age=0"):
+        return True
+    cookies = header(request, "Cookie") or ""
+    if "cartnet_device" not in cookies:
+        return False
+    return session_from_cookies(cookies, secure=request.isSecure()) is not None
+
+
+def _respond_with_page(
+    request: HttpRequest,
+    file: StaticFile,
+    status: int = 200,
+    headers: Mapping[str, str] | None = None,
+) -> bytes:
+    cached_tags = header(request, "If-None-Match") if status == 200 else None
+    found, file_headers, body = file.render(
+        header(request, "Accept-Encoding") or "", cached_tags or ""
+    )
+    if status != 200:
+        found = status
+        file_headers |= {**(headers or {}), "Cache-Control": "no-store"}
+    return respond(request, body, found, file_headers)
 
 
 def outage_response(error: ApiError) -> tuple[int, dict[str, str]]:

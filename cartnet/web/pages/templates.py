@@ -14,6 +14,7 @@ from cartnet.base import i18n
 from cartnet.base.currencies import Currency
 from cartnet.base.limits import STOCK_MAX
 from cartnet.base.translations import catalogue_for
+from cartnet.shop.catalogue.view import LOW_STOCK_MAX
 from cartnet.shop.pages.routes import render_markdown
 from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.placeholders import placeholder
@@ -35,9 +36,7 @@ of rendering a list.
 
 
 DESCRIPTIONS_CACHED_MAX: Final = 128
-"""The most formatted descriptions whose HTML a web server keeps. An item's page is
-rendered again whenever its stock changes.
-"""
+"""The most formatted descriptions whose HTML a web server keeps."""
 
 
 class Link(NamedTuple):
@@ -104,8 +103,9 @@ class Templates:
         currency = Currency(shop.currency, shop.decimals)
 
         def shown_stock(stock: int) -> int:
-            """Make any stock look untracked if the shop keeps the number to itself."""
-            return stock if shop.public_stock or not stock else STOCK_MAX
+            """Make stock look untracked unless it is low, so sales change no page."""
+            is_shown = stock <= (LOW_STOCK_MAX if shop.public_stock else 0)
+            return stock if is_shown else STOCK_MAX
 
         def card(item: DisplayItem, lazy: bool, level: int = 2) -> str:
             stock = shown_stock(item.group_stock or item.stock)

@@ -18,6 +18,8 @@ if TYPE_CHECKING:
 
 _HOST: Final = re.compile(r"([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?")
 
+_PARAMETERS: Final = frozenset({"after", "choose", "in_stock", "parent", "q", "sort"})
+
 # Browsers resolve the path segments "." and "..", even if they are percent-encoded. No
 # id or category ends in a space, so a space is appended to such a name.
 _DOTS: Final = (".", "..")
@@ -69,9 +71,13 @@ def picture_url(picture: str, base_url: str = "") -> str:
 
 
 def query_of(request: HttpRequest) -> dict[str, str]:
-    """Parse the query leniently, because other sites add parameters to links."""
-    query = request.uri.partition(b"?")[2].decode(errors="replace")
-    return dict(parse_qsl(query, keep_blank_values=True))
+    return parse_query(request.uri.partition(b"?")[2])
+
+
+def parse_query(query: bytes) -> dict[str, str]:
+    """Return the parameters that pages take. Other sites add their own to links."""
+    pairs = parse_qsl(query.decode(errors="replace"), keep_blank_values=True)
+    return {name: value for name, value in pairs if name in _PARAMETERS}
 
 
 def origin(request: HttpRequest, config: ShopConfig) -> str:

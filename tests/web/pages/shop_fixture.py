@@ -21,12 +21,14 @@ class PagesTestCase(SynchronousTestCase):
     """A shop in euros that starts without items, and trusts the proxy at ``PROXY``."""
 
     config = ShopConfig(name="Lumen", currency="EUR")
+    caches_pages = False
 
     def setUp(self) -> None:
         self.console = ConsoleHarness(
             asset_folder(Path(self.mktemp())),
             proxies=TrustedProxies([PROXY]),
             settings=self.config,
+            caches_pages=self.caches_pages,
         )
         self.addCleanup(self.console.stop)
         self._session = self.console.operator()

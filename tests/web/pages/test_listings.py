@@ -43,7 +43,7 @@ class ListingTests(PagesTestCase):
         self.assertEqual(page.texts("s"), ["Regular price €20.00"])
         self.assertEqual(
             page.texts("span[@data-stock]"),
-            ["1,200 in stock", "Only 2 left", "In stock", "Sold out", "In stock"],
+            ["In stock", "Only 2 left", "In stock", "Sold out", "In stock"],
         )
         self.assertEqual(page.link("Shirt"), "/items/S-Red?choose")
         self.assertIn(f"{PICTURES[0]}?width=480 480w", page.values("img", "srcset")[0])

@@ -4,13 +4,7 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.shop.settings.model import Settings
-from cartnet.web.pages.rendered import (
-    RENDERED_PAGES_BYTES_MAX,
-    PageInputs,
-    RenderedPages,
-)
-from cartnet.web.pages.static_files import StaticFile
+from cartnet.web.pages.lru import SegmentedLru
 from cartnet.web.pages.templates import Templates
 from tests.web.pages.shop_fixture import PagesTestCase
 
@@ -46,24 +40,16 @@ class ReuseTests(PagesTestCase):
         self.assertNotIn(b"other.example", self.get("/items/lamp"))
 
 
-class RenderedPagesTests(SynchronousTestCase):
-    inputs = PageInputs(Settings(), (b"{}",))
+class SegmentedLruTests(SynchronousTestCase):
+    def test_new_keys_do_not_evict_used_ones(self) -> None:
+        cache: SegmentedLru[int] = SegmentedLru(100_000)
+        cache.put(b"used", 1, 10_000)
+        cache.get(b"used")
+        cache.put(b"used", 2, 20_000)
+        keys = [b"%d" % n for n in range(100)]
 
-    def test_settings_are_an_input(self) -> None:
-        pages = RenderedPages()
-        pages.put(b"/", self.inputs, StaticFile.rendered(b"page"))
+        for key in keys:
+            cache.put(key, 3, 10_000)
 
-        renamed = self.inputs._replace(shop=Settings(name="Renamed"))
-        self.assertIsNone(pages.get(b"/", renamed))
-
-    def test_least_recently_served_page_is_evicted(self) -> None:
-        pages = RenderedPages()
-        file = StaticFile(bytes(RENDERED_PAGES_BYTES_MAX * 2 // 5), None, {}, "")
-        for address in (b"/a", b"/b", b"/b"):
-            pages.put(address, self.inputs, file)
-        self.assertIs(pages.get(b"/a", self.inputs), file)
-
-        pages.put(b"/c", self.inputs, file)
-
-        kept = [each for each in (b"/a", b"/b", b"/c") if pages.get(each, self.inputs)]
-        self.assertEqual(kept, [b"/a", b"/c"])
+        self.assertEqual(cache.get(b"used"), 2)
+        self.assertEqual([key for key in keys if cache.get(key)], keys[-7:])

@@ -22,9 +22,12 @@ export function showLiveValues(container, variants) {
   const [className, text] =
     variants.length > 0 ? stockLabel(stock) : ["bad", gettext("No longer sold")];
   if (badge.textContent === text) return null;
+  // The server's markup has a number only if it is low, so filling one in is not a change.
+  const isFilledIn = badge.dataset.stock === "untracked" && className === "ok";
   setAttribute(badge, "class", `badge dot ${className}`);
   setAttribute(badge, "data-stock", stock >= UNTRACKED_STOCK ? "untracked" : stock);
   setText(badge, text);
+  if (isFilledIn) return null;
   void badge.offsetWidth; // Force a reflow to restart the animation.
   badge.classList.add("changed");
   return text;

@@ -229,7 +229,7 @@ async function show(isBack = false, before = null) {
   }
   enter(next, next.page ? pageRoute(next.page) : viewName(path));
   if (before === null) return;
-  settings.refresh();
+  if (next.page?.settings !== settings.settings_version) settings.refresh();
   if (viewName(path) !== "order") unpaidOrder.refresh(); // An order's page reports its order.
   const { y = 0, focused } = (isBack && positions.get(location.href)) || {};
   scrollTo(0, y);

@@ -1,7 +1,8 @@
 // Pages that the server renders: the product lists and the item pages.
 //
-// A page is `{ url, title, kind, content, canonical, script, language }`. `content` is its #content
-// element, and `script` is the URL of the shop's script, which differs between releases.
+// A page is `{ url, title, kind, content, canonical, script, language, settings }`. `content` is its
+// #content element, and `script` is the URL of the shop's script, which differs between releases.
+// `settings` is the version of the settings that it shows.
 
 import { h, setAttribute } from "../lib/dom.js";
 import { gettext } from "../lib/i18n.js";
@@ -30,14 +31,19 @@ export function readPage(source, url) {
     canonical: source.querySelector("link[rel=canonical]"),
     script: source.querySelector("script[type=module]")?.getAttribute("src"),
     language: source.documentElement.lang,
+    settings: Number(source.documentElement.dataset.settings),
   };
 }
 
-/** Fetch a page. If the server does not answer, the page's kind is "unavailable". */
-export async function fetchPage(url) {
+/**
+ * Fetch a page. If the server does not answer, the page's kind is "unavailable".
+ *
+ * @param cache "no-cache" for a page that must show a change that has only just happened
+ */
+export async function fetchPage(url, cache = "default") {
   let page = { url, text: "" };
   try {
-    const response = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const response = await fetch(url, { cache, signal: AbortSignal.timeout(TIMEOUT_MS) });
     page = { url: response.url, text: await response.text() };
   } catch {
     // An empty document has no content.

@@ -1,6 +1,7 @@
 // An item's page from the server: live stock, the choice of options, the gallery, the cart form and
 // the cards of more products.
 
+import { LOW_STOCK_MAX } from "../../generated/constants.js";
 import { announce } from "../lib/announce.js";
 import { icon, oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { formatInteger } from "../lib/format.js";
@@ -87,7 +88,8 @@ export function itemView(shop, page) {
   function signature() {
     const variants = inventory.forSale(itemIds($("article")));
     if (variants === null || !settings.loaded) return null;
-    const visibleStock = ({ stock }) => (chosenId() === null ? stock : stock > 0);
+    const visibleStock = ({ stock }) =>
+      Math.min(stock, chosenId() === null ? LOW_STOCK_MAX + 1 : 1);
     const items = variants.map((item) => ({ ...item, stock: visibleStock(item) }));
     return JSON.stringify([items, settings.revision]);
   }
@@ -103,15 +105,15 @@ export function itemView(shop, page) {
     refreshTimer ??= setTimeout(async () => {
       refreshTimer = null;
       if (element.ariaBusy) refreshSoon();
-      else if (!(await load(view.page.url))) refreshSoon(RETRY_MS);
+      else if (!(await load(view.page.url, "no-cache"))) refreshSoon(RETRY_MS);
     }, delay);
   }
 
   /** Show the page at `url` in place of this one. Resolve to false if it is unavailable. */
-  async function load(url) {
+  async function load(url, cache) {
     request += 1;
     const current = request;
-    const next = await fetchPage(url);
+    const next = await fetchPage(url, cache);
     if (current !== request) return true;
     element.ariaBusy = null;
     if (next.kind === "unavailable") return false;

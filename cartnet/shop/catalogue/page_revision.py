@@ -1,0 +1,62 @@
+"""Tells a web server whether its cached pages still show the current catalogue."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from cartnet.replication.objects.group import group_id
+from cartnet.shop.catalogue import view
+from cartnet.shop.settings import rules as settings
+from cartnet.shop.settings.model import Settings
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+
+
+class PageRevision(msgspec.Struct, frozen=True):
+    """The response of ``get_page_revision``.
+
+    :ivar history: The inventory's id. Revisions of different ids cannot be compared.
+    :ivar revision: The catalogue's revision.
+    :ivar shown_at: A revision after which nothing has changed that pages show.
+    :ivar settings: The saved settings, if they are newer than the caller's.
+    """
+
+    history: str | None
+    revision: int
+    shown_at: int
+    settings: Settings | None
+
+
+class AtRevision(msgspec.Struct, frozen=True):
+    """The response to a read with the argument ``with_revision``.
+
+    :ivar at_revision: The result includes every change up to this revision. It is -1 if
+        the search index is behind.
+    """
+
+    at_revision: int
+    result: object
+
+
+class PageCaller:
+    """The caller of the reads for a cached page, which many visitors share.
+
+    A router adds ``with_revision`` to its reads. It has no address, because the web
+    server applies the rate limits to each visitor.
+    """
+
+    trusted = False
+    address = ""
+
+
+def read(tables: Tables, settings_version: int) -> PageRevision:
+    saved = settings.saved(tables)
+    return PageRevision(
+        group_id(tables),
+        view.revision(tables),
+        view.shown_at(tables),
+        saved if saved and saved.version > settings_version else None,
+    )

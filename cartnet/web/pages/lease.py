@@ -1,0 +1,215 @@
+"""The lease under which a web server serves pages without reading the catalogue.
+
+While pages are being requested, the web server polls the inventory's leader. Each reply
+renews the lease, counted from the time at which the poll was sent. If the reply reports
+a change that pages show, a new generation begins, which outdates all that is cached.
+"""
+
+from __future__ import annotations
+
+import math
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import msgspec
+from twisted.internet.defer import Deferred
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import observe, with_timeout
+from cartnet.shop.api.shared_read import SharedRead
+from cartnet.shop.assembly.definitions import ROUTED
+from cartnet.shop.catalogue.page_revision import PageRevision
+from cartnet.web.pages.lru import SegmentedLru
+
+if TYPE_CHECKING:
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.catalogue.cache import CatalogueCache
+    from cartnet.shop.settings.cache import SettingsCache
+
+PAGE_LEASE_SECONDS: Final = 0.75
+"""A web server serves cached pages for this long after it has asked the inventory
+whether they are current.
+"""
+
+PAGE_LEASE_RENEW_SECONDS: Final = 0.25
+"""A request for a page renews a lease of this age in the background."""
+
+PAGE_LEASE_WAIT_SECONDS_MAX: Final = 0.5
+"""The longest that a page waits for a lease. It then reads the catalogue instead."""
+
+PAGE_LEASE_RETRY_SECONDS: Final = 1.0
+"""The pause after a web server has failed to get a lease for its cached pages."""
+
+CACHED_PAGE_SECONDS_MAX: Final = 60.0
+"""A cached page is checked against the catalogue after this long, even without a
+change. That keeps the recent results for outages fresh.
+"""
+
+SHARED_RESPONSES_BYTES_MAX: Final = 4 * 1024 * 1024
+"""The total size of the responses that a web server shares between its pages."""
+
+_STAFF_WRITES: Final = frozenset(
+    name
+    for name, call in ROUTED.items()
+    if call.access in ("staff", "operator") and not call.is_read
+)
+
+
+class Response(NamedTuple):
+    """The response to one of a page's calls.
+
+    :ivar is_current: whether it is known to be valid for the page's whole generation.
+    """
+
+    body: bytes
+    is_current: bool = False
+
+
+class Generation:
+    """A period in which nothing changes that pages show.
+
+    :ivar shown_at: the revision that a response must have reached to be current.
+    :ivar responses: the current responses, by call and arguments.
+    :ivar waiters: the pages that wait for each call in flight, by the same keys.
+    """
+
+    def __init__(self, number: int, shown_at: int, began_at: float) -> None:
+        self.number = number
+        self.shown_at = shown_at
+        self.began_at = began_at
+        self.responses: SegmentedLru[Response] = SegmentedLru(
+            SHARED_RESPONSES_BYTES_MAX
+        )
+        self.waiters: dict[bytes, list[Deferred[Response]]] = {}
+
+
+class PageLease:
+    """Polls the inventory on demand, and tells which generation is current.
+
+    There is no lease while the inventory has no leader, or runs release 0.6.0.
+    """
+
+    def __init__(
+        self,
+        inventory: Client,
+        items: CatalogueCache,
+        settings: SettingsCache,
+        clock: IReactorTime,
+    ) -> None:
+        self._inventory = inventory
+        self._settings = settings
+        self._clock = clock
+        self._polls = SharedRead(clock, self._poll)
+        self._generation = Generation(0, 0, -math.inf)
+        self._latest: PageRevision | None = None
+        self._granted_at = self._retry_at = -math.inf
+        self._revocations = 0
+        self._is_polling = self._is_failing = False
+        self._items = items
+        self._shown_changes = items.shown_changes
+        items.listen(self._on_items_change)
+        settings.listen(self._on_settings_change)
+
+    def current(self) -> Generation | None:
+        """Return the current generation, or None if there is no lease."""
+        now = self._clock.seconds()
+        age = now - self._granted_at
+        if age >= PAGE_LEASE_SECONDS:
+            return None
+        if age >= PAGE_LEASE_RENEW_SECONDS:
+            self._renew(now)
+        return self._generation if self._granted_at > -math.inf else None
+
+    async def acquire(self, *, fresh: bool) -> Generation | None:
+        """Like :meth:`current`, but wait briefly for a lease if there is none.
+
+        :param fresh: whether the generation must reflect every change made before now.
+        """
+        if not fresh and (generation := self.current()):
+            return generation
+        now = self._clock.seconds()
+        if self._is_failing:
+            self._renew(now)
+            return None
+        polled = self._start_poll(now)
+        try:
+            await with_timeout(
+                self._clock, PAGE_LEASE_WAIT_SECONDS_MAX, observe(polled), _timed_out
+            )
+        except ApiError:
+            self._is_failing = True
+        return None if self._is_failing else self._generation
+
+    def on_call(self, call: str, *_: object) -> None:
+        """End the lease if a call through this web server may have changed a page."""
+        if call in _STAFF_WRITES:
+            self._revoke()
+
+    def _on_items_change(self, _: object) -> None:
+        """End the lease early, so that pages rarely lag behind their live values."""
+        if self._shown_changes != self._items.shown_changes:
+            self._shown_changes = self._items.shown_changes
+            self._revoke()
+
+    def _revoke(self) -> None:
+        self._granted_at = -math.inf
+        self._revocations += 1
+
+    def _renew(self, now: float) -> None:
+        if not self._is_polling and now >= self._retry_at:
+            self._start_poll(now)
+
+    def _start_poll(self, now: float) -> Deferred[None]:
+        async def poll() -> None:
+            with suppress(ApiError):
+                await self._polls.get(now + PAGE_LEASE_SECONDS)
+
+        return Deferred.fromCoroutine(poll())
+
+    async def _poll(self, deadline: float) -> None:
+        sent_at, revocations = self._clock.seconds(), self._revocations
+        self._is_polling = True
+        try:
+            response = await self._inventory.call(
+                "get_page_revision",
+                {"settings_version": self._settings.current.version},
+                resend=True,
+                deadline=deadline,
+            )
+        except ApiError:
+            # After an outage, a new PostgreSQL server may reuse lost revisions.
+            self._latest, self._is_failing = None, True
+            self._retry_at = self._clock.seconds() + PAGE_LEASE_RETRY_SECONDS
+            return
+        finally:
+            self._is_polling = False
+        self._apply(msgspec.json.decode(response, type=PageRevision))
+        self._is_failing = False
+        if revocations == self._revocations:
+            self._granted_at = sent_at
+
+    def _apply(self, new: PageRevision) -> None:
+        old, self._latest = self._latest, new
+        if new.settings is not None:
+            self._settings.advance(msgspec.Raw(msgspec.json.encode(new.settings)))
+        if (
+            old is None
+            or old.history != new.history
+            or not new.shown_at <= old.revision <= new.revision
+            or self._clock.seconds() - self._generation.began_at
+            >= CACHED_PAGE_SECONDS_MAX
+        ):
+            self._begin_generation(new.shown_at)
+
+    def _on_settings_change(self) -> None:
+        self._begin_generation(self._generation.shown_at)
+
+    def _begin_generation(self, shown_at: int) -> None:
+        number = self._generation.number + 1
+        self._generation = Generation(number, shown_at, self._clock.seconds())
+
+
+def _timed_out() -> ApiError:
+    return ApiError("timeout", "the inventory has not renewed the lease in time")
