@@ -37,6 +37,11 @@ COMMITS_UNANNOUNCED_MAX: Final = 64
 entries. Smaller advances wait for the next tick.
 """
 
+ENTRIES_DEFERRED_MAX: Final = 128
+"""A follower that the majority does not need gets its deferred entries once there are
+this many. It can then still apply them without a transaction.
+"""
+
 
 _MATCH_INDEX = attrgetter("match_index")
 _ACKED_ROUND = attrgetter("acked_round")
@@ -75,6 +80,7 @@ class Leader:
         self._ticks_led = 0
         self._should_announce_commit = False
         self._announced_index = 0
+        self._last_index_at_tick = 0
         self._last_append = AppendEntries(raft.term, 0, 0, 0)
         self.first_index = next_index
 
@@ -87,6 +93,10 @@ class Leader:
         last_index = self.raft.log.last_index
         for voter in self.raft.others:
             progress = self.progress[voter]
+            if progress.ticks_deferred and progress.next_index <= last_index:
+                if last_index - progress.next_index + 1 < ENTRIES_DEFERRED_MAX:
+                    continue
+                progress.ticks_deferred = 0
             has_all = progress.next_index > last_index and progress.mode == "streaming"
             if self._should_announce_commit or not has_all:
                 self._replicate(voter, progress, last_index)
@@ -113,6 +123,12 @@ class Leader:
         self.transferee = voter
         self._transfer_ticks = 0
         self._timeout_now_sent = False
+        self.stop_deferring()
+
+    def stop_deferring(self) -> None:
+        """Send new entries to every follower at once, as any of them may be needed."""
+        for progress in self.progress.values():
+            progress.ticks_deferred = 0
 
     def reset_progress(self, voter: str) -> None:
         """Discard everything known about ``voter``'s log."""
@@ -146,6 +162,9 @@ class Leader:
         self._announced_index = raft.commit_index
         for voter in raft.others:
             self.progress[voter].tick(raft.ticks.election)
+        if raft.commit_index < self._last_index_at_tick:
+            self.stop_deferring()  # An entry has waited for a whole tick.
+        self._last_index_at_tick = raft.log.last_index
         active = self._active_voters()
         raft.digests.tick(active, raft.ticks.election)
         is_voter = raft.name in raft.voters
@@ -215,9 +234,8 @@ class Leader:
         progress.ticks_silent = 0
         match message:
             case AppendEntriesReply(rejected_index=None):
-                index = message.match_index
-                if progress.on_acknowledged(index) and index > self.raft.commit_index:
-                    self._maybe_commit()
+                if progress.on_acknowledged(message.match_index):
+                    self._on_stored(sender, progress)
             case AppendEntriesReply():
                 self._handle_rejection(sender, progress, message)
             case HeartbeatReply():
@@ -242,6 +260,34 @@ class Leader:
                 raise AssertionError("Raft handles vote requests itself")
             case _:
                 assert_never(message)
+
+    def _on_stored(self, name: str, progress: Progress) -> None:
+        """Commit what a replica has stored, or defer its next entries if it came last.
+
+        A follower whose acknowledgement arrives after the commit was not needed for it.
+        Sending it fewer, larger batches saves messages and syncs on both sides.
+        """
+        if progress.match_index > self.raft.commit_index:
+            progress.ticks_deferred = 0
+            self._maybe_commit()
+        elif self._may_defer(name, progress):
+            progress.ticks_deferred = self.raft.ticks.defer
+
+    def _may_defer(self, name: str, progress: Progress) -> bool:
+        """Return whether a replica is a voter that can lag without holding anything up.
+
+        The leader and the most preferred followers, who together form a majority, never
+        lag. The first replica to campaign after a crash thus has the log to win.
+        """
+        raft = self.raft
+        order = [v for v in raft.voters if v != raft.name and v not in raft.uncounted]
+        needed = majority(len(raft.voters)) - (raft.name in raft.voters)
+        return (
+            name in order[needed:]
+            and raft.connected.issuperset(order[:needed])
+            and self.transferee is None
+            and progress.match_index > max(self.first_index, self.changed_index)
+        )
 
     def _maybe_commit(self) -> None:
         """Advance the commit index to the last entry that a quorum has stored.

@@ -40,6 +40,7 @@ class Progress:
     :ivar acked_round: the highest heartbeat round that the follower has acknowledged.
     :ivar reachable_peers: the peers that the follower reports being connected to.
     :ivar fetching: whether entries are being read from disk for the follower.
+    :ivar ticks_deferred: the ticks for which new entries may still be held back.
     """
 
     def __init__(self, next_index: int) -> None:
@@ -51,6 +52,7 @@ class Progress:
         self.acked_round = 0
         self.reachable_peers: frozenset[str] = frozenset()
         self.fetching = False
+        self.ticks_deferred = 0
         self._probe_sent = False
         self._ticks_unacked = 0
         self._window: deque[tuple[int, int, int]] = deque()
@@ -144,6 +146,7 @@ class Progress:
         self.mode = "probing"
         self.next_index = max(next_index or 0, self.match_index + 1)
         self.fetching = False
+        self.ticks_deferred = 0
         self._probe_sent = False
         self._window.clear()
         self._window_entries = self._window_bytes = 0
@@ -151,6 +154,8 @@ class Progress:
     def tick(self, ticks_unacked_max: int) -> None:
         """Advance the timers, and probe again if an acknowledgement is overdue."""
         self.ticks_silent += 1
+        if self.ticks_deferred:
+            self.ticks_deferred -= 1
         factor = 1
         if self.mode == "snapshot":
             factor = SNAPSHOT_ELECTION_TIMEOUTS

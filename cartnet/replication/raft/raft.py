@@ -319,6 +319,8 @@ class Raft:
 
     def peer_disconnected(self, voter: str) -> None:
         self.connected.discard(voter)
+        if isinstance(self.role, Leader):
+            self.role.stop_deferring()
 
     def on_leader_crash(self, leader: str) -> None:
         """Handle a hint that ``leader`` has crashed.
@@ -354,6 +356,7 @@ class Raft:
         assert self.may_change
         index = self.propose([msgspec.Raw(msgspec.json.encode(command))])
         self.role.changed_index = index
+        self.role.stop_deferring()
         if isinstance(command, ClusterConfiguration):
             assert command.index == index
             self.configurations.append(command)
@@ -501,6 +504,15 @@ class Raft:
     @property
     def applied_configuration(self) -> ClusterConfiguration:
         return self.configurations.at(self.applied_index)
+
+    @property
+    def deferred_after(self) -> int | None:
+        """The index after which a leader is holding entries back, or None."""
+        if not isinstance(self.role, Leader):
+            return None
+        followers = self.role.progress.values()
+        unsent = [each.next_index for each in followers if each.ticks_deferred]
+        return min(unsent) - 1 if unsent else None
 
     @property
     def is_busy(self) -> bool:

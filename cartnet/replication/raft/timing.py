@@ -31,6 +31,11 @@ replica that is preferred to it as the leader.
 PRE_VOTE_SECONDS: Final = 0.05
 """The interval between unsuccessful rounds of pre-votes."""
 
+DEFER_SECONDS: Final = 0.1
+"""The longest that a leader defers entries for a follower that the majority does not
+need. A shorter heartbeat interval takes its place.
+"""
+
 
 @dataclass(frozen=True)
 class Ticks:
@@ -48,6 +53,7 @@ class Ticks:
     rank: int
     crash_rank: int
     pre_vote: int
+    defer: int
     caught_up: int
     disk_stall: int
     transfer_backoff_min: int
@@ -66,6 +72,7 @@ class Ticks:
             rank=ticks(RANK_SECONDS),
             crash_rank=ticks(CRASH_RANK_SECONDS),
             pre_vote=ticks(PRE_VOTE_SECONDS),
+            defer=ticks(min(DEFER_SECONDS, heartbeat)),
             caught_up=ticks(CAUGHT_UP_SECONDS),
             disk_stall=ticks(DISK_STALL_SECONDS),
             transfer_backoff_min=ticks(TRANSFER_BACKOFF_SECONDS_MIN),

@@ -456,7 +456,11 @@ class Driver:
         """
         base_index, applied_index = self.raft.log.base_index, self.raft.applied_index
         kept_after = applied_index - self._log_kept
-        for needed_after in self._snapshots.log_needed_after, self.holds.needed_after:
+        for needed_after in (
+            self._snapshots.log_needed_after,
+            self.holds.needed_after,
+            self.raft.deferred_after,
+        ):
             if needed_after is not None:
                 oldest_allowed = applied_index - LOG_HELD_ENTRIES_MAX
                 kept_after = min(kept_after, max(needed_after, oldest_allowed))
