@@ -220,12 +220,14 @@ def makeService(options: Options) -> IService:  # noqa: N802 (Twisted's name)
     from cartnet.replication.storage.owner import StartError
     from cartnet.server.roles import make_service
     from cartnet.server.system_environment import (
+        limit_retained_memory,
         raise_descriptor_limit,
         skip_log_context,
         use_monotonic_clock,
     )
 
     raise_descriptor_limit()
+    limit_retained_memory()
     use_monotonic_clock(reactor)
     skip_log_context(reactor)
     twistd = options.parent or {"nodaemon": True}

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import ctypes
 import os
+import platform
 import random
 import resource
 import socket
@@ -262,6 +264,23 @@ def raise_descriptor_limit() -> None:
 
 _MACOS_DESCRIPTORS_MAX: Final = 10_240
 """The real limit on macOS when it reports the hard limit as unlimited."""
+
+
+def limit_retained_memory() -> None:
+    """Make glibc return large blocks to the system as soon as they are freed.
+
+    By default it adapts to the largest block seen so far. Every thread that has hashed
+    a password would then keep Argon2's 19 MiB for good.
+    """
+    if platform.libc_ver()[0] == "glibc":
+        mallopt = ctypes.CDLL(None).mallopt
+        mallopt(_M_MMAP_THRESHOLD, _RETAINED_BYTES_MAX)
+        mallopt(_M_TRIM_THRESHOLD, _RETAINED_BYTES_MAX)
+
+
+_M_TRIM_THRESHOLD: Final = -1
+_M_MMAP_THRESHOLD: Final = -3
+_RETAINED_BYTES_MAX: Final = 4 * 1024**2
 
 
 def use_monotonic_clock(reactor: Any) -> None:

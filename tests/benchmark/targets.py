@@ -149,18 +149,9 @@ def measure_loads(
 
 
 def measure_idle() -> Iterator[Figure]:
-    """Measure two starts. Only the first hashes a password, which takes memory."""
-
-    def measure_memory(name: str) -> Figure:
-        time.sleep(IDLE_SECONDS)
-        return Figure(name, processes.mebibytes(*pids(cluster)), "<= 100")
-
     with layouts.one_server() as cluster:
-        yield measure_memory("MiB after the first start")
-        cluster.stop()
-        cluster.start("all", "--role", "all")
-        layouts.wait_until_ready(cluster)
-        yield measure_memory("MiB after a restart")
+        time.sleep(IDLE_SECONDS)
+        yield Figure("MiB", processes.mebibytes(*pids(cluster)), "<= 100")
 
 
 def parse() -> argparse.Namespace:
