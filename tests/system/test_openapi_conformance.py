@@ -26,7 +26,7 @@ CONFIGURATION = """
 include-operation-id = [
     "create_account", "change_account", "checkout", "quote",
     "refund_order", "put_discount", "change_settings", "find_items", "create_shard",
-    "send_test_mail", "mark_order", "import_catalogue", "import_redirects",
+    "send_test_mail", "mark_order", "import_redirects",
 ]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 
@@ -35,6 +35,12 @@ checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 [[operations]]
 include-operation-id = ["put_redirects", "find_picture_copies"]
 checks.negative_data_rejection.expected-statuses = [400, 401, 403, 405, 413, 415]
+
+# With `progress`, the status 200 is sent before the file is read.
+[[operations]]
+include-operation-id = ["import_catalogue"]
+checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
+checks.negative_data_rejection.expected-statuses = [200, "4xx"]
 """
 
 

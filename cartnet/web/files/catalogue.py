@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from contextlib import closing
 from datetime import UTC, datetime
-from io import SEEK_END, BytesIO
+from io import BytesIO
 from typing import IO, TYPE_CHECKING, Any, Final, get_args
 
 import msgspec
@@ -94,8 +94,7 @@ class CatalogueFileHandlers:
         with _take_body(request) as file:
             await require_catalogue_permission(self._calls, clock, request)
             work = self._import(request, file, name, options, status, check, replace)
-            # A request without a body fails at once, so it gets an error status.
-            if not shows_progress or _is_empty(file):
+            if not shows_progress:
                 return respond(request, msgspec.json.encode(await work))
             status.begin_response()
             try:
@@ -304,12 +303,6 @@ def _take_body(request: HttpRequest) -> IO[bytes]:
     request.content = BytesIO()
     assert body is not None, "the body has been received"
     return body
-
-
-def _is_empty(file: IO[bytes]) -> bool:
-    size = file.seek(0, SEEK_END)
-    file.seek(0)
-    return size == 0
 
 
 async def require_catalogue_permission(

@@ -311,9 +311,9 @@ class CatalogueFileTests(SynchronousTestCase):
         client = self.begin("POST", f"{PATH}?progress=true", PRICES + "x;Neu;;\n")
         self.assertEqual(self.lines(client), [self.send(PRICES + "x;Neu;;\n").json])
 
-    def test_empty_body_gets_an_error_status_despite_progress(self) -> None:
-        response = self.begin("POST", f"{PATH}?progress=true", "").read_response()
-        self.assertEqual(response.status_and_code, (400, "bad_request"))
+    def test_error_of_an_empty_body_is_the_last_line_of_progress(self) -> None:
+        client = self.begin("POST", f"{PATH}?progress=true", "")
+        self.assertEqual(self.lines(client), [self.send("").json])
 
     def test_only_an_import_outlives_its_connection(self) -> None:
         for query, goes_on in (("check=true", False), ("", True)):
