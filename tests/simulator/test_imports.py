@@ -47,6 +47,18 @@ def test_every_ending_of_a_job_under_faults() -> None:
     )
 
 
+def test_bulk_edits_are_atomic_beside_import_jobs() -> None:
+    assert_reached(
+        "a bulk edit was applied",
+        "a bulk edit was refused",
+        "an import was committed",
+        bulk_edits=True,
+        catalogue=CatalogueLimits(),
+        faults=("crash leader", "power cut"),
+        **BUSY,
+    )
+
+
 @pytest.mark.parametrize("release", ["0.5.0", "0.6.0"])
 def test_import_during_an_upgrade(release: str) -> None:
     """A job waits until 0.5.0 is gone, and runs on replicas of 0.6.0."""

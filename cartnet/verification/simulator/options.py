@@ -104,6 +104,11 @@ IMPORTS_PROBABILITY: Final = 0.8
 simulation has a flash sale.
 """
 
+BULK_EDITS_PROBABILITY: Final = 0.3
+"""The probability that the operator edits several items in one call, unless the
+simulation has a flash sale or tests an upgrade.
+"""
+
 OFFSITE_PROBABILITY: Final = 0.3
 """The probability that a simulation has an off-site backup."""
 
@@ -146,7 +151,7 @@ class SimulationOptions:
     :ivar changes: whether members are added and removed. Ignored during an upgrade.
     :ivar shard_changes: whether shards are added, closed and reopened.
     :ivar sale: see :class:`LoadProfile`, also for ``roaming``, ``following``,
-        ``terms``, ``settings`` and ``books``.
+        ``terms``, ``settings``, ``books`` and ``bulk_edits``.
     :ivar catalogue: the catalogue's limits if import jobs run, or None.
     :ivar offsite: the limits and faults of the off-site backup, or None for none.
     """
@@ -182,6 +187,7 @@ class SimulationOptions:
     terms: Terms | None = None
     settings: bool = False
     books: bool = False
+    bulk_edits: bool = False
     catalogue: CatalogueLimits | None = None
     offsite: OffsiteOptions | None = None
 
@@ -223,6 +229,7 @@ class SimulationOptions:
             terms=self.terms,
             settings=self.settings,
             books=self.books,
+            bulk_edits=self.bulk_edits and not self.sale and not is_upgrade,
             scope=Scope(items=tuple("ABCED")) if has_fifth_item else Scope(),
             imports=imports,
             is_upgrade=is_upgrade,
@@ -292,6 +299,7 @@ def draw(seed: int, former: Path | None = None) -> SimulationOptions:
         many_digests=Random(f"{seed} digests").random() < 0.3,
         changes=Random(f"{seed} changes").random() < MEMBER_CHANGE_PROBABILITY,
         shard_changes=Random(f"{seed} shard map").random() < SHARD_CHANGE_PROBABILITY,
+        bulk_edits=Random(f"{seed} bulk edits").random() < BULK_EDITS_PROBABILITY,
         sale=random.choice((0, 0, 0, 8, 30)),
         roaming=random.random() < 0.5,
         following=random.random() < 0.4,

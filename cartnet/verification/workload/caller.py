@@ -244,6 +244,8 @@ class WorkloadClient:
         for name in ("quantity", "quantity_change", "stock"):
             if name in args:
                 return {**args, name: args[name] + 1 or 1}
+        if "items" in args:
+            return {**args, "items": args["items"][1:]}
         if "item" in args:
             other = next(e for e in self.scope.items if e != args["item"])
             return {**args, "item": other}

@@ -32,6 +32,7 @@ class LoadProfile:
     :ivar books: whether an accountant starts series and issues invoices, and a clerk
         corrects orders.
     :ivar withdrawal: whether the owner offers the withdrawal form.
+    :ivar bulk_edits: whether the operator edits several items in one call.
     :ivar imports: whether an importer runs jobs that make the catalogue large.
     :ivar is_upgrade: whether the shop starts on an older release.
     """
@@ -50,5 +51,6 @@ class LoadProfile:
     visit_stripe: Callable[[str], None] | None = None
     books: bool = False
     withdrawal: bool = False
+    bulk_edits: bool = False
     imports: bool = False
     is_upgrade: bool = False

@@ -241,6 +241,8 @@ def _inventory_steps(operation: Operation) -> Iterator[TimedStep]:
             yield timed(sale_step(operation.response))
         elif outcome == "refused" and operation.error is not None:
             yield from map(timed, _rejected_checkout_steps(operation.error, args))
+    elif call == "change_items":
+        yield timed(partial(_apply_bulk_edit, operation))
     elif call in STOCK_WRITES:
         if outcome != "refused":
             yield timed(partial(_apply_stock_write, call, args))
@@ -275,6 +277,14 @@ def imported(
     """Return the items after an import."""
     listed = {each["item"]: changed(table, each) for each in changes}
     return listed if replaces else table | listed
+
+
+def edited(table: Table, changes: Iterable[Mapping[str, Any]]) -> Table | None:
+    """Return the items after a bulk edit, or None if it names a missing item."""
+    single = [{**each, "item": item} for each in changes for item in each["ids"]]
+    if any(each["item"] not in table for each in single):
+        return None
+    return imported(table, single)
 
 
 def _to_table(stock: Any) -> Table:
@@ -411,6 +421,14 @@ def _apply_stock_write(call: str, args: dict[str, Any], stock: Stock) -> Stock |
         case "reset_inventory":
             return INITIAL_STOCK
     return _to_stock(items)
+
+
+def _apply_bulk_edit(operation: Operation, stock: Stock) -> Stock | None:
+    items = edited(_to_table(stock), operation.args["items"])
+    if operation.outcome != "refused":
+        return None if items is None else _to_stock(items)
+    is_missing = operation.error is not None and operation.error.code == "not_found"
+    return None if is_missing and items is not None else stock
 
 
 def _apply_rejected_stock_write(

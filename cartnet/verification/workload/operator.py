@@ -48,6 +48,7 @@ class InventoryOperator(WorkloadClient):
         self.stopping = False
         self._think_seconds = THINK_TIME_FACTOR * profile.think_seconds
         self._stock = profile.stock
+        self._bulk_edits = profile.bulk_edits
         self._password = profile.operator_password
         self._sale = (sale_item, profile.sale) if sale_item is not None else None
 
@@ -90,6 +91,8 @@ class InventoryOperator(WorkloadClient):
         match random.randrange(10):
             case _ if self._sale is not None and item == self._sale[0]:
                 pass  # Leave the sale item's stock alone.
+            case 2 | 4 if self._bulk_edits:
+                await self._edit_together()
             case 0 | 1 | 2 if item not in self.scope.counted:
                 await self.put(item, random.randrange(self._stock))
             case 3 if not sale:
@@ -110,6 +113,17 @@ class InventoryOperator(WorkloadClient):
                 await self.use_closed_session(NAME, "update_inventory", args, None)
             case _:
                 await self.read_items()
+
+    async def _edit_together(self) -> None:
+        """Reprice two items and set the stock of a third, all or nothing."""
+        *repriced, counted = self.random.sample(self.scope.items, 3)
+        changes = [
+            {"ids": repriced, "price": self.random.choice(PRICES)},
+            {"ids": [counted], "stock": self.random.randrange(self._stock)},
+        ]
+        done = await self._change("change_items", {"items": changes})
+        self.tally.reached["a bulk edit was applied"] += done.outcome == "ok"
+        self.tally.reached["a bulk edit was refused"] += done.outcome == "refused"
 
     async def _log_in_again(self) -> None:
         old_session = self.session

@@ -6,7 +6,7 @@ from typing import Any
 
 from msgspec.structs import replace as changed
 
-from cartnet.shop.catalogue import import_jobs, rules, size, view
+from cartnet.shop.catalogue import bulk_changes, import_jobs, rules, size, view
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.tables import ItemRow, ReloadRow
 from tests.simulator.mutants.mutant import Replace, mutant
@@ -86,3 +86,12 @@ def _(replace: Replace) -> None:
         tables.put(changed(size.stored(tables), discard_until=None))
 
     replace(import_jobs, "_discard_rows", discard)
+
+
+@mutant("M346", "a bulk edit applies its first change, although a later one is refused")
+def _(replace: Replace) -> None:
+    def apply(tables: Any, index: int, command: Any) -> Any:
+        original(tables, index, changed(command, items=command.items[:1]))
+        return original(tables, index, command)
+
+    original = replace(bulk_changes, "apply", apply)

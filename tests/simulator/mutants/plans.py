@@ -57,6 +57,9 @@ PROFILES: dict[str, Profile] = {
     "operator": random_faults(
         seconds=3, sizes=SINGLE, users=0, think_seconds=0.005, stock=20
     ),
+    "bulk editor": random_faults(
+        seconds=3, sizes=SINGLE, users=0, think_seconds=0.005, stock=20, bulk_edits=True
+    ),
     "merchant": random_faults(
         seconds=8, sizes=SINGLE, terms=HOLD, users=3, stock=1_000
     ),
@@ -335,4 +338,5 @@ PLANS = {
     "M343": Plan("unreliable bucket", "U3"),
     "M344": Plan("unreliable bucket", "U4"),
     "M345": Plan("unreliable bucket", "U5"),
+    "M346": Plan("bulk editor", "S5 S7"),
 }

@@ -20,7 +20,7 @@ from cartnet.verification.simulator.checks.import_model import ImportModel
 from cartnet.verification.simulator.checks.log_model import LogModel
 from cartnet.verification.simulator.checks.order_model import Purchase
 from cartnet.verification.workload import scope
-from cartnet.verification.workload.models import adjusted, changed, imported
+from cartnet.verification.workload.models import adjusted, changed, edited, imported
 
 if TYPE_CHECKING:
     from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
@@ -276,6 +276,8 @@ class InventoryModel(LogModel):
                 table[item] = changed(table, command)
             case "change_item" | "set_stock" if item in table:
                 table[item] = changed(table, command)
+            case "change_items":
+                table = edited(table, command["items"]) or table
             case "remove_item":
                 table.pop(item, None)
             case "change_stock" if item in table:
