@@ -159,6 +159,30 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual(self.reads() - before, 1)
         self.assertIs(watchers[0].raw[-1], watchers[1].raw[-1])
 
+    def test_one_query_loads_the_changed_carts_of_a_poll(self) -> None:
+        sessions = [self.session, self.login("bob"), self.login("eve")]
+        watchers = [self.watch(session=each)[0] for each in sessions]
+        watchers.append(self.watch()[0])
+        self.settle()
+        for watcher in watchers:
+            watcher.writable = False
+        for quantity, session in enumerate(sessions, 1):
+            self.add("A", quantity, session)
+        statements: list[str] = []
+        connection = self.shop.shard.members[LEADER].cursor.connection
+        connection.set_trace_callback(statements.append)
+
+        for watcher in watchers:
+            watcher.writable = True
+        self.shop.clock.advance(WATCH_KEEPALIVE_SECONDS)
+        self.settle()
+
+        self.assertEqual(
+            [each.carts[1:] for each in watchers],
+            [[(1, {"A": quantity}, None)] for quantity in (1, 2, 3, 1)],
+        )
+        self.assertEqual(sum(" FROM carts " in each for each in statements), 1)
+
     def test_idle_watch_gets_keep_alives(self) -> None:
         watcher, _ = self.watch()
 
