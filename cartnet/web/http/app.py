@@ -246,6 +246,10 @@ class HttpApp:
             self._literal_routes[key] = _LiteralRoute(handler)
 
     def _limit_in_flight(self, handle: _Handler) -> _Handler:
+        async def start(request: HttpRequest, params: Mapping[str, str]) -> bytes:
+            # Nobody waits for the response, and Twisted has discarded the body.
+            return await handle(request, params) if request.is_connected else b""
+
         async def limited(request: HttpRequest, params: Mapping[str, str]) -> bytes:
             downloads = self._pictures.download_count if self._pictures else 0
             if len(self._in_flight) - downloads >= HTTP_REQUESTS_MAX:
@@ -254,7 +258,7 @@ class HttpApp:
                     f"{HTTP_REQUESTS_MAX}); try again later"
                 )
                 raise ApiError("overloaded", message)
-            return await self._queue.run(partial(handle, request, params))
+            return await self._queue.run(partial(start, request, params))
 
         return limited
 

@@ -140,6 +140,11 @@ class _TrackedConnection(ProtocolWrapper):
     host = ""
     aborted = False
 
+    @property
+    def is_http(self) -> bool:
+        """Whether the connection has not been upgraded to a WebSocket."""
+        return isinstance(self.wrappedProtocol, HttpChannel)
+
     @override
     def connectionLost(self, reason: Failure = connectionDone) -> None:
         super().connectionLost(reason)
@@ -238,7 +243,10 @@ class ConsoleSite(WrappingFactory):
         return connection
 
     def _make_room(self) -> bool:
-        """Drop the oldest idle connection if file descriptors are running out.
+        """Drop a connection if file descriptors are running out.
+
+        That is the oldest WebSocket while WebSockets are the majority, because the
+        storefront works without them. Otherwise it is the oldest idle HTTP connection.
 
         Return whether a new connection can be accepted.
         """
@@ -247,17 +255,22 @@ class ConsoleSite(WrappingFactory):
             or not self._crowded()
         ):
             return True
-        for connection in self._http_connections():
-            if connection.wrappedProtocol.is_idle and not connection.aborted:
-                connection.aborted = True
-                connection.abortConnection()
-                return True
-        return False
+        connections: list[Any] = [each for each in self.protocols if not each.aborted]
+        sockets = [each for each in connections if not each.is_http]
+        if 2 * len(sockets) > len(connections):
+            oldest = sockets[0]
+        else:
+            idle = (e for e in connections if e.is_http and e.wrappedProtocol.is_idle)
+            if (oldest := next(idle, None)) is None:
+                return False
+        oldest.aborted = True
+        oldest.abortConnection()
+        return True
 
     def on_connection_lost(self, connection: _TrackedConnection) -> None:
         """Update the connection counts after a connection has closed."""
         decrement(self._by_address, connection.host)
-        if self._all_closed is not None and not self._http_connections():
+        if self._all_closed is not None and not any(e.is_http for e in self.protocols):
             closed, self._all_closed = self._all_closed, None
             closed.callback(None)
 
@@ -280,11 +293,7 @@ class ConsoleSite(WrappingFactory):
 
     def _http_connections(self) -> list[Any]:
         """Return the connections that have not been upgraded to WebSockets."""
-        return [
-            connection
-            for connection in self.protocols
-            if isinstance(connection.wrappedProtocol, HttpChannel)
-        ]
+        return [connection for connection in self.protocols if connection.is_http]
 
     async def _wait(self, seconds: float, deferred: Deferred[None]) -> None:
         with contextlib.suppress(ApiError):

@@ -94,6 +94,7 @@ class WebSocketServer:
         self.resource: IResource = _UpgradeResource(self)
         self._calls = calls
         self._token_bytes = environment.token_bytes
+        self._is_low_on_descriptors = environment.is_low_on_descriptors
         self._load = load
         self._rejection_log = RejectionLog(logger, environment.clock)
         # A dict serves as an insertion-ordered set.
@@ -173,7 +174,7 @@ class WebSocketServer:
         """Return the error to reject a new WebSocket with, or None to accept it."""
         if self._stopping:
             return ApiError("unavailable", "this console is stopping")
-        if len(self._sockets) >= WEBSOCKETS_MAX:
+        if len(self._sockets) >= WEBSOCKETS_MAX or self._is_low_on_descriptors():
             return ApiError("overloaded", "too many open WebSockets")
         if session and self._by_cookie[session] >= WEBSOCKETS_PER_SESSION_MAX:
             message = (

@@ -24,6 +24,7 @@ from cartnet.web.http.channel import (
     HTTP_LINGER_SECONDS_MAX,
     HTTP_REQUEST_SECONDS_MAX,
 )
+from cartnet.web.http.request_queue import HTTP_ACTIVE_REQUESTS_MAX
 from cartnet.web.http.site import HTTP_IDLE_SECONDS_MAX
 from tests.web.http_harness import (
     PASSWORD,
@@ -34,6 +35,12 @@ from tests.web.http_harness import (
 )
 
 ANN = {"username": "ann", "password": PASSWORD}
+UPGRADE: dict[str, Any] = {
+    "Upgrade": "websocket",
+    "Connection": "Upgrade",
+    "Sec_WebSocket_Version": "13",
+    "Sec_WebSocket_Key": "dGhlIHNhbXBsZSBub25jZQ==",
+}
 SECURITY = {
     "cache-control",
     "content-security-policy",
@@ -379,6 +386,64 @@ class LimitTests(SiteTestCase):
         self.assertTrue(busy.is_open)
         self.assertEqual([wire.is_open for wire in idle[:2]], [False, True])
         self.console.calls.release()
+
+    def test_websockets_leave_descriptors_for_requests(self) -> None:
+        """They give way while they hold more descriptors than HTTP connections do."""
+        count = UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX
+        sockets = [self.console.connect() for _ in range(count)]
+        for wire in sockets:
+            self.assertEqual(wire.request("GET", "/ws", **UPGRADE).status, 101)
+        self.console.crowded = True
+
+        wires = [self.console.connect() for _ in range(count // 2)]
+
+        for wire in wires:
+            self.assertTrue(wire.is_open)
+            self.assertEqual(wire.request("GET", "/healthz").status, 200)
+        self.assertEqual(wires[-1].request("GET", "/ws", **UPGRADE).status, 503)
+        self.assertTrue(self.console.connect().is_open)
+        self.assertFalse(wires[0].is_open)
+        self.assertEqual(
+            [wire.is_open for wire in sockets],
+            [False] * (count // 2) + [True] * (count // 2),
+        )
+        for wire in sockets[count // 2 :]:
+            wire.transport.loseConnection()
+
+
+class QueueTests(SiteTestCase):
+    """Requests that arrive while the most requests are active."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.console.calls.holds = "get_inventory"
+        self.addCleanup(self.console.calls.release)
+        for _ in range(HTTP_ACTIVE_REQUESTS_MAX):
+            self.console.connect().send("GET", "/api/v1/inventory")
+
+    def test_request_of_a_client_that_has_left_is_dropped(self) -> None:
+        gone, waiting = self.console.connect(), self.console.connect()
+        gone.send("POST", "/api/v1/accounts", ANN)
+        waiting.send("POST", "/api/v1/accounts", ANN)
+        self.assertFalse(waiting.has_response)
+
+        gone.transport.loseConnection()
+        self.console.calls.release()
+        self.clock.advance(0)
+
+        self.assertEqual(waiting.read_response().status, 201)
+        self.assertNotIn("failed", self.console.logged())
+
+    def test_health_checks_and_payment_webhooks_do_not_wait(self) -> None:
+        for method, path in (
+            ("GET", "/healthz"),
+            ("GET", "/readyz"),
+            ("GET", "/metrics"),
+            ("POST", "/webhooks/stripe"),
+        ):
+            wire = self.console.connect()
+            wire.send(method, path)
+            self.assertTrue(wire.has_response, path)
 
 
 class ShutdownTests(SiteTestCase):
