@@ -48,7 +48,10 @@ def test_choices_are_made_remembered_and_forgotten(browsers, shop, width):
     for column, label in (("A", "SKU"), ("B", "Name"), ("D", "Price")):
         field(page, column).select_option(label=label)
     expect(products).to_contain_text("Blue mug")
-    expect(page.get_by_label("Import sheet Plates")).to_be_checked()
+    expect(page.get_by_label("Import sheet Plates")).not_to_be_checked()
+    expect(page.get_by_text("may list products too: Plates.")).to_be_visible()
+    page.get_by_label("Import sheet Plates").check()
+    expect(page.get_by_text("may list products too")).to_have_count(0)
     expect(page.get_by_label("Import sheet Old")).not_to_be_checked()
     page.get_by_label("Use headings as categories").check()
     expect(page.get_by_text("Left out as headings")).to_have_count(0)
@@ -124,11 +127,59 @@ def test_several_columns_are_added_to_the_name(browsers, shop):
     choose_file(page, "drinks.csv", content)
     field(page, "C").select_option(label="Add to name")
     field(page, "B").select_option(label="Add to name")
-    expect(products).to_contain_text("Cola 2 l x4")
+    expect(products).to_contain_text("Cola x4 2 l")
+    expect(page.get_by_text("Name: A + C + B")).to_be_visible()
 
     page.reload()
     choose_file(page, "drinks-2.csv", content)
-    expect(products).to_contain_text("Cola 2 l x4")
+    expect(products).to_contain_text("Cola x4 2 l")
     field(page, "B").select_option("")
+    expect(products).not_to_contain_text("Cola x4 2 l")
     expect(products).to_contain_text("Cola x4")
     expect(field(page, "C")).to_have_value("name_suffix")
+
+
+def test_sheets_with_the_same_titles_can_have_different_columns(browsers, shop):
+    page = open_page(browsers, shop, "import")
+    products = page.get_by_role("table", name="Products in the file")
+    names = ("Cup", "Bowl", "Pot")
+    sheets = {name: [TITLES, [f"d-{name}", name, 1.25, 2.75]] for name in names}
+
+    choose_file(page, "three.xlsx", workbook(sheets))
+    field(page, "B").select_option(label="Name")
+    field(page, "D").select_option(label="Price")
+    page.get_by_role("button", name="Tick all", exact=True).click()
+    page.get_by_role("button", name="Bowl").click()
+    field(page, "C").select_option(label="Price")
+    expect(products.get_by_role("row", name="Bowl")).to_contain_text("1.25")
+    expect(products.get_by_role("row", name="Cup")).to_contain_text("2.75")
+
+
+def test_header_and_first_product_are_in_view_however_far_down(browsers, shop):
+    page = open_page(browsers, shop, "import")
+    lines = [*["Terms,,"] * 79, "Ware,Note,Brutto", *[",Remark,"] * 20, "Far jug,,2.50"]
+
+    choose_file(page, "far.csv", "\n".join(lines).encode())
+    page.get_by_label("Header row", exact=True).select_option(label="Another row …")
+    page.get_by_label("Row number").fill("80")
+    page.get_by_label("Row number").press("Enter")
+    field(page, "A, Ware").select_option(label="Name")
+    field(page, "C").select_option(label="Price")
+    expect(page.get_by_text("The first product is Far jug")).to_be_visible()
+    grid = page.get_by_label("Rows of the file", exact=True)
+    grid.scroll_into_view_if_needed()
+    for text in ("Brutto", "Far jug"):
+        expect(grid.get_by_role("cell", name=text)).to_be_in_viewport()
+
+
+def test_tables_side_by_side_are_imported_in_turn(browsers, shop):
+    page = open_page(browsers, shop, "import")
+    content = b"SKU,Name,Price,SKU,Name,Price\ns-l,Left,1.50,s-r,Right,2.50\n"
+
+    choose_file(page, "sides.csv", content)
+    for name, column in (("Left", "B"), ("Right", "E")):
+        field(page, column).select_option(label="Name")
+        expect(page.get_by_text(f"The first product is {name}")).to_be_visible()
+        page.get_by_role("button", name="Import 1 item").click()
+        page.get_by_role("button", name="Import more from this file").click()
+    assert (shop.price("s-l"), shop.price("s-r")) == (150, 250)

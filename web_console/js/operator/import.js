@@ -25,6 +25,7 @@ import {
   optionField,
   reportSummary,
   rowRemarks,
+  sheetWarnings,
   skippedList,
 } from "./import_report.js";
 import { importResult } from "./import_result.js";
@@ -138,16 +139,21 @@ export class ImportPage {
 
   #setFile(file) {
     if (this.#isImporting) return;
-    this.#file = file;
-    this.#options = {};
     this.#layout = new ImportLayout();
     this.#memory = new ImportMemory();
+    this.#open(file);
+  }
+
+  /** Preview a file with the present layout. */
+  #open(file) {
+    this.#file = file;
+    this.#options = {};
     this.zone.element.hidden = false;
     this.#describeFile();
     this.grid.clear();
     this.remembered.replaceChildren();
     this.report.replaceChildren();
-    this.#preview();
+    return this.#preview();
   }
 
   get #parameters() {
@@ -220,8 +226,9 @@ export class ImportPage {
       ({ chosen, usable, titles }) => chosen && !usable && titles.length,
     );
     const ofSheet = incomplete && sheets.length > 1 ? ` of sheet ${incomplete.name}` : "";
+    const orUntick = layout.chosenSheets.length > 1 ? ", or untick it" : "";
     const request = incomplete
-      ? `Choose which columns${ofSheet} hold the name and the price.`
+      ? `Choose which columns${ofSheet} hold the name and the price${orUntick}.`
       : layout.preview?.sheets.length &&
         !layout.chosenSheets.length &&
         "Tick the sheets to import.";
@@ -241,7 +248,9 @@ export class ImportPage {
     if (request) announce(request);
   }
 
-  #show(report) {
+  #show(received) {
+    const notices = [...sheetWarnings(this.#layout.overlookedSheets), ...received.notices];
+    const report = { ...received, notices };
     const { added, changed, removed, errors_count: errorCount } = report;
     const count = added + changed;
     const counts = changeCounts(report);
@@ -408,6 +417,11 @@ export class ImportPage {
 
   #showResult(report) {
     const { added, changed } = report;
+    const file = this.#file;
+    const onMore = async () => {
+      await this.#open(file);
+      this.grid.scroller.focus();
+    };
     this.#file = null;
     this.#describeFile();
     this.zone.element.hidden = true;
@@ -415,7 +429,7 @@ export class ImportPage {
     this.remembered.replaceChildren();
     setChildren(
       this.report,
-      importResult(report, this.#layout.chosenSheets, () => this.zone.button.click()),
+      importResult(report, this.#layout.chosenSheets, onMore, () => this.zone.button.click()),
     );
     if (this.element.isConnected) this.report.querySelector("a").focus();
     else toast(`${plural(added + changed, "item")} imported.`);

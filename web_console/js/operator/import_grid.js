@@ -35,8 +35,11 @@ const FIELD_LABELS = {
   track_stock: "Track stock",
 };
 
-const ROWS_ABOVE_HEADER = 2; // The number of rows that stay in view above the header row.
+const ROWS_ABOVE_START = 2; // The number of rows in view above the header or the first product.
 const ROW_LABEL_CHARACTERS = 32;
+const HEADER_ROW_MAX = 1000;
+const OTHER_ROW = "other";
+const SHEETS_FOR_TICK_ALL = 3; // The number of sheets from which all can be ticked at once.
 
 /** The card that shows a file as a grid. Its controls stay in place while the preview changes. */
 export class ImportGrid {
@@ -56,8 +59,23 @@ export class ImportGrid {
     this.headerRow = h("select", {
       class: "select",
       id: "import-header-row",
-      onchange: () => this.#setHeaderRow(Number(this.headerRow.value)),
+      onchange: () => {
+        this.rowNumberField.hidden = this.headerRow.value !== OTHER_ROW;
+        if (this.rowNumberField.hidden) this.#setHeaderRow(Number(this.headerRow.value));
+      },
     });
+    this.rowNumber = h("input", {
+      class: "input",
+      id: "import-row-number",
+      type: "number",
+      min: 1,
+      max: HEADER_ROW_MAX,
+      required: true,
+      onchange: () => {
+        if (this.rowNumber.reportValidity()) this.#setHeaderRow(this.rowNumber.valueAsNumber);
+      },
+    });
+    this.rowNumberField = labelled("Row number", this.rowNumber);
     this.encoding = h("select", {
       class: "select",
       id: "import-encoding",
@@ -75,6 +93,12 @@ export class ImportGrid {
       "aria-label": "Rows of the file",
       tabindex: 0,
     });
+    this.extent = h("p", { class: "muted small wrap-anywhere" });
+    this.expander = smallButton("", () => {
+      this.scroller.classList.toggle("expanded");
+      this.#updateExtent(this.#sheet);
+      this.scroller.scrollIntoView({ block: "nearest" });
+    });
     this.result = h("p", { class: "import-result wrap-anywhere" });
     this.element = h(
       "section",
@@ -87,11 +111,13 @@ export class ImportGrid {
           { class: "import-toolbar" },
           h("div", {}, h("h2", { id: "import-table-title" }, "Your file"), this.hint),
           this.headerRowField,
+          this.rowNumberField,
           this.encodingField,
         ),
         this.sheets,
       ),
       this.scroller,
+      h("div", { class: "import-extent" }, this.extent, this.expander),
       this.result,
     );
   }
@@ -100,6 +126,7 @@ export class ImportGrid {
     this.element.hidden = true;
     this.#sheetName = undefined;
     this.#drawn = {};
+    this.scroller.classList.remove("expanded");
   }
 
   /**
@@ -147,7 +174,11 @@ export class ImportGrid {
     const isNewTable = this.#isNew("table", [sheet.name, sheet.rows]);
     if (isNewTable) this.#buildTable(sheet);
     this.#updateTable(sheet);
-    if (isNewTable) this.#scrollToHeader(sheet);
+    this.#updateExtent(sheet);
+    const first = firstProductRow(sheet);
+    if (this.#isNew("start", [sheet.name, sheet.header_row, first]) || isNewTable) {
+      this.#scrollToStart(sheet, first);
+    }
   }
 
   /** Return whether a part has to be built again, because its `source` has changed. */
@@ -181,7 +212,22 @@ export class ImportGrid {
     setChildren(
       this.sheets,
       this.#sheetItems.map(({ element }) => element),
+      sheets.length >= SHEETS_FOR_TICK_ALL &&
+        h(
+          "li",
+          { class: "actions" },
+          smallButton("Tick all", () => this.#chooseAll(true)),
+          smallButton("Untick all", () => this.#chooseAll(false)),
+        ),
     );
+  }
+
+  #chooseAll(chosen) {
+    for (const sheet of this.#layout.preview.sheets) {
+      if (!(chosen && sheet.hidden)) this.#layout.choose(sheet, chosen);
+    }
+    this.#draw();
+    this.#onChange();
   }
 
   #updateSheets(sheets) {
@@ -210,9 +256,15 @@ export class ImportGrid {
       this.headerRow,
       option(0, "None"),
       rows.map(([number, cells]) => option(number, `Row ${number}: ${rowLabel(cells)}`)),
+      option(OTHER_ROW, "Another row …"),
     );
     const heads = this.#selects.map((select, position) =>
-      h("th", { scope: "col" }, h("div", { class: "letter" }, columnLetters(position)), select),
+      h(
+        "th",
+        { scope: "col", class: sheet.rows.some((cells) => cells[position]) ? null : "blank" },
+        h("div", { class: "letter" }, columnLetters(position)),
+        select,
+      ),
     );
     setChildren(
       this.scroller,
@@ -229,6 +281,8 @@ export class ImportGrid {
     const onchange = ({ target }) => {
       const others = this.#layout.setField(this.#sheet, position, target.value || null);
       if (others.length) setText(this.hint, `Also applied to ${others.join(", ")}.`);
+      else if (target.value === "name_suffix")
+        setText(this.hint, "Columns are added to the name in the order in which you choose them.");
       this.#onChange();
     };
     return h(
@@ -263,7 +317,10 @@ export class ImportGrid {
   #updateTable(sheet) {
     const { header_row: headerRow, fields, titles } = sheet;
     const isChosen = this.#layout.isChosen(sheet);
-    this.headerRow.value = headerRow;
+    const isListed = headerRow === 0 || this.#rows.has(headerRow);
+    this.headerRow.value = isListed ? headerRow : OTHER_ROW;
+    this.rowNumber.value = headerRow || "";
+    this.rowNumberField.hidden = isListed && document.activeElement !== this.rowNumber;
     for (const [position, select] of this.#selects.entries()) {
       const label = [`Column ${columnLetters(position)}`, titles[position]].filter(Boolean);
       setAttribute(select, "aria-label", label.join(", "));
@@ -284,17 +341,62 @@ export class ImportGrid {
     }
   }
 
-  #scrollToHeader({ header_row: headerRow }) {
-    const above = [...this.#rows.keys()].filter((number) => number < headerRow);
-    const top = this.#rows.get(above.at(-ROWS_ABOVE_HEADER));
+  /** Say which columns are used and how far the grid goes, since it may have no scroll bars. */
+  #updateExtent(sheet) {
+    const letters = (...fields) =>
+      fields.flatMap((field) => this.#layout.columnsOf(sheet, field)).map(columnLetters);
+    const used = Object.entries(FIELD_LABELS)
+      .map(([field, label]) => [
+        label,
+        field === "name" ? letters(field, "name_suffix") : letters(field),
+        field,
+      ])
+      .filter(([, columns, field]) => columns.length && field !== "name_suffix")
+      .map(([label, columns]) => `${label}: ${columns.join(" + ")}`);
+    const { scrollWidth, clientWidth, scrollHeight, clientHeight, classList } = this.scroller;
+    const last = columnLetters(Math.max(0, sheet.titles.length - 1));
+    setChildren(
+      this.extent,
+      used.length > 0 && `${used.join(" · ")}. `,
+      scrollWidth > clientWidth && `Scroll sideways for the columns up to ${last}.`,
+    );
+    const isExpanded = classList.contains("expanded");
+    setText(this.expander, isExpanded ? "Show fewer rows" : "Show more rows");
+    this.expander.hidden = !isExpanded && scrollHeight <= clientHeight;
+  }
+
+  /** Scroll to the header row, or on to the first product if that would be out of view. */
+  #scrollToStart({ header_row: headerRow }, firstProduct) {
     const headHeight = this.scroller.querySelector("thead").offsetHeight;
-    this.scroller.scrollTop = top ? top.offsetTop - headHeight : 0;
+    this.scroller.style.setProperty("--head-height", `${headHeight}px`);
+    const offsetAbove = (number) => {
+      const above = [...this.#rows.keys()].filter((each) => each < number);
+      const top = this.#rows.get(above.at(-ROWS_ABOVE_START));
+      return top ? top.offsetTop - headHeight : 0;
+    };
+    this.scroller.scrollTop = 0; // The header row is sticky, so its offset depends on this.
+    const [header, product] = [offsetAbove(headerRow), offsetAbove(firstProduct)];
+    const isFar = product - header > (this.scroller.clientHeight - headHeight) / 2;
+    this.scroller.scrollTop = isFar ? product : header;
   }
 
   #setHeaderRow(number) {
     this.#layout.setHeaderRow(this.#sheet, number);
     this.#onChange();
   }
+}
+
+/** Return the number of the first row that has a name and a price, or 0 if there is none. */
+function firstProductRow({ rows, fields, first_row: firstRow, header_row: headerRow }) {
+  const [name, price] = [fields.indexOf("name"), fields.indexOf("price")];
+  const index = rows.findIndex(
+    (cells, at) => firstRow + at > headerRow && cells[name] && /\d/.test(cells[price] ?? ""),
+  );
+  return index < 0 ? 0 : firstRow + index;
+}
+
+function smallButton(label, onclick) {
+  return h("button", { type: "button", class: "button small", onclick }, label);
 }
 
 function option(value, label) {

@@ -18,6 +18,8 @@ export class ImportLayout {
   /**
    * By sheet name: `{ chosen, headerRow, columns }`. `columns` has the position of each field's
    * column, or null if the field is not imported. `name_suffix` has a list of positions.
+   * `ownColumns` lists the columns that were chosen on this sheet, and not on a similar one.
+   * `headerFrom` names the sheet on which the header row was chosen.
    * The map is empty until the first choice.
    */
   sheets = new Map();
@@ -35,17 +37,36 @@ export class ImportLayout {
     return this.sheets.get(sheet.name)?.chosen ?? sheet.chosen;
   }
 
-  choose(sheet, chosen) {
-    Object.assign(this.#edit(sheet), { chosen, isUnticked: !chosen });
+  /** The sheets that are not ticked although they are visible and may list products. */
+  get overlookedSheets() {
+    const isCandidate = (sheet) => sheet.may_list_products && !sheet.hidden;
+    // Until the first choice, the server chooses the sheets, and warns about the others itself.
+    if (!this.sheets.size) return [];
+    return this.preview.sheets.filter((sheet) => isCandidate(sheet) && !this.isChosen(sheet));
   }
 
+  choose(sheet, chosen) {
+    this.#edit(sheet).chosen = chosen;
+  }
+
+  /** Choose a sheet's header row, or 0 for none. Sheets that have the same row follow suit. */
   setHeaderRow(sheet, row) {
-    Object.assign(this.#edit(sheet), { chosen: true, headerRow: row });
+    this.#dropGuessedSheet(this.preview);
+    Object.assign(this.#edit(sheet), { chosen: true, headerRow: row, headerFrom: sheet.name });
+    const cells = sheet.rows[row - sheet.first_row];
+    for (const other of this.preview.sheets.filter(({ name }) => name !== sheet.name)) {
+      const choice = this.#edit(other);
+      const index = cells ? other.rows.findIndex((each) => String(each) === String(cells)) : -1;
+      if (choice.headerFrom === sheet.name) choice.headerRow = undefined;
+      if (index >= 0 && choice.headerRow === undefined) {
+        Object.assign(choice, { headerRow: other.first_row + index, headerFrom: sheet.name });
+      }
+    }
   }
 
   /**
-   * Give a column a field, or null for none. Sheets with the same titles follow suit.
-   * Return the names of those sheets.
+   * Give a column a field, or null for none. Sheets with the same titles follow suit, but are not
+   * ticked for it. Return the names of those that are ticked already.
    */
   setField(sheet, position, field) {
     // The arrow keys pass through other fields on their way, which must not take them from their
@@ -57,37 +78,43 @@ export class ImportLayout {
       : { name: sheet.name, position, preview: this.preview, before: structuredClone(this.sheets) };
     this.sheets = structuredClone(edit.before);
     const source = edit.preview.sheets.find(({ name }) => name === sheet.name);
+    this.#dropGuessedSheet(edit.preview);
+    const own = this.#edit(source);
+    own.chosen = true;
+    own.ownColumns = [...(own.ownColumns ?? []), position];
+    assign(own.columns, source.fields, position, field);
     const followers = [];
-    if (!this.sheets.size) {
-      // If no sheet is usable, the server's choice is only a guess of where to start.
-      for (const each of edit.preview.sheets) this.#edit(each).chosen = each.chosen && each.usable;
-    }
-    for (const other of edit.preview.sheets) {
-      const at = other === source ? position : this.#sameColumn(source, position, field, other);
+    for (const other of edit.preview.sheets.filter((each) => each !== source)) {
+      const at = this.#sameColumn(source, position, field, other);
       if (at === null) continue;
       const choice = this.#edit(other);
       assign(choice.columns, other.fields, at, field);
-      // A sheet that only lacked its columns is wanted too, but not one that was unticked.
-      choice.chosen ||= other === source || !(other.usable || choice.isUnticked);
-      if (other !== source && choice.chosen) followers.push(other.name);
+      if (choice.chosen) followers.push(other.name);
     }
     this.#lastEdit = edit;
     return followers;
   }
 
+  /** If no sheet is usable, the server's choice is only a guess of where to start. */
+  #dropGuessedSheet({ sheets }) {
+    if (this.sheets.size) return;
+    for (const sheet of sheets) this.#edit(sheet).chosen = sheet.chosen && sheet.usable;
+  }
+
   /** Return the position at which a choice for `source` also applies to `other`, or null. */
   #sameColumn(source, position, field, other) {
-    const titleOf = ({ titles, fields }) => titles[fields.indexOf(field)];
-    const hasOwnChoice = field in (this.sheets.get(other.name)?.columns ?? {});
-    if (other.hidden || (hasOwnChoice && titleOf(other) !== titleOf(source))) return null;
-    if (String(other.titles) === String(source.titles)) {
-      const isAlike = source.header_row > 0 || shapeOf(other) === shapeOf(source);
-      return isAlike ? position : null;
-    }
-    const title = source.titles[position];
-    const shared = other.titles.filter((each) => each && source.titles.includes(each));
-    const isUnique = shared.filter((each) => each === title).length === 1;
-    return isUnique && shared.length > 1 ? other.titles.indexOf(title) : null;
+    const at = other.hidden ? null : matchingColumn(source, position, other);
+    // What the owner has chosen on the other sheet itself stays as it is.
+    const { columns, ownColumns = [] } = this.#edit(other);
+    return ownColumns.includes(at) || ownColumns.includes(columns[field]) ? null : at;
+  }
+
+  /** Return the positions of a field's columns, in the order in which they are read. */
+  columnsOf(sheet, field) {
+    const chosen = [this.sheets.get(sheet.name)?.columns[field]].flat();
+    return [...sheet.fields.keys()]
+      .filter((at) => sheet.fields[at] === field)
+      .sort((a, b) => chosen.indexOf(a) - chosen.indexOf(b));
   }
 
   get keepsStock() {
@@ -143,6 +170,18 @@ export class ImportLayout {
   }
 }
 
+/** Return the position of the column of `other` that is like a column of `source`, or null. */
+function matchingColumn(source, position, other) {
+  if (String(other.titles) === String(source.titles)) {
+    const isAlike = source.header_row > 0 || shapeOf(other) === shapeOf(source);
+    return isAlike ? position : null;
+  }
+  const title = source.titles[position];
+  const shared = other.titles.filter((each) => each && source.titles.includes(each));
+  const isUnique = shared.filter((each) => each === title).length === 1;
+  return isUnique && shared.length > 1 ? other.titles.indexOf(title) : null;
+}
+
 /** Record in `columns` that the column at `position` holds `field`, or nothing if that is null. */
 function assign(columns, fields, position, field) {
   const chosen = Object.keys(columns).find((name) => columns[name] === position);
@@ -150,7 +189,7 @@ function assign(columns, fields, position, field) {
   if (chosen) delete columns[chosen];
   const suffixes = (columns.name_suffix ?? []).filter((at) => at !== position);
   if (field === "name_suffix") suffixes.push(position);
-  if (suffixes.length) columns.name_suffix = suffixes.sort((a, b) => a - b);
+  if (suffixes.length) columns.name_suffix = suffixes;
   else delete columns.name_suffix;
   if (field === "name_suffix") return;
   if (field) {

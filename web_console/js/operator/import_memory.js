@@ -31,7 +31,8 @@ export class ImportMemory {
       if (!choices.some((choice) => choice?.chosen)) continue;
       for (const [index, { name, chosen, usable }] of sheets.entries()) {
         layout.sheets.set(name, choices[index] ?? { chosen: chosen && usable, columns: {} });
-        if (!choices[index]) this.newSheets.push(name);
+        const isNew = sheets.length > 1 && !list.sheets.some((each) => each.name === name);
+        if (isNew || !choices[index]) this.newSheets.push(name);
       }
       layout.answers = { ...list.answers };
       // Unicode is not a guess, so the supplier has changed the encoding.

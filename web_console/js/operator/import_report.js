@@ -161,6 +161,14 @@ export function importNotices({ notices }, preview) {
   ];
 }
 
+/** Return the warning about sheets that the owner may have forgotten to tick, in a list. */
+export function sheetWarnings(sheets) {
+  if (!sheets.length) return [];
+  const names = sheets.map(({ name }) => name).join(", ");
+  const text = `Sheets that are not ticked may list products too: ${names}. Tick each sheet that you want to import.`;
+  return [{ text, warning: true }];
+}
+
 /** Create the preview table of the first items. */
 export function itemsTable({ items, added, changed }) {
   if (!items.length) return null;

@@ -13,9 +13,10 @@ const isAboutPictures = ({ text }) => text.includes("copy-pictures");
 /**
  * Create the summary of a finished import.
  * @param sheets the previews of the sheets that were imported
+ * @param onMore opens the same file again, for another of its tables or sheets
  * @param onAnother lets the owner choose another file
  */
-export function importResult(report, sheets, onAnother) {
+export function importResult(report, sheets, onMore, onAnother) {
   const { added, changed, removed } = report;
   const viewLink = h("a", { class: "button primary", href: "#items" }, "View products");
   const parts = [
@@ -39,6 +40,11 @@ export function importResult(report, sheets, onAnother) {
         h("a", { class: "button", href: "/" }, "View shop"),
         sheets.some(({ fields }) => fields.includes("handle")) &&
           h("a", { class: "button", href: "#redirects" }, "View redirects"),
+        h(
+          "button",
+          { type: "button", class: "button quiet", onclick: onMore },
+          "Import more from this file",
+        ),
         h(
           "button",
           { type: "button", class: "button quiet", onclick: onAnother },

@@ -27,6 +27,7 @@ class SheetPreview(msgspec.Struct, frozen=True):
     :ivar name: the name of the sheet, or null if the file is no workbook.
     :ivar chosen: whether the import reads it, or would if it knew its columns.
     :ivar usable: false if the user has to choose columns before it can be read.
+    :ivar may_list_products: whether its first rows look like a list with numbers.
     :ivar first_row: the number of the first of ``rows``.
     :ivar rows: the text of each cell, which is shortened if it is long.
     :ivar header_row: the number of the row with the titles, or 0 if there is none.
@@ -38,6 +39,7 @@ class SheetPreview(msgspec.Struct, frozen=True):
     hidden: bool
     chosen: bool
     usable: bool
+    may_list_products: bool
     first_row: int
     rows: list[list[str]]
     header_row: int
@@ -84,6 +86,7 @@ def _sheet_preview(table: Table, is_chosen: bool, width_max: int) -> SheetPrevie
         table.sheet.is_hidden,
         is_chosen,
         table.error is not None or (header.is_usable and not header.unmatched),
+        table.may_list_products,
         table.top[0][0] if table.top else 1,
         [[*row, *[""] * width][:width] for row in rows],
         header.row,

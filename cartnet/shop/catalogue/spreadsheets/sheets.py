@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
     from cartnet.shop.catalogue.spreadsheets.formats.file_types import Row, Sheet
 
-_ROWS_BELOW_HEADER: Final = 10
+_ROWS_BELOW_HEADER: Final = 30
 """The rows that are kept below the lowest possible header, for the preview."""
 
 _COLUMNS_NAMED: Final = 30
