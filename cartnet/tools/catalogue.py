@@ -118,8 +118,9 @@ def _raise_errors(report: Report) -> None:
     if report.errors_count > len(lines):
         lines.append(f"and {report.errors_count - len(lines)} more")
     for notice in report.notices:
+        columns = notice.options.get("columns")
         if notice.options.keys() & {"skip_bad_rows", "keep_repeats", "encoding"} or (
-            "columns" in notice.options and not notice.warning
+            columns and not (notice.warning and columns.endswith("=TITLE"))
         ):
             lines += format_notice(notice)
     lines.append("nothing was imported")

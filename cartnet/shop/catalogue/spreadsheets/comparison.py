@@ -128,12 +128,12 @@ class Comparison:
         self._changed_fields: set[str] = set()
         self._compared = self._listed = self._lookups_left = 0
         self._added = self._changed = self._unchanged = 0
-        self._unstocked = Sample[str]()
-        self._untracked = Sample[str]()
-        self._still_tracked = Sample[str]()
-        self._outdated_markdown = Sample[str]()
-        self._not_variants = Sample[str]()
-        self._repriced_by_name = Sample[str]()
+        self._unstocked = Sample[int]()
+        self._untracked = Sample[int]()
+        self._still_tracked = Sample[int]()
+        self._outdated_markdown = Sample[int]()
+        self._not_variants = Sample[int]()
+        self._repriced_by_name = Sample[int]()
         # Another table of the same file may have supplied a product of the same name.
         self._matches_chosen_names = any(
             "name" in table.options.columns
@@ -227,24 +227,29 @@ class Comparison:
             if old is not None and self._has_options:
                 item = self._keep_identity(row, old, item)
             if is_stock_ignored(old, item):
-                self._untracked.add(row, item.item)
+                self._untracked.add(row, row)
             if self._has_markdown_column and is_markdown_outdated(old, item):
-                self._outdated_markdown.add(row, item.item)
+                self._outdated_markdown.add(row, row)
             changes = changed_fields(old, self._keep_tracking(row, old, item))
             if old is not None and "price" in changes and self._matches_chosen_names:
-                self._repriced_by_name.add(row, item.item)
+                self._repriced_by_name.add(row, row)
             if old is None and "stock" not in changes:
                 changes["stock"] = self._stock or 0
                 if self._stock is None and item.track_stock is not False:
-                    self._unstocked.add(row, item.item)
+                    self._unstocked.add(row, row)
             self._record(row, item.item, old, changes)
 
     def _reject_incomplete(self, row: int, item: StagedItem) -> None:
+        parsed = self._parsed
         missing = "price" if item.name else "name"
-        reason = f"{item.item} is a new item, so it needs a {missing}"
-        if self._parsed.header.platform.structure == "locations":
+        label = parsed.table.name_behind_id(row) or item.item
+        remark = parsed.remark(
+            row, missing, f"{label} is a new item, so it needs a {missing}"
+        )
+        if parsed.header.platform.structure == "locations":
             reason = f"{item.item} is not in the shop; import the products first"
-        self.errors.add(row, self._parsed.remark(row, "item", reason))
+            remark = parsed.remark(row, "item", reason)
+        self.errors.add(row, remark)
 
     def _keep_identity(
         self, row: int, old: DescribedItem, item: StagedItem
@@ -253,7 +258,7 @@ class Comparison:
         if item.name == old.name or (item.group and item.group == old.group):
             return item
         if inherited := self._parsed.table.inherited_fields(row):
-            self._not_variants.add(row, item.item)
+            self._not_variants.add(row, row)
         return msgspec.structs.replace(item, **dict.fromkeys(inherited))
 
     def _keep_tracking(
@@ -262,7 +267,7 @@ class Comparison:
         """Prevent another platform's export from making a tracked item unlimited."""
         is_tracked = old is not None and old.track_stock
         if self._infers_tracking and is_tracked and item.track_stock is False:
-            self._still_tracked.add(row, item.item)
+            self._still_tracked.add(row, row)
             return msgspec.structs.replace(item, track_stock=None)
         return item
 
@@ -322,37 +327,38 @@ class Comparison:
         if self._unstocked.count:
             yield Notice(
                 "The file gives no stock for these new items, so they start with 0: "
-                f"{_list(self._unstocked)}",
+                f"{self._list(self._unstocked)}",
                 {"stock": "N"},
             )
         if self._untracked.count:
             yield Notice(
                 "The stock was left out for these items, which never sell out: "
-                f"{_list(self._untracked)}. To track it, set track_stock to yes."
+                f"{self._list(self._untracked)}. To track it, set track_stock to yes."
             )
         if self._still_tracked.count:
             yield Notice(
                 "These items keep their stock, because this shop tracks it already: "
-                f"{_list(self._still_tracked)}. To change that, set track_stock to no."
+                f"{self._list(self._still_tracked)}. To change that, set track_stock"
+                " to no."
             )
         if self._repriced_by_name.count:
             yield Notice(
                 "These rows have no SKU, and change the price of the shop's product of"
-                f" the same name: {_list(self._repriced_by_name)}. If they are other"
-                " products, give them SKUs or other names.",
+                f" the same name: {self._list(self._repriced_by_name)}. If they are"
+                " other products, give them SKUs or other names.",
                 warning=True,
             )
         if self._not_variants.count:
             yield Notice(
                 "These are other products in the shop, so they take nothing from the"
                 " row above, not even its name or its visibility:"
-                f" {_list(self._not_variants)}",
+                f" {self._list(self._not_variants)}",
                 warning=True,
             )
         if self._outdated_markdown.count:
             yield Notice(
                 "The pages of these items will not show their new description, because"
-                f" their Markdown is unchanged: {_list(self._outdated_markdown)}."
+                f" their Markdown is unchanged: {self._list(self._outdated_markdown)}."
                 " Change or empty the column description_markdown too.",
                 warning=True,
             )
@@ -364,9 +370,8 @@ class Comparison:
                 "the shop's server."
             )
 
-
-def _list(ids: Sample[str]) -> str:
-    return abbreviate(ids.first, ids.count)
+    def _list(self, rows: Sample[int]) -> str:
+        return abbreviate(map(self._parsed.label, rows.first), rows.count)
 
 
 def _id_below(item: str) -> str:

@@ -25,9 +25,13 @@ _COLUMNS: Final = (
 )
 _VALUES: Final = "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
 _INSERT: Final = f"INSERT OR IGNORE INTO items {_VALUES}"
+_BY_SIGNS: Final = "UPDATE repeats SET id = id_with_token(source, lower(source))"
+"""Separates names such as "S24" and "S24+", which differ in signs that an id lacks."""
+
 _RENAMINGS: Final = (
     ("UPDATE repeats SET id = derived_id(source)", False),
     ("UPDATE repeats SET id = id_with_token(source, token)", False),
+    (_BY_SIGNS, False),
     ("UPDATE repeats SET id = id_with_token(source, token || ignored_words)", True),
 )
 """The new ids to try in turn, and whether each may well differ in the next file."""
@@ -75,18 +79,20 @@ class ItemTable:
         """Yield the rows that share their name and options, but not their id."""
         # The source of a row without a name is empty, or starts with a hyphen.
         for (row,) in self._execute(
-            "SELECT row FROM items WHERE id NOT IN (SELECT id FROM repeats) AND source"
+            "SELECT row FROM items WHERE source"
             " IN (SELECT source FROM items WHERE source GLOB '[^-]*' GROUP BY source"
             " HAVING count(*) > 1)"
         ):
             yield row
 
-    def rename_repeats(self) -> Iterator[tuple[int, bool]]:
+    def rename_repeats(self, *, by_signs: bool) -> Iterator[tuple[int, bool]]:
         """Give new ids to all rows that share one.
 
         No row keeps the shared id, so that the result does not depend on their order.
         Yield each row's number, and whether only its position or its ignored cells
         tell it from another.
+
+        :param by_signs: whether the punctuation of the names may tell them apart.
         """
         execute, holders = (
             self._execute,
@@ -95,6 +101,8 @@ class ItemTable:
         execute(f"INSERT INTO repeats SELECT * {holders}")
         execute(f"DELETE {holders}")
         for update, is_unstable in _RENAMINGS:
+            if update is _BY_SIGNS and not by_signs:
+                continue
             execute(update)
             execute(
                 "INSERT INTO items SELECT * FROM repeats WHERE id != '' AND id NOT IN"
@@ -151,6 +159,16 @@ class ItemTable:
     def id_of(self, row: int) -> str | None:
         found = self._execute("SELECT id FROM items WHERE row = ?", (row,)).fetchone()
         return None if found is None else str(found[0])
+
+    def name_behind_id(self, row: int) -> str | None:
+        """Return the name of a row's item, if its id was derived from that name."""
+        query = "SELECT id, source, item FROM items WHERE row = ?"
+        for item_id, source, data in self._execute(query, (row,)):
+            # A long id ends in a hash, which changes when the row is renamed.
+            stem = derive_id(source)[: ITEM_ID_CHARACTERS_MAX // 2]
+            if stem and item_id.startswith(stem):
+                return str(source) if data is None else _decode(data).name
+        return None
 
     def items(self) -> Iterator[tuple[int, StagedItem]]:
         """Yield each row's number and item, sorted by id."""

@@ -5,19 +5,23 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Final
 
+from cartnet.shop.catalogue.spreadsheets.columns.letters import column_letters
 from cartnet.shop.catalogue.spreadsheets.columns.titles import (
     IDENTIFYING_ROLES,
     filled_cells,
+    has_word,
     is_number,
     read_titles,
     title_role,
 )
+from cartnet.shop.catalogue.spreadsheets.formats.csv_rows import MalformedRow
 from cartnet.shop.catalogue.spreadsheets.products.rows import Note, parse_rows
-from cartnet.shop.catalogue.spreadsheets.text import one_line
+from cartnet.shop.catalogue.spreadsheets.text import one_line, quoted
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
+    from cartnet.shop.catalogue.spreadsheets.columns.headers import Header
     from cartnet.shop.catalogue.spreadsheets.formats.file_types import Cell, Row
     from cartnet.shop.catalogue.spreadsheets.products.rows import ProductRow
     from cartnet.shop.catalogue.spreadsheets.sheets import Table
@@ -54,10 +58,12 @@ _UNAVAILABLE: Final = re.compile(
     re.IGNORECASE,
 )
 _BULK_UNIT: Final = re.compile(
-    r"(per |por |pro |je |x ?|/ ?)?(kg|kilo|lb|m[2²]|dozen|doz|docena|кг)\.?",
+    r"(per |por |pro |je |x ?|/ ?)?(kg|kilo|lb|m[2²]|dozen|doz|docena|кг|м[2²]"
+    r"|п\. ?м|mb)\.?",
     re.IGNORECASE,
 )
 _REMARK_CHARACTERS_MAX: Final = 60
+_ONLY_NUMBERS: Final = re.compile(r"\d[\d\Wxх]*")
 _ZERO: Final = re.compile(r"0([.,]0+)?")
 _SHARED_BY_VARIANTS: Final = {
     "name": ("name", "group", "title"),
@@ -79,7 +85,8 @@ _OTHER_HEADER: Final = Note(
 _CONTINUED: Final = Note("Named after the row above, because they have no name")
 _MAY_CONTINUE: Final = Note(
     "If these are further sizes of the product above, add the column with the size to"
-    f" the name (name_suffix). Left out, because {_NO_NAME}",
+    " the name. If their names are in another column, import the file again with that"
+    f" one as the name. Left out, because {_NO_NAME}",
     is_warning=True,
     option=("columns", "name_suffix=TITLE"),
 )
@@ -94,11 +101,15 @@ _MARKED_UNAVAILABLE: Final = Note(
     "Imported like the others, although the list says that they are not available",
     is_warning=True,
 )
-_SOLD_IN_BULK: Final = Note(
-    "An ignored column gives a unit such as a kilogram or a dozen, which is now sold as"
-    " one item. To show it, add that column to the name (name_suffix)",
+_NAMED_BY_NEIGHBOUR: Final = Note(
+    "Their name cell is empty, so the text beside it was taken as the name. Check that"
+    " they are products",
     is_warning=True,
-    option=("columns", "name_suffix=TITLE"),
+)
+_NAME_WITHOUT_LETTERS: Final = Note(
+    "Their names are only numbers, which may make sense only under their heading."
+    " Complete the names in the file, or rename the products after the import",
+    is_warning=True,
 )
 _MERGED_PRICE: Final = Note(
     "Imported as products, although they have only a name, and a price that is merged"
@@ -120,8 +131,12 @@ class ListRows:
         self._table = table
         self._header = header = table.header
         self._heading = default_category
+        self._has_headings = False
         self._above: ProductRow | None = None
+        self._named_cells: Row = ()  # The last product that had a name.
         self._used = {at for found in header.positions.values() for at in found}
+        self._other_tables = _columns_of_other_tables(header) - self._used
+        self._subtitles = tuple(_without(header.subtitles, self._other_tables))
         self._has_ids = not header.positions.keys().isdisjoint(("id", "sku", "handle"))
         self._heading_note = _CATEGORY
         if not table.options.heading_categories:
@@ -130,15 +145,41 @@ class ListRows:
             self._heading_note = Note(_HEADING, is_warning=True, option=option)
 
     def parse(self, rows: Iterable[tuple[int, Row]]) -> Iterator[ProductRow]:
+        if others := self._other_tables:
+            rows = ((number, _without(cells, others)) for number, cells in rows)
         for number, own_cells, cells in self._fill_merged_cells(rows):
-            for row in parse_rows(self._header, ((number, cells),)):
+            moved = self._move_name(cells)
+            for row in parse_rows(self._header, ((number, moved or cells),)):
                 if not row.error:
-                    self._classify(row, cells)
+                    self._classify(row, moved or cells)
                 if not (row.error or row.skip_reason):
-                    self._complete(row, cells)
+                    self._complete(row, moved or cells)
+                    row.notes += [_NAMED_BY_NEIGHBOUR] if moved else []
                     if cells is not own_cells and self._has_only_name(own_cells):
                         row.notes += [_MERGED_PRICE] if row.text("price") else []
                 yield row
+
+    def _move_name(self, cells: Row) -> Row | None:
+        """Return a row with its name moved in from an untitled neighbouring column."""
+        header = self._header
+        if header.missing_fields:
+            return None
+        name, price = header.positions["name"][0], header.positions["price"][0]
+        if max(name, price) >= len(cells) or str(cells[name]).strip():
+            return None
+        for at in (name - 1, name + 1):
+            if (
+                0 <= at < min(len(cells), len(header.titles))
+                and not header.titles[at]
+                and has_word(cells[at])
+                and is_number(cells[price])
+                # A column that has words beside names holds sizes or the like.
+                and not any(map(has_word, self._named_cells[at : at + 1]))
+            ):
+                moved = list(cells)
+                moved[name], moved[at] = cells[at], ""
+                return None if isinstance(cells, MalformedRow) else moved
+        return None
 
     def _has_only_name(self, cells: Row) -> bool:
         names = self._header.positions.get("name", ())
@@ -211,7 +252,7 @@ class ListRows:
     def _is_header(self, row: ProductRow, cells: Row) -> bool:
         """Skip a row that repeats or continues the header, or heads a new table."""
         header, titles = self._header, read_titles(cells)
-        if header.subtitles and tuple(cells) == header.subtitles:
+        if header.subtitles and tuple(cells) == self._subtitles:
             row.skip_reason = "it belongs to the header"
             return True
         known = read_titles(header.cells)
@@ -247,7 +288,7 @@ class ListRows:
 
     def _skip_heading(self, row: ProductRow, text: str) -> None:
         row.skip_reason, row.texts["name"] = "it is a heading or a note", text
-        row.notes = [self._heading_note]
+        row.notes, self._has_headings = [self._heading_note], True
         self._heading, self._above = text.rstrip(": "), None
 
     def _is_identified(self, row: ProductRow) -> bool:
@@ -265,7 +306,7 @@ class ListRows:
         """Add what a product takes from the rows above it."""
         self._replace_ditto_marks(row)
         if row.text("name"):
-            self._above = row
+            self._above, self._named_cells = row, cells
         elif self._above is not None and self._continues(row):
             for role, fields in _SHARED_BY_VARIANTS.items():
                 if self._above.text(role) and not row.text(role):
@@ -274,11 +315,13 @@ class ListRows:
             row.notes.append(_CONTINUED)
         if self._table.options.heading_categories and not row.text("category"):
             row.texts["category"] = self._heading
+        if self._has_headings and _ONLY_NUMBERS.fullmatch(row.full_name):
+            row.notes.append(_NAME_WITHOUT_LETTERS)
         ignored = tuple(
             cell for at, cell in enumerate(cells) if cell != "" and at not in self._used
         )
         row.ignored_hash = hash(ignored)
-        row.notes += _remark_notes(row.text("name"), ignored)
+        row.notes += self._remark_notes(row.text("name"), cells)
         if not self._has_ids:
             # Products of one name may differ in their heading, or in an ignored cell.
             row.texts["token"] = f"{self._heading} {row.text('category')}"
@@ -298,17 +341,47 @@ class ListRows:
             elif role == "name" and _PARTIAL_DITTO.match(text):
                 row.notes.append(_PARTLY_REPEATED)
 
-
-def _remark_notes(name: str, ignored: Row) -> Iterator[Note]:
-    """Warn of remarks in a product's name or in its ignored cells."""
-    if name.endswith(")") and _UNAVAILABLE.search(name):
-        yield _MARKED_UNAVAILABLE
-    for cell in ignored:
-        if isinstance(cell, str) and len(cell) <= _REMARK_CHARACTERS_MAX:
+    def _remark_notes(self, name: str, cells: Row) -> Iterator[Note]:
+        """Warn of remarks in a product's name or in its ignored cells."""
+        if name.endswith(")") and _UNAVAILABLE.search(name):
+            yield _MARKED_UNAVAILABLE
+        for at, cell in enumerate(cells):
+            if at in self._used or not isinstance(cell, str):
+                continue
+            if not 0 < len(cell) <= _REMARK_CHARACTERS_MAX:
+                continue
             if _UNAVAILABLE.search(cell):
                 yield _MARKED_UNAVAILABLE
             elif _BULK_UNIT.fullmatch(cell.strip()):
-                yield _SOLD_IN_BULK
+                title = "".join(self._header.titles[at : at + 1])
+                column = column_letters(at) + (title and f" ({quoted(title)})")
+                yield Note(
+                    f"Column {column} gives a unit such as a kilogram or a metre,"
+                    " which is now sold as one item. To show it, add that column to"
+                    " the name",
+                    is_warning=True,
+                    option=("columns", "name_suffix=TITLE"),
+                )
+
+
+def _columns_of_other_tables(header: Header) -> set[int]:
+    """Find the columns of the tables that repeat this one's titles beside it."""
+    if header.missing_fields:
+        return set()
+    titles = [title.casefold() for title in header.titles]
+    name, price = header.positions["name"][0], header.positions["price"][0]
+    names = [at for at, title in enumerate(titles) if title == titles[name]]
+    if len(names) < 2 or titles.count(titles[price]) < 2:
+        return set()
+    before_name = names[0] - next(at for at, title in enumerate(titles) if title)
+    end = next((at - before_name for at in names if at > name), len(titles))
+    return set(range(len(titles))).difference(range(name - before_name, end))
+
+
+def _without(cells: Row, columns: set[int]) -> Row:
+    if isinstance(cells, MalformedRow):
+        return cells
+    return ["" if at in columns else cell for at, cell in enumerate(cells)]
 
 
 def _leave_out(row: ProductRow, reason: str) -> None:

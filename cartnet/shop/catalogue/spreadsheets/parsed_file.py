@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Final
 
+from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX
 from cartnet.shop.catalogue.spreadsheets.columns.column_names import (
     FIELD_OF,
     mapped_field,
@@ -18,7 +19,7 @@ from cartnet.shop.catalogue.spreadsheets.report import (
     Sample,
     abbreviate,
 )
-from cartnet.shop.catalogue.spreadsheets.text import quoted
+from cartnet.shop.catalogue.spreadsheets.text import quoted, shorten
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -91,6 +92,19 @@ class ParsedFile:
         """Name a row for a message."""
         return self.remark(position, None, "").place
 
+    def label(self, position: int, name: str = "") -> str:
+        """Name a row's item for a notice: by its SKU, or else by its name and its row.
+
+        :param name: the name of a row that has no item.
+        """
+        derived_from = (
+            None if self.header.source else self.table.name_behind_id(position)
+        )
+        if not derived_from and (item_id := self.table.id_of(position)):
+            return item_id
+        name = shorten(derived_from or name, ITEM_ID_CHARACTERS_MAX)
+        return f"{name} ({self.place(position)})" if name else self.place(position)
+
     def add_error(self, position: int, name: str | None, reason: str) -> None:
         """Record an error in a row. ``name`` is an item field or a column role."""
         self.errors.add(position, self.remark(position, name, reason))
@@ -124,13 +138,7 @@ class ParsedFile:
                 Notice(f"{lead}: {notice.text}", notice.options, notice.warning)
             )
         for note, rows in self._notes.items():
-            names = (
-                self.table.id_of(position)
-                or (
-                    f"{name} ({self.place(position)})" if name else self.place(position)
-                )
-                for position, name in rows.first
-            )
+            names = (self.label(position, name) for position, name in rows.first)
             options = dict([note.option]) if note.option else {}
             text = f"{note.text}: {abbreviate(names, rows.count)}"
             notices.append(Notice(text, options, note.is_warning))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import IO, TYPE_CHECKING, Final
 
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
+from cartnet.shop.catalogue.spreadsheets.columns.matrices import explain_matrix
 from cartnet.shop.catalogue.spreadsheets.errors import TOO_MANY_ITEMS, UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.formats.file_types import (
     count_lines,
@@ -30,19 +31,23 @@ if TYPE_CHECKING:
     from cartnet.base.currencies import Currency
     from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
 
-_RENAMED: Final = Note("Given ids of their own, because they share a SKU or a name")
+_RENAMED: Final = Note(
+    "Given ids of their own, because they share a SKU or a similar name"
+)
 _NUMBERED: Final = Note(
     "Numbered in the order of their rows, because nothing else tells them apart; remove"
     " any duplicates, or give them SKUs",
     is_warning=True,
 )
 _SAME_NAME: Final = Note(
-    "Several products have the same name or SKU, and are imported separately. If a"
-    " column such as a size or a pack tells them apart, add it to the name"
-    " (name_suffix). Without SKUs of their own, their ids may change with the next"
-    " list",
+    "Several products have the same name, and are imported separately. If a column such"
+    " as a size or a pack tells them apart, add it to the name",
     is_warning=True,
     option=("columns", "name_suffix=TITLE"),
+)
+_SAME_NAME_WITHOUT_SKU: Final = _SAME_NAME._replace(
+    text=f"{_SAME_NAME.text}. Without SKUs of their own, their ids may change with the"
+    " next list"
 )
 
 
@@ -83,6 +88,12 @@ class FileReader:
 
         :raises UnreadableFile: if the file is not a catalogue.
         """
+        for table in self.chosen:
+            if not table.header.is_usable and (text := explain_matrix(table.top)):
+                name = table.sheet.name
+                subject = f"sheet {quoted(name)}" if name else "the file"
+                other = ", or choose another sheet" * (len(self.tables) > 1)
+                raise UnreadableFile(f"{subject} {text}{other}")
         check_tables(self.tables, self.chosen, self._options)
         if count_lines(self._file) > CATALOGUE_ITEMS_MAX:
             _reject_too_many_items(self.chosen[0])
@@ -96,15 +107,27 @@ class FileReader:
                 yield (index + fraction) / len(self.chosen)
         if not parsed.item_rows and not parsed.errors.count:
             raise UnreadableFile(self._explain_missing_items())
-        if any(_may_have_name_suffix(table) for table in self.chosen):
-            for position in parsed.table.namesakes():
-                parsed.add_note(_SAME_NAME, position)
-        for position, is_unstable in parsed.table.rename_repeats():
-            if parsed.header.is_platform_export:
-                parsed.add_note(_NUMBERED if is_unstable else _RENAMED, position)
-            else:
-                parsed.add_note(_SAME_NAME, position)
+        self._rename_repeats()
         parsed.item_count = len(parsed.table)
+
+    def _rename_repeats(self) -> None:
+        """Give ids to the rows that share one, and warn of products of one name."""
+        parsed = self.parsed
+        if parsed.header.is_platform_export:
+            for position, is_unstable in parsed.table.rename_repeats(by_signs=False):
+                parsed.add_note(_NUMBERED if is_unstable else _RENAMED, position)
+            return
+        renamed = dict(parsed.table.rename_repeats(by_signs=True))
+        may_have_suffix = any(map(_may_have_name_suffix, self.chosen))
+        for position in parsed.table.namesakes() if renamed or may_have_suffix else ():
+            if position in renamed:
+                renamed[position] = True
+            elif may_have_suffix:
+                parsed.add_note(_SAME_NAME, position)
+        for position, is_doubtful in renamed.items():
+            parsed.add_note(
+                _SAME_NAME_WITHOUT_SKU if is_doubtful else _RENAMED, position
+            )
 
     @property
     def left_out(self) -> list[Table]:

@@ -19,6 +19,7 @@ from cartnet.shop.api.field_types import ItemId, is_valid
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.spreadsheets.columns.column_contents import ColumnContents
 from cartnet.shop.catalogue.spreadsheets.columns.known_platforms import PRICE_LIST
+from cartnet.shop.catalogue.spreadsheets.columns.matrices import explain_matrix
 from cartnet.shop.catalogue.spreadsheets.columns.titles import is_number
 from cartnet.shop.catalogue.spreadsheets.columns.unknown_columns import UnknownColumns
 from cartnet.shop.catalogue.spreadsheets.errors import (
@@ -61,7 +62,7 @@ _COPY: Final = Note("Listed more than once, and imported once")
 _INEXACT_COPY: Final = Note(
     "Listed more than once with the same SKU, and imported once, although their rows"
     " differ in ignored columns. If they are different products, add such a column to"
-    " the name (name_suffix), and keep the rows with the same SKU",
+    " the name, and keep the rows with the same SKU",
     is_warning=True,
     option=("columns", "name_suffix=TITLE"),
 )
@@ -114,7 +115,7 @@ class TableReader:
         self._context = Context(header, table.options, currency, today)
         self._rows = DiskList[ProductRow](scratch, "surveyed_rows")
         self._completer = RowCompleter(header, scratch)
-        self._prices = PriceReader(self._context)
+        self._prices = PriceReader(self._context, table.sheet)
         self._unknown_columns = UnknownColumns(header, table.options.columns)
         self._contents = ColumnContents(header, table.options.columns)
         self._hidden_rows = table.sheet.hidden_rows()
@@ -155,6 +156,8 @@ class TableReader:
         yield 1
 
     def _notices(self) -> Iterator[Notice]:
+        if self._header.source is None and (text := explain_matrix(self._table.top)):
+            yield Notice(f"The sheet {text}.", warning=True)
         explained: set[int] = set()
         for notice, columns in self._contents.warnings():
             explained |= columns

@@ -86,4 +86,10 @@ def test_offered_encodings_can_be_chosen(name):
 
 def test_warning_quotes_the_part_of_a_long_cell_that_differs():
     data = price_list(f"{'Lange Namen ' * 6}Dětská čepice", "cp1250")
-    assert 'gives "Dětská čepice"' in parse(data).notices[0].text
+    assert 'gives "Dětská", "čepice".' in parse(data).notices[0].text
+
+
+@pytest.mark.parametrize("odd", ["Silk èpil", "It´s Tivùsat"])
+def test_a_few_odd_words_do_not_make_italian_a_central_european_language(odd):
+    names = ", ".join([odd, *["Caffè di qualità"] * 20])
+    assert read_names(price_list(names, "cp1252")) == names

@@ -244,7 +244,7 @@ def test_unknown_visibility_is_an_error_that_names_its_column() -> None:
     (error,) = read_text(text).errors.first
 
     assert (error.row, error.column) == (4, "Square Online Item Visibility")
-    assert '"perhaps"; --columns hidden=' in error.reason
+    assert '"perhaps"; correct the cell, or ignore the column' in error.reason
     assert len(prices(read_text(text, columns="hidden="))) == 5
 
 

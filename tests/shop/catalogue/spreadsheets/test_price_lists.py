@@ -59,7 +59,7 @@ def test_headings_totals_and_notes_are_left_out():
     ]
     assert [each.row for each in parsed.left_out.first] == [2, 5, 6, 8, 9]
     notice, total, nameless, doubt = parsed.notices
-    assert doubt.text.endswith("they may be totals: total-care-wick")
+    assert doubt.text.endswith("they may be totals: Total care wick (row 4)")
     assert total.text.endswith("a total: Subtotal: (row 5)")
     assert nameless.text.endswith("but no name: row 8")
     assert "Candles (row 2), Holders (row 6), * Prices" in notice.text
@@ -122,7 +122,7 @@ def test_hidden_row_gets_a_warning():
     data = excel([["Name", "Price"], ["Mug", 1.5]], sheets=2, more=more)
 
     assert warnings(data) == [
-        "Imported, although their rows are hidden in the workbook: jug"
+        "Imported, although their rows are hidden in the workbook: Jug (row 3)"
     ]
 
 
@@ -131,7 +131,7 @@ def test_hidden_row_gets_a_warning():
     [
         ("Name,Pack,Price\nMug,1 box,1.00\nJug,1 box,\n", "no price: Jug (row 3)"),
         ("Name,Pack,Price\nMug,small,1.00\n,large,2.00\n", "but no name: row 3"),
-        ("Name,Price\nMug,0.00\nJug,1.00\n", "price of these items is 0: mug"),
+        ("Name,Price\nMug,0.00\nJug,1.00\n", "price of these items is 0: Mug (row 2)"),
         ("Name,Price\nMug,1.00\nMug,2.00\n", "have the same name"),
         ("Name,Price,RRP\nMug,1.00,2.00\n", '"RRP" ("2.00" in row 2)'),
         ("Name,Price,Web\nMug,1.00,ja\nJug,1.00,nein\n", '"Web" ("nein" in row 3)'),
@@ -139,8 +139,8 @@ def test_hidden_row_gets_a_warning():
         ("Name,Price,\nMug,1.00,\nName,Stock,Price\nJug,5,2.00\n", "Another header"),
         ("Name,Price,Ends\nMug,1.00,\nJug,1.00,x\n", '"Ends" ("x" in row 3)'),
         ("Name,Price\nMug,1.00\nJug,\n", "products without a price: Jug (row 3)"),
-        ("Name,Price\nSoma,3.00\nMug,1.00\n", "may be totals: soma"),
-        ("Name,Price\nMug,1.00\nTotal 2 items,1.00\n", "may be totals: total-2"),
+        ("Name,Price\nSoma,3.00\nMug,1.00\n", "may be totals: Soma"),
+        ("Name,Price\nMug,1.00\nTotal 2 items,1.00\n", "may be totals: Total 2"),
         ("Name,Price\nMug,1.00\nTotal incl. VAT,1.19\n", "a total: Total incl."),
         ("Name,Price\nMug,1.00\nTotal EUR,1.00\n", "a total: Total EUR"),
         ("Name,Price\nMug,1.00\nMwSt 19%,0.19\n", "a total: MwSt"),
@@ -175,7 +175,7 @@ def test_products_are_not_mistaken_for_headings_or_totals(text, item):
 def test_name_beside_a_merged_price_gets_a_warning():
     rows = [["Name", "Price"], ["Mug", 5.5], ["white, 300 ml", None], ["Jug", 2.5]]
     (warning,) = warnings(workbook({"List": rows}, merged=["B2:B3"]))
-    assert warning.endswith("describe the product above: white-300-ml")
+    assert warning.endswith("describe the product above: white, 300 ml (row 3)")
 
 
 def test_rows_that_differ_in_an_ignored_number_are_different_products():
@@ -213,7 +213,7 @@ def test_second_table_does_not_reprice_a_namesake_silently():
 
     report = compare(plan, [DescribedItem("karina", "Karina", 250, 0)]).report("")
 
-    assert any(n.warning and "same name: karina" in n.text for n in report.notices)
+    assert any(n.warning and "same name: Karina" in n.text for n in report.notices)
 
 
 def test_rows_priced_0_can_be_left_out():
@@ -243,7 +243,7 @@ def test_hidden_rows_of_a_libreoffice_workbook_get_a_warning():
     data = libreoffice([["Name", "Price"], ["Mug", Decimal("1.5")]], more=more)
 
     (warning,) = warnings(data)
-    assert warning.endswith("hidden in the workbook: jug, cup")
+    assert warning.endswith("hidden in the workbook: Jug (row 6), Cup (row 8)")
 
 
 def test_hidden_rows_of_an_xls_workbook_get_a_warning(monkeypatch):
@@ -251,7 +251,9 @@ def test_hidden_rows_of_an_xls_workbook_get_a_warning(monkeypatch):
     data = Path(__file__).with_name("hidden_rows.xls").read_bytes()
 
     (warning,) = warnings(data)
-    assert warning.endswith("hidden in the workbook: old-mug, old-pot")
+    assert warning.endswith(
+        'Old mug (row 3 of sheet "Mugs"), Old pot (row 2 of sheet "Pots")'
+    )
 
     monkeypatch.setattr("xlrd.open_workbook", lambda **_: [][0])
     (warning,) = warnings(data)
@@ -296,7 +298,7 @@ def test_abbreviated_options_of_release_0_6_stay_unambiguous(abbreviation):
     ("text", "remedy"),
     [
         ("Name,Price\n???,1.00\n", "give the row a SKU or another name"),
-        ("Name,Price,IVA\nMug,1.00,R17\n", "ignore this column (--columns tax=)"),
+        ("Name,Price,IVA\nMug,1.00,R17\n", "ignore this column"),
     ],
 )
 def test_errors_name_a_remedy(text, remedy):
@@ -362,5 +364,4 @@ def test_missing_name_suffix_column_is_refused():
 def test_rows_of_one_name_get_one_warning_that_suggests_a_suffix(text):
     (notice,) = parse(text).notices
     assert notice.warning
-    assert "name_suffix" in notice.text
     assert notice.options == {"columns": "name_suffix=TITLE"}

@@ -47,7 +47,7 @@ def test_every_recognised_sheet_is_read_with_its_own_columns_and_unit():
     left_out, unit = report.notices
     assert left_out.text.endswith('left out: "Cover", "Staff", "Old" (hidden)')
     assert left_out.warning
-    assert unit.text.startswith('Sheet "Plates": side-plate will cost 6.50')
+    assert unit.text.startswith('Sheet "Plates": Side plate will cost 6.50')
 
 
 def test_named_sheets_share_their_options_or_have_their_own():
@@ -80,7 +80,7 @@ def test_ids_are_unique_across_sheets_and_errors_name_the_sheet():
     assert [format_remark(each) for each in report.errors] == [
         'row 3 of sheet "New", SKU: j is already used in row 3 of sheet "All"',
         'row 4 of sheet "New", Price: "x1y" is not a number',
-        'row 2 of sheet "Late", Code: p is a new item, so it needs a price',
+        'row 2 of sheet "Late", Price: p is a new item, so it needs a price',
     ]
     assert "Listed more than once, and imported once: m" in list(format_report(report))
 

@@ -13,4 +13,5 @@ Read in this order::
     woocommerce.py      recognises WooCommerce's columns in any language
     unknown_columns.py  warns of ignored columns that may affect prices or visibility
     column_contents.py  warns of tables side by side, and of misread prices and names
+    matrices.py         recognises a price matrix, which cannot be imported as it is
 """

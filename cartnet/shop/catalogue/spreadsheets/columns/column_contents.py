@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.shop.catalogue.spreadsheets.columns.column_names import normalise_title
 from cartnet.shop.catalogue.spreadsheets.columns.letters import column_letters
-from cartnet.shop.catalogue.spreadsheets.columns.titles import title_role
+from cartnet.shop.catalogue.spreadsheets.columns.titles import has_word, title_role
 from cartnet.shop.catalogue.spreadsheets.columns.unknown_columns import MONEY_TITLE
 from cartnet.shop.catalogue.spreadsheets.fields.money import parse_number
 from cartnet.shop.catalogue.spreadsheets.fields.price_remarks import split_remarks
@@ -32,11 +32,14 @@ _MOST: Final = 0.7
 _MARKUP_MAX: Final = 4
 """The most that a selling price is expected to be, as a multiple of the cost."""
 
-_WORD: Final = re.compile(r"[^\W\d_]{3}|[^\W\d\x00-\u2e7f]")
-"""Matches three letters, or one of an East Asian script."""
-
 _PACK_TITLE: Final = re.compile(r"\b(pack|case|box|size|caja|bulto|karton|gebinde)\b")
 """Matches the title of a pack or its price, which belong to the same product."""
+
+_QUANTITY_TITLE: Final = re.compile(
+    r"quantity|qty|menge|anzahl|stuck(zahl)?|quantite|qte|cantidad|quantita|quantidade"
+    r"|aantal|antal|ilosc|mnozstvi|количество|miktar|数量"
+)
+"""Matches the titles of stock that suppliers also use for the size of a pack."""
 
 _CODE: Final = re.compile(r"(?=.*\d\d)[A-Z\d./_-]+")
 
@@ -55,7 +58,7 @@ class _Column:
     @property
     def has_names(self) -> bool:
         """True if many cells are words, and differ from each other."""
-        words = set(filter(_WORD.search, self.texts.values()))
+        words = set(filter(has_word, self.texts.values()))
         return not self.has_numbers and 2 * len(words) > len(self.texts)
 
 
@@ -64,9 +67,6 @@ class _Pair(NamedTuple):
 
     name: int
     price: int
-
-    def __str__(self) -> str:
-        return f"name={column_letters(self.name)},price={column_letters(self.price)}"
 
 
 class ColumnContents:
@@ -104,6 +104,7 @@ class ColumnContents:
         """Yield each warning, with the positions of the columns that it explains."""
         if not self._columns:
             return
+        yield from self._doubtful_stock()
         if len(tables := self._tables()) > 1:
             yield self._tables_warning(tables), set(self._columns)
             return
@@ -118,6 +119,19 @@ class ColumnContents:
                 " choose that field for it, and the SKU for this one."
             )
             yield Notice(text, {"columns": "name=TITLE"}, warning=True), set()
+
+    def _doubtful_stock(self) -> Iterator[tuple[Notice, set[int]]]:
+        at = self._header.positions.get("stock", [-1])[0]
+        if "stock" in self._named or at not in self._columns:
+            return
+        if _QUANTITY_TITLE.fullmatch(normalise_title(self._title(at).split("(")[0])):
+            row, cell = next(iter(self._columns[at].texts.items()))
+            text = (
+                f"The stock was read from {self._label(at)}, such as {quoted(cell)} in"
+                f" row {row}. If that is the size of a pack or a minimum order, ignore"
+                " the column, or add it to the name."
+            )
+            yield Notice(text, {"columns": "name_suffix=TITLE"}, warning=True), set()
 
     def _title(self, at: int) -> str:
         titles = self._header.titles
@@ -134,9 +148,13 @@ class ColumnContents:
         own = self._own
         tables: list[_Pair] = []
         names: list[int] = []
+        taken = self._used.difference(own)
+        if len(self._prices_by_title()) > 1:
+            # The names of a second table may be titled Description.
+            taken.difference_update(self._header.positions.get("description", ()))
         for at in sorted(self._columns, reverse=own.price < own.name):
             column = self._columns[at]
-            if at in self._used and at not in own:
+            if at in taken:
                 continue
             if at == own.name or (at != own.price and column.has_names):
                 names.append(at)
@@ -153,16 +171,16 @@ class ColumnContents:
         has_own_prices = any(each.price == own.price for each in tables)
         if not (has_own_names and has_own_prices):
             return []
-        return sorted(map(self._align, tables)) if own in tables else sorted(tables)
+        return sorted(tables)
 
-    def _align(self, pair: _Pair) -> _Pair:
-        """Of a table's amounts, such as cost and price, prefer the one that is read."""
-        own = self._own
-        at = pair.name + own.price - own.name
-        is_alike = self._title(at) == self._title(own.price)
-        if is_alike and at in self._columns and self._columns[at].has_numbers:
-            return _Pair(pair.name, at)
-        return pair
+    def _prices_by_title(self) -> list[int]:
+        """Return the columns of numbers that have the same title as the prices."""
+        title = normalise_title(self._title(self._own.price))
+        return [
+            at
+            for at, column in sorted(self._columns.items())
+            if title and column.numbers and normalise_title(self._title(at)) == title
+        ]
 
     def _name_rank(self, at: int) -> tuple[bool, bool, int]:
         length = sum(map(len, set(self._columns[at].texts.values())))
@@ -198,19 +216,40 @@ class ColumnContents:
         )
 
     def _tables_warning(self, tables: list[_Pair]) -> Notice:
-        read = f"only {self._own} was read"
-        if self._own not in tables:
-            read = f"{self._own} was read, which mixes two of them"
-        listed = "; ".join(
-            f"{each}, beginning with {quoted(self._first_name(each))}"
-            for each in tables
+        name, price = map(column_letters, self._own)
+        read = f"names in column {name} and the prices in column {price} were read"
+        is_mixed = self._own not in tables
+        read = (
+            f"the {read}, which mixes two of them" if is_mixed else f"only the {read}"
         )
+        ends = [*map(min, tables[1:]), max(self._columns) + 1]
+        listed = "; ".join(map(self._describe, tables, ends))
         return Notice(
             f"The sheet seems to have {len(tables)} tables side by side, and {read}."
-            " Import it once for each table, without replacing the catalogue, and"
-            f" choose these columns: {listed}.",
+            " Import it once for each table, without removing other products: choose"
+            " that table's name and price, and ignore the other tables' columns. The"
+            f" tables are in {listed}.",
             warning=True,
         )
+
+    def _describe(self, table: _Pair, end: int) -> str:
+        """Name a table's columns, and its prices only if their title proves them.
+
+        :param end: the position at which the next table begins.
+        """
+        first, last = sorted(table)
+        prices = [at for at in self._prices_by_title() if first <= at < end]
+        last = max([last, *prices])
+        while last + 1 < end and last + 1 in self._columns:
+            last += 1
+        text = (
+            f"columns {column_letters(first)} to {column_letters(last)}, beginning with"
+            f" {quoted(self._first_name(table))}"
+        )
+        if len(prices) != 1:
+            return text
+        name, price = map(column_letters, (table.name, *prices))
+        return f"{text} (names in {name}, prices in {price})"
 
     def _first_name(self, pair: _Pair) -> str:
         names, prices = self._columns[pair.name].texts, self._columns[pair.price].texts

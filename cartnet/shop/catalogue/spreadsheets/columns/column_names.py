@@ -60,7 +60,7 @@ use titles such as "Tax class" for values of their own.
 """
 
 _TITLES_BY_ROLE: Final = {
-    "id": "id|product id|item id|item number|listing id",
+    "id": "id|product id|item id|item number|listing id|idprod|id prodotto|id producto",
     "sku": "variant sku|sku|article number|article no|article nr|item no|item code"
     "|product code|product number|part number|internal reference|custom label"
     "|artikelnummer|artikel nummer|artikelnr|artikel nr|art nr|artnr|artikelcode"
@@ -69,7 +69,8 @@ _TITLES_BY_ROLE: Final = {
     "|numero d article|ugs|referencia|codigo de articulo|codigo|codice articolo|codice"
     "|riferimento|kod produktu|kod|symbol|varenummer|varenr|артикул|код|cikkszam"
     "|urun kodu|stok kodu|κωδικος|商品コード|商品番号"
-    "|型番|商品编码|货号|编号|code",
+    "|型番|商品编码|货号|编号|code"
+    "|num kat|nr kat|nr katalogowy|numer katalogowy|indeks|код товара|код товару",
     "handle": "handle|url handle",
     "name": "name|title|item name|product name|product title|product|article name|item"
     "|bezeichnung|artikelbezeichnung|produktbezeichnung|artikelname|produktname|titel"
@@ -79,19 +80,24 @@ _TITLES_BY_ROLE: Final = {
     "|nazwa|nazwa produktu|namn|produktnamn|benamning|navn|varenavn|nazev|nazov"
     "|наименование|название|имя|товар|megnevezes|nev|urun adi|urun|ad|ονομα|商品名"
     "|名前|商品名称|名称|名稱|상품명|ชื่อ|ชื่อสินค้า|наименование товара"
-    "|номенклатура|найменування|назва",
+    "|номенклатура|найменування|назва|nazwa towaru|название товара|назва товару",
     "price": "variant price|regular price|price|price tax incl|price incl tax"
     "|price incl vat|gross price|retail price|selling price|sales price|sale price"
     "|unit price|start price|startprice|current price|list price|price tax excl"
     "|price excl tax|preis brutto|bruttopreis|vk brutto|endpreis|verkaufspreis"
     "|vk preis|vk|regularer preis|preis|einzelpreis|stuckpreis|ladenpreis|preis netto"
-    "|prix ttc|prix de vente ttc|prix de vente|tarif regulier|prix public|prix"
+    "|prix ttc|prix de vente ttc|prix de vente|tarif regulier|prix public ttc"
+    "|prix public|prix"
     "|prix unitaire|tarif|prix ht|pvp|precio con iva|precio de venta|precio venta"
     "|precio normal|precio|precio unitario|prezzo di vendita|prezzo di listino|prezzo"
     "|prezzo unitario|preco de venda|preco normal|preco|verkoopprijs|normale prijs"
     "|prijs|cena brutto|cena sprzedazy|cena regularna|cena|ordinarie pris|normalpris"
     "|pris|базовая цена|цена|ar|eladasi ar|fiyat|normal fiyat|satis fiyati|τιμη"
-    "|販売価格|通常価格|価格|价格|售价|價格|가격|ราคา|ціна",
+    "|販売価格|通常価格|価格|价格|售价|價格|가격|ราคา|ціна"
+    "|розничная цена|цена розничная|розница|цена розница|роздрібна ціна|роздріб"
+    "|ceny brutto|cena detaliczna|cena s dph|prix unitaire ttc|precio publico"
+    "|precio al publico|prezzo al pubblico|preco unitario|ceny|cena netto|ceny netto"
+    "|prix public ht|prix unitaire ht|liste fiyatı|liste fiyati|fiyatı|birim fiyat",
     "stock": "variant inventory qty|stock|stock quantity|quantity on hand"
     "|inventory quantity|available quantity|current quantity|quantity|qty|inventory"
     "|on hand|in stock quantity|units in stock|available|lagerbestand|bestand|lager"
@@ -198,6 +204,10 @@ _BRACKETS: Final = re.compile(r"[(\[][^()\[\]]*[)\]]")
 _PUNCTUATION: Final = re.compile(r"[\W_]+")
 _CURRENCY: Final = re.compile(r" (in )?(eur|euro|chf|usd|gbp|pln|sek|dkk|nok|czk|huf)$")
 _ANY_CURRENCY: Final = re.compile(rf" (in )?({'|'.join(sorted(CODES)).lower()})$")
+_PRICE_UNIT: Final = re.compile(
+    r" ((за|za) .+|(в )?(руб|грн)\w*( с ндс)?|с ндс|(?<=netto ).+|(?<=brutto ).+)$"
+)
+"""Matches what titles add to a price, as in "Цена за 1 м" or "Ceny netto od 1 maja"."""
 
 
 def normalise_title(title: str) -> str:
@@ -231,6 +241,9 @@ def role_of(title: str) -> tuple[str, int] | None:
     for name in (_ANY_CURRENCY.sub("", whole), _ANY_CURRENCY.sub("", bare)):
         if name in _ROLES and _ROLES[name][0] == "price" and currency_in(title):
             return _ROLES[name]
+    found = _ROLES.get(_PRICE_UNIT.sub("", bare))
+    if found and found[0] == "price":
+        return "price", len(_ROLES) + found[1]  # Any plain title is better.
     # Lists that were cut out of Square's export have a stock column for each location.
     return ("stock", 99) if whole.startswith("current quantity ") else None
 

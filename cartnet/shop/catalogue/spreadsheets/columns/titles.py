@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from itertools import zip_longest
 from typing import TYPE_CHECKING, Final
 
 from cartnet.shop.catalogue.spreadsheets.columns.column_names import role_of
+from cartnet.shop.catalogue.spreadsheets.fields.currencies import currency_in
 from cartnet.shop.catalogue.spreadsheets.fields.money import parse_number
 from cartnet.shop.catalogue.spreadsheets.text import one_line
 
@@ -16,6 +18,10 @@ IDENTIFYING_ROLES: Final = ("id", "sku", "handle", "name")
 """A header needs a column with one of these meanings, to identify each row's item."""
 
 _NUMBER_CHARACTERS_MAX: Final = 40
+_NUMBERED_WORD: Final = re.compile(r"[A-Z]{3} ?\d+")
+"""Matches both a title such as REF1 and an amount such as EUR 1."""
+
+_WORD: Final = re.compile(r"[^\W\d_]{3}|[^\W\d\x00-\u2e7f]")
 
 
 def filled_cells(row: Row) -> dict[int, Cell]:
@@ -27,11 +33,18 @@ def is_number(cell: Cell) -> bool:
     """Return whether a cell holds a number or an amount of money."""
     if len(str(cell)) > _NUMBER_CHARACTERS_MAX:
         return False
+    if isinstance(cell, str) and _NUMBERED_WORD.fullmatch(cell):
+        return currency_in(cell) is not None
     try:
         parse_number(cell)
     except ValueError:
         return False
     return True
+
+
+def has_word(cell: Cell) -> bool:
+    """Return whether a cell has three letters in a row, or one East Asian character."""
+    return isinstance(cell, str) and bool(_WORD.search(cell))
 
 
 def read_titles(row: Row) -> list[str]:

@@ -21,7 +21,7 @@ _SALE: Final = re.compile(
     r"|\bpromo|aktion|angebot|oferta|offerta"
 )
 MONEY_TITLE: Final = re.compile(
-    r"price|preis|\bprix|precio|prezzo|\bpreco|prijs|pris\b|\bcena|цена|ціна|fiyat"
+    r"price|preis|\bprix|precio|prezzo|\bpreco|prijs|pris\b|\bcen[ay]|цен[аы]|ціна|fiyat"
     rf"|価格|价格|surcharge|markup|aufschlag|{_SALE.pattern}"
     r"|\b(valor|importe|monto|venta|vente|vendita|venda|publico|sugerido|p unit\w*)\b"
 )

@@ -20,6 +20,9 @@ _PLAIN: Final = re.compile(r"[0-9]{1,15}(?:([.,])[0-9]{2})?")
 """The notation of almost all cells, which is recognised first for speed."""
 
 _SPACES: Final = re.compile(r"(?<=\d)[\s'’`´_٬](?=\d{3}(?!\d))")
+_EQUALS_AS_POINT: Final = re.compile(r"(?<=\d)=(?=\d\d(?!\d))")
+"""Matches the separator in 11=90, as Russian accountants write 11.90."""
+
 _FIGURE: Final = re.compile(r"\d(?:[\d.,]*\d)?|[.,]\d+")
 _NEGATIVE: Final = re.compile(r"[-−]|\([^)]*\Z")
 """Text before a figure that makes it negative, as in -$5 or ($5)."""
@@ -31,6 +34,7 @@ _CURRENCY_WORDS: Final = frozenset(
     """
     kr kč zł fr sfr rs rp ft lei лв руб р din rm tl r nt hk a us c s eur euro euros
     fcfa cfa f frs ksh tsh ush dh dhs da dt tk грн сом дин đ 円 元 원 บาท au nz ca mx
+    rub рублей рубля тг тенге сум bs gs q rd kn zl kc dkr nkr skr reais pesos
     """.split()
 )
 _DIGITS_MAX: Final = 18
@@ -78,7 +82,7 @@ def _parse_text(cell: str, decimals: int) -> ParsedNumber:
             return ParsedNumber(Decimal(cell))
         value = Decimal(cell.replace(",", "."))
         return ParsedNumber(value, is_money=True, is_unambiguous=True, decimal=plain[1])
-    text = _to_ascii(cell)
+    text = _EQUALS_AS_POINT.sub(",", _to_ascii(cell))
     bare = _SPACES.sub("", text)
     if _SCIENTIFIC.fullmatch(bare):
         exact = Decimal(bare.replace(",", "."))
@@ -152,8 +156,9 @@ def _is_currency(before: str, after: str) -> bool:
     """Return whether the text around a number has nothing but a currency and a sign."""
     if any(each.isdigit() for each in before + after):
         return False
-    # Swiss prices end in a dash: 49.-
-    after = re.sub(r"^[.,]?\s*[-–—]+", "", after)
+    # A sign may stand for zero cents: 49.- is Swiss, 49:- Swedish and 49,= Dutch.
+    after = re.sub(r"^[.,:]?\s*[-–—=]+", "", after)
+    before = re.sub(r"^S/", "S", before)  # The Peruvian sol.
     words = re.findall(r"[^\W\d_]+", f"{before} {after}")
     signs = re.sub(r"[\w\s.]", "", f"{before}{after}")
     return all(

@@ -11,14 +11,18 @@ _CELL_CHARACTERS_MAX: Final = 100
 _NO_PRICE: Final = re.compile(
     r"[-–—?/ ]+|n[./]?a\.?|p\.?o\.?[ar]\.?|a\. ?a\.?|tb[acd]|n\.?c\.?"
     r"|\D*\b(request|call|ask|enquire|inquire|quote|anfrage|tagespreis|demande|devis"
-    r"|consult\w*|richiesta|aanvraag|zapytanie|dotaz|запросу|договорная)\b\D*"
+    r"|consult\w*|richiesta|aanvraag|zapytanie|dotaz|запросу|договор\w*"
+    r"|дог|уточн\w*|звоните|заказ|запитом|договірна|cotizar|convenir|combinar|telefon\w*"
+    r"|uzgodnienia|negocjacji|vereinbarung|dohodou|sorunuz)\b\D*"
 )
 _PIECE: Final = (
     r"(?:each|ea|pcs?|piece|unit|item|st|stk|stck|stück|pi[eè]ce|pce|unité|u|uds?"
     r"|unidad|un|pz|pezzo|stuk|szt|ks|шт)\.?"
 )
-_PER: Final = r"(?:[/\\]|\b(?:per|pro|je|par|por|la|le|za)\b|\bp\.) ?"
-_TAX: Final = r"(?:\d{1,2}(?:[.,]\d)? ?% ?)?(?:vat|tax|mwst|ust|tva|iva|btw|dph)\b\.?"
+_PER: Final = r"(?:[/\\]|\b(?:per|pro|je|par|por|la|le|za|за)\b|\bp\.) ?(?:1 )?"
+_TAX: Final = (
+    r"(?:\d{1,2}(?:[.,]\d)? ?% ?)?(?:vat|tax|mwst|ust|tva|iva|btw|dph|kdv|ндс|пдв)\b\.?"
+)
 
 _REMARKS: Final = tuple(
     (re.compile(pattern, re.IGNORECASE), warning)
@@ -28,17 +32,17 @@ _REMARKS: Final = tuple(
             "Their prices have a footnote, which was left out",
         ),
         (
-            rf"\(?(?:\b(?:in[ck]l\.?|inc\.?|con) ?{_TAX}|\b(?:brutto|ttc))\)?\Z",
+            rf"\(?(?:\b(?:in[ck]l\.?|inc\.?|con|с|з) ?{_TAX}|\b(?:brutto|ttc))\)?\Z",
             "",
         ),
         (
-            rf"\(?(?:(?:\+|\b(?:zzgl|ex[ck]l|ex|plus|sin|bez)\.?) ?{_TAX}"
+            rf"\(?(?:(?:\+|\b(?:zzgl|ex[ck]l|ex|plus|sin|bez|без)\.?) ?{_TAX}"
             r"|\b(?:netto|net|ht))\)?\Z",
             "Their prices are without tax, and no tax was added",
         ),
         (rf"(?:{_PER}{_PIECE}|\b(?:each|ea\.?|c/u))\Z", ""),
         (
-            rf"{_PER}[^\W\d_]{{1,12}}[23²³]?\.?\Z",
+            rf"{_PER}(?:п\. ?|пог\. ?|кв\. ?)?[^\W\d_]{{1,12}}[23²³]?\.?\Z",
             "Their prices are for a unit such as a kilogram or a box, which is now sold"
             " as one item",
         ),
@@ -53,8 +57,10 @@ _REMARKS: Final = tuple(
 )
 """The remarks, in the order in which they are removed, and the warning for each."""
 
-_SIGN_AS_POINT: Final = re.compile(r"\A(\d+) ?€ ?(\d\d)\Z")
-"""The French notation 12€50."""
+_SIGN_AS_POINT: Final = re.compile(
+    r"\A(\d[\d ]*?) ?(€|:|руб\.?|р\.|грн\.?) ?(\d\d)(?: ?коп\.?| ?kr\.?)?\Z"
+)
+"""Matches the French 12€50, the Swedish 12:50, and the Russian 12 руб. 50 коп."""
 
 
 class RemarkedPrice(NamedTuple):
@@ -79,4 +85,6 @@ def split_remarks(cell: str) -> RemarkedPrice:
         cell, count = pattern.subn("", cell.strip())
         if count and warning:
             warnings.append(warning)
-    return RemarkedPrice(_SIGN_AS_POINT.sub(r"\1,\2 €", cell.strip()), tuple(warnings))
+    if parts := _SIGN_AS_POINT.match(cell.strip()):
+        cell = f"{parts[1]},{parts[3]} {parts[2].strip(':')}"
+    return RemarkedPrice(cell.strip(), tuple(warnings))

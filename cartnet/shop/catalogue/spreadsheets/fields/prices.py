@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import shlex
 from collections import Counter
 from decimal import ROUND_HALF_UP, Decimal
 from typing import TYPE_CHECKING, Final
@@ -31,7 +30,7 @@ if TYPE_CHECKING:
 
     from cartnet.shop.catalogue.spreadsheets.fields.context import Context
     from cartnet.shop.catalogue.spreadsheets.fields.money import ParsedNumber
-    from cartnet.shop.catalogue.spreadsheets.formats.file_types import Cell, Row
+    from cartnet.shop.catalogue.spreadsheets.formats.file_types import Cell, Row, Sheet
     from cartnet.shop.catalogue.spreadsheets.products.completion import ItemRow
     from cartnet.shop.catalogue.spreadsheets.products.rows import ProductRow
 
@@ -46,7 +45,8 @@ _NET: Final = re.compile(
 
 _COST_OR_PACK: Final = re.compile(
     r"\b(costo?|coste|custo|compra|purchase|ek|achat|wholesale|mayorista|mayor"
-    r"|case|box|pack|dozen|caja|bulto|docena|karton|kg|kilo|100)\b"
+    r"|case|box|pack|dozen|caja|bulto|docena|karton|kg|kilo|100"
+    r"|zakupu|hurt\w*|опт\w*|закуп\w*|(за|za) (?!(1 )?(шт|ед|szt|ks|kus))\w+)\b"
 )
 """Words in a column title that indicate another price than one item's in the shop."""
 
@@ -59,6 +59,9 @@ _DECLARED_CURRENCY: Final = re.compile(r"\bCurrency=([A-Z]{3})\b", re.IGNORECASE
 """The way in which eBay names the currency, within the title of its first column."""
 
 _LONG_FRACTION: Final = re.compile(r"[.,]\d{3,}[^\d.,]*\Z")
+_DASHED: Final = re.compile(r"\A(\d[\d ]{0,14})-(\d\d)(?=\D*\Z)")
+"""Matches 11-90, which is either a range or the Russian way to write 11.90."""
+
 _DIGITS_AND_SEPARATORS: Final = "0123456789.,"
 _SALE_ROLES: Final = ("compare_at_price", "sale_price", "discount", "discount percent")
 
@@ -70,7 +73,8 @@ class PriceReader:
     can show that the others are not in cents.
     """
 
-    def __init__(self, context: Context) -> None:
+    def __init__(self, context: Context, sheet: Sheet) -> None:
+        self._sheet = sheet
         self._context = context
         self._header = header = context.header
         self._options = options = context.options
@@ -97,6 +101,9 @@ class PriceReader:
         self._tax_remark = ""
         self._sizes = Counter[str]()
         self._small_fraction: tuple[str, int] | None = None
+        self._stored_fraction: tuple[Decimal, int] | None = None
+        self._possible_rate: tuple[str, int] | None = None
+        self._is_dash_a_point = False
 
     def survey_preamble(self, cells: Row) -> None:
         """Note whether a row above the header says that prices are without tax."""
@@ -109,35 +116,64 @@ class PriceReader:
         if self._has_sales:
             # The unit of these columns never changes that of prices.
             for role in ("compare_at_price", "sale_price"):
-                number = self._survey_cell(_figure(row, role))
+                number = self._survey_cell(self._figure(row, role))
                 if number and number.is_money and self._options.prices is None:
                     self._money_roles.add(role)
         if not row.text("price"):
             return
         if label := _currency_of(row):
             self._first_row_of_currency.setdefault(label, row.row)
-        if (number := self._survey_cell(_figure(row, "price"))) is not None:
+        if dashed := _DASHED.match(row.text("price")):
+            # No range descends, so 150-00 or 75-50 shows what the dash means.
+            self._is_dash_a_point |= int(dashed[2]) <= int(dashed[1].replace(" ", ""))
+        if (number := self._survey_cell(self._figure(row, "price"))) is not None:
             if number.is_money and self._options.prices is None:
                 self._are_cents = False
             self._are_unambiguous |= number.is_unambiguous
             if self._header.source is None:
                 self._survey_size(row, number.value)
 
+    def _figure(self, row: ProductRow, role: str) -> Cell:
+        """Return a price cell without the words around its amount."""
+        cell = row.number(role)
+        if isinstance(cell, str) and cell.strip(_DIGITS_AND_SEPARATORS):
+            cell = split_remarks(cell).amount
+            return _DASHED.sub(r"\1,\2", cell) if self._is_dash_a_point else cell
+        return cell
+
     def _survey_size(self, row: ProductRow, value: Decimal) -> None:
         is_whole = value == value.to_integral_value()
+        text = row.text("price")
+        is_stored = isinstance(text, StoredNumber)
+        if is_stored and not is_whole:
+            if value < 1:
+                self._possible_rate = self._possible_rate or (text, row.row)
+            elif value < 1000:
+                self._stored_fraction = self._stored_fraction or (value, row.row)
         if value >= _FEW_THOUSANDS:
             self._sizes["large" if is_whole else "large with cents"] += 1
         elif value:
             self._sizes["small"] += 1
             # A spreadsheet stores 1.200 as 1.2, whereas people write 1.20.
-            text = row.text("price")
-            if not (is_whole or self._small_fraction) and value > 1:
-                is_stored = isinstance(text, StoredNumber)
-                if is_stored or text[-2:-1] in (".", ","):
-                    self._small_fraction = text, row.row
+            is_short = is_stored or text[-2:-1] in (".", ",")
+            if is_short and value > 1 and not (is_whole or self._small_fraction):
+                self._small_fraction = text, row.row
 
     def _lost_thousands(self) -> Notice | None:
-        """Warn of prices such as 1.2 among large whole ones, such as 350 and 800."""
+        """Warn of a price such as 1.2 that is shown as 1.200, or among large ones."""
+        if (
+            self._stored_fraction
+            and self._currency.decimals != 3
+            and self._sheet.shows_three_decimals(self._header.positions["price"][0])
+        ):
+            value, row = self._stored_fraction
+            return Notice(
+                f"The workbook shows prices with three decimals, such as {value:.3f} in"
+                f" row {row}, which was read as {value:.2f}. If that means"
+                f" {value * 1000:.0f}, a spreadsheet has taken the thousands separator"
+                " for a decimal point: correct the prices in the file.",
+                warning=True,
+            )
         sizes = self._sizes
         if (
             self._small_fraction is None
@@ -150,6 +186,22 @@ class PriceReader:
             f"{quoted(text)} in row {row} is far below the whole prices in this list."
             " If it means thousands, a spreadsheet has taken the thousands separator"
             " for a decimal point: correct such prices in the file.",
+            warning=True,
+        )
+
+    def _percentages(self) -> Notice | None:
+        """Warn of numbers such as 0.05 among large whole prices."""
+        sizes = self._sizes
+        if (
+            self._possible_rate is None
+            or sizes["large with cents"]
+            or sizes["large"] <= sizes["small"]
+        ):
+            return None
+        text, row = self._possible_rate
+        return Notice(
+            f"{quoted(text)} in row {row} is far below the other prices. If it is a"
+            " percentage, such as a surcharge, remove such rows from the file.",
             warning=True,
         )
 
@@ -179,9 +231,11 @@ class PriceReader:
         if not self._header.is_platform_export and "sale_price" in row.texts:
             price, former = self._apply_sale_price(row, price, former)
         if price is not None:
-            self._first = self._first or (item.id, price)
+            is_named = self._header.source is None and not row.own_id
+            label = item.name if is_named else item.id
+            self._first = self._first or (label, price)
             if price > self._dearest[1]:
-                self._dearest = item.id, price
+                self._dearest = label, price
         return price, former
 
     def _apply_platform_rules(
@@ -292,7 +346,7 @@ class PriceReader:
         cell = row.number(role)
         if cell == "" or (role != "price" and is_on_request(row.text(role))):
             return None
-        figure = _figure(row, role)
+        figure = self._figure(row, role)
         decimals = self._currency.decimals
         is_money = role in self._money_roles
         try:
@@ -309,6 +363,9 @@ class PriceReader:
         if figure != cell:
             for warning in split_remarks(str(cell)).warnings:
                 row.note(warning, is_warning=True)
+            if self._is_dash_a_point and _DASHED.match(str(cell)):
+                text = 'Prices such as "11-90" were read as 11.90, and not as ranges'
+                row.note(text, is_warning=True)
         if _UNIT_CODE.search(str(figure)) and not currency_in(str(figure)):
             text = "Their prices end in a word that was left out, and may be a unit"
             row.note(text, is_warning=True)
@@ -353,7 +410,8 @@ class PriceReader:
         ):
             text = "check that this is what customers pay for one item."
             yield Notice(f"{self._title}: {text}", warning=True)
-        yield from filter(None, (self._rounded, self._doubtful, self._lost_thousands()))
+        yield from filter(None, (self._rounded, self._doubtful))
+        yield from filter(None, (self._lost_thousands(), self._percentages()))
         code, title = self._currency.code, quoted(self._title)
         labels = {
             *self._first_row_of_currency,
@@ -381,8 +439,7 @@ class PriceReader:
             self._first_row_of_currency[foreign],
             self._title,
             f"this is in {foreign}, but the shop sells in {code}; supply prices in"
-            f" {code}, or use the amounts unconverted with --columns"
-            f" {shlex.quote(self._confirming_columns())}",
+            f" {code}, or import the amounts unconverted",
         )
 
     def _foreign_currency(self) -> str | None:
@@ -418,14 +475,6 @@ class PriceReader:
 
 def _is_without_tax(text: str, pattern: re.Pattern[str]) -> bool:
     return bool(_PLUS_TAX.search(text) or pattern.search(normalise_title(text)))
-
-
-def _figure(row: ProductRow, role: str) -> Cell:
-    """Return a price cell without the words around its amount."""
-    cell = row.number(role)
-    if isinstance(cell, str) and cell.strip(_DIGITS_AND_SEPARATORS):
-        return split_remarks(cell).amount
-    return cell
 
 
 def _round(amount: Decimal) -> int:

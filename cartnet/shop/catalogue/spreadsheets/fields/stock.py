@@ -52,7 +52,7 @@ _BOUND: Final = re.compile(
 
 _FEW: Final = re.compile(r"(?:<=?|≤|under|less than|unter|weniger als) ?(?![01]\Z)\d+")
 
-_HINT: Final = "--columns stock= ignores the stock"
+_HINT: Final = "correct the cell, or ignore the stock column"
 _WORD_SEPARATORS: Final = re.compile(r"[\s_-]+")
 
 

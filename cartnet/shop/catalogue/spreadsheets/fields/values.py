@@ -232,5 +232,5 @@ def _validate(name: str, value: object) -> None:
         shown = " ".join(value) if isinstance(value, tuple) else value
         reason = f"it must be {expected}, not {quoted(shown)}"
         if name == "tax":
-            reason += "; to use the shop's rate, ignore this column (--columns tax=)"
+            reason += "; to use the shop's rate, ignore this column"
         raise InvalidCell(name, reason)

@@ -80,7 +80,7 @@ def _hides(row: ProductRow, role: str, header: Header) -> bool:
     raise InvalidCell(
         role,
         f"expected yes or no, not {quoted(row.text(role))};"
-        " --columns hidden= ignores the visibility columns",
+        " correct the cell, or ignore the column",
     )
 
 

@@ -7,6 +7,6 @@ Read in this order::
     code_pages.py  guesses which legacy code page a text is in
     csv_rows.py    splits CSV into cells
     workbooks.py   reads Excel and LibreOffice workbooks
-    hidden_rows.py finds the hidden rows of a workbook
+    appearance.py  finds the hidden rows and the number formats of a workbook
     feeds.py       reads product feeds in XML
 """

@@ -62,9 +62,14 @@ _RIVALS: Final = (
 """The code pages that can pass for Windows-1252, with the letters of each language."""
 
 _WORD: Final = re.compile(r"[^\W\d_]+")
+_ACCENTED: Final = re.compile("[a-z][à-ÿ]")
+_ACCENTED_MIN: Final = 10
 _VOWEL: Final = re.compile("[aeiouyáéíóú]")
 _NOT_WESTERN: Final = re.compile(r"\bè\w|ì\w|è[aiouyáí]|ù\w\w")
 """Matches what č, ě and ů become in Windows-1252."""
+
+_ODD_WORDS_MAX: Final = 0.05
+"""The share of such words, among those with accents, that a western text may have."""
 
 _MISPLACED: Final = re.compile(
     r"[\x80-\x9f]|[^\W\d_][^\w\x00-\x7f\xa0’–—´×]+[^\W\d_]|[^\W\d_\x00-\x7f]{5}"
@@ -107,17 +112,25 @@ def guess_code_page(sample: bytes) -> Guess:
     )
     if common and rival is None:
         return Guess(common, is_certain=common == "cp1252")
-    is_western = _fits(text, _WESTERN_ALPHABETS) and not _NOT_WESTERN.search(
-        text.lower()
-    )
-    if common and (is_western or common == "cp1254"):
+    if common and (_is_western(text) or common == "cp1254"):
         return Guess(common, rival=rival)
     if rival:
         return Guess(rival, rival=common)
+    western = sample.decode("cp1252", errors="replace")
+    if len(_ACCENTED.findall(western)) >= _ACCENTED_MIN and _is_western(western):
+        return Guess("cp1252")  # Only a few odd signs made it look implausible.
     best = from_bytes(sample, cp_isolation=_OTHER_ENCODINGS).best()
     if best is None:
         raise UnreadableFile("the file is neither text nor a workbook")
     return Guess(best.encoding)
+
+
+def _is_western(text: str) -> bool:
+    """Return whether a text is in a western language, apart from a few odd names."""
+    words = [word for word in _WORD.findall(text.lower()) if not word.isascii()]
+    odd = sum(bool(_NOT_WESTERN.search(word)) for word in words)
+    is_latin = "\ufffd" not in text and _fits(text, _WESTERN_ALPHABETS)
+    return is_latin and odd <= len(words) * _ODD_WORDS_MAX
 
 
 def _is_better_read(text: str, alphabets: tuple[str, ...], common_text: str) -> bool:

@@ -6,10 +6,9 @@ import codecs
 import re
 from collections.abc import Iterator
 from functools import partial
-from itertools import chain
+from itertools import chain, islice
 from typing import IO, Final, NamedTuple
 
-from cartnet.base.limits import QUOTED_CHARACTERS_MAX
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.formats.code_pages import guess_code_page
 from cartnet.shop.catalogue.spreadsheets.text import quoted
@@ -51,7 +50,8 @@ _CHARACTER_SET: Final = re.compile(
 )
 """Matches the codecs for character sets. Python also has some such as ``base64``."""
 
-_FIELD_SEPARATOR: Final = re.compile(r'[;,|\t\r\n"]')
+_FOREIGN_WORD: Final = re.compile(rb'[A-Za-z]{0,15}[\x80-\xff][^\s;,|"<>]*')
+_WORDS_QUOTED: Final = 3
 
 
 class EncodingDoubt(NamedTuple):
@@ -178,20 +178,18 @@ def _sample(file: IO[bytes]) -> bytes:
 
 
 def _doubt(sample: bytes, encoding: str, rival: str | None) -> EncodingDoubt:
-    """Quote a cell by which the user can tell whether an encoding is right."""
-    cells, others = (
-        _FIELD_SEPARATOR.split(sample.decode(each, errors="replace"))
-        for each in (encoding, rival or "ascii")
+    """Quote the words by which the user can tell whether an encoding is right."""
+    readings = (
+        [word.decode(each, errors="replace") for each in (encoding, rival or "ascii")]
+        for word in dict.fromkeys(_FOREIGN_WORD.findall(sample))
     )
-    pairs = zip(cells, others, strict=False)
-    cell, other = next((pair for pair in pairs if pair[0] != pair[1]), ("", ""))
-    same = next((at for at, each in enumerate(cell) if each != other[at : at + 1]), 0)
-    if same >= QUOTED_CHARACTERS_MAX:
-        # Begin with the word that differs, which would otherwise be cut off.
-        start = max(cell.rfind(" ", 0, same) + 1, same - QUOTED_CHARACTERS_MAX // 2)
-        cell, other = cell[start:], other[start:]
-    text = f"The file was read as {display_name(encoding)}, which gives {quoted(cell)}."
+    pairs = list(islice((p for p in readings if p[0] != p[1]), _WORDS_QUOTED))
+    words, others = (", ".join(quoted(pair[at]) for pair in pairs) for at in (0, 1))
+    text = f"The file was read as {display_name(encoding)}"
+    if not pairs:
+        return EncodingDoubt(f"{text}. Check its accented letters.", None)
+    text += f", which gives {words}."
     if rival is None:
         return EncodingDoubt(f"{text} If that is wrong, choose another encoding.", None)
     name = display_name(rival)
-    return EncodingDoubt(f"{text} Should that be {quoted(other)}, as in {name}?", name)
+    return EncodingDoubt(f"{text} Should that be {others}, as in {name}?", name)

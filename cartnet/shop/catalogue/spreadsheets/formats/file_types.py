@@ -5,7 +5,7 @@ from __future__ import annotations
 import io
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from functools import partial
 from itertools import chain
@@ -62,6 +62,7 @@ class Sheet:
     :ivar encoding: the name of the text encoding, or None for a workbook.
     :ivar name: the name of a workbook's sheet, and otherwise None.
     :ivar hidden_rows: returns the numbers of the hidden rows, or None if unknown.
+    :ivar shows_three_decimals: tells whether a column shows 1.25 as 1.250.
     :ivar fraction_read: tells how far the rows have been read.
     """
 
@@ -74,6 +75,7 @@ class Sheet:
     encoding_doubt: EncodingDoubt | None = None
     merged_cells: Callable[[], MergedCells] = dict
     hidden_rows: Callable[[], frozenset[int] | None] = frozenset
+    shows_three_decimals: Callable[[int], bool] = field(default=lambda _: False)
     fraction_read: Callable[[], float] = float
 
     def rows(self) -> Iterator[tuple[int, Row]]:
@@ -107,6 +109,7 @@ def read_sheets(file: IO[bytes], encoding: str | None = None) -> Iterator[Sheet]
             partial(workbook.rows, name),
             name,
             is_hidden=is_hidden,
+            shows_three_decimals=partial(workbook.shows_three_decimals, name),
             merged_cells=partial(workbook.merged_cells, name),
             hidden_rows=partial(workbook.hidden_rows, name),
         )

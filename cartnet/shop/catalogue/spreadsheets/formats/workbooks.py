@@ -19,10 +19,12 @@ import python_calamine
 
 from cartnet.shop.catalogue.spreadsheets.columns.letters import column_position
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
-from cartnet.shop.catalogue.spreadsheets.formats.hidden_rows import (
+from cartnet.shop.catalogue.spreadsheets.formats.appearance import (
     hidden_ods_rows,
     hidden_xls_rows,
     hidden_xlsx_rows,
+    xls_shows_three_decimals,
+    xlsx_shows_three_decimals,
 )
 
 IMPORT_WORKBOOK_BYTES_MAX: Final = 16 * 1024 * 1024
@@ -133,6 +135,12 @@ class Workbook:
                 for rows in self._hidden_ods_rows.get(name, ())
             )
         )
+
+    def shows_three_decimals(self, name: str, column: int) -> bool:
+        """Return whether a column of an Excel sheet shows 1.25 as 1.250."""
+        if self._data.startswith(_OLE):
+            return xls_shows_three_decimals(self._data, name, column)
+        return xlsx_shows_three_decimals(self._data, name, column)
 
     @cached_property
     def _hidden_ods_rows(self) -> dict[str, list[range]]:

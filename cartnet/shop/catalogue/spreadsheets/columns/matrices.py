@@ -1,0 +1,42 @@
+"""Recognises a price matrix, such as one with a price for each width and height."""
+
+from __future__ import annotations
+
+from itertools import pairwise
+from typing import TYPE_CHECKING, Final
+
+from cartnet.shop.catalogue.spreadsheets.columns.titles import filled_cells, is_number
+from cartnet.shop.catalogue.spreadsheets.fields.money import parse_number
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.shop.catalogue.spreadsheets.formats.file_types import Row
+
+_COLUMNS_MIN: Final = 4
+_ROWS_MIN: Final = 2
+
+
+def explain_matrix(top: Sequence[tuple[int, Row]]) -> str | None:
+    """Return an explanation for the user if a sheet's first rows are a price matrix."""
+    rows = [(number, cells) for number, row in top if (cells := filled_cells(row))]
+    for index, (number, cells) in enumerate(rows):
+        sizes = [at for at in cells if is_number(cells[at])][:_COLUMNS_MIN]
+        if len(sizes) < _COLUMNS_MIN:
+            continue
+        values = (parse_number(cells[at]).value for at in sizes)
+        below = [each for _, each in rows[index + 1 : index + 1 + _ROWS_MIN]]
+        if len(below) < _ROWS_MIN or any(a >= b for a, b in pairwise(values)):
+            return None
+        for each in below:
+            labels = [cell for at, cell in each.items() if at < sizes[0]]
+            if len(labels) != 1 or not all(is_number(each.get(at, "")) for at in sizes):
+                return None
+            if min(cells) < sizes[0] and not is_number(labels[0]):
+                return None  # These are products with several prices each.
+        return (
+            f"seems to be a price matrix, with sizes or quantities across row {number}"
+            " and a price in each cell below. An import reads only one price from each"
+            " row, so rewrite the matrix as a list with a name and a price in each row"
+        )
+    return None
