@@ -123,14 +123,10 @@ class RecentResults:
     """The latest responses to calls, limited in total size and in age.
 
     :ivar extras_paused_until: the time before which pages do not ask for extras.
-    :param items: tells which items have been hidden or removed since.
     """
 
-    def __init__(
-        self, clock: IReactorTime, items: CatalogueCache | None = None
-    ) -> None:
+    def __init__(self, clock: IReactorTime) -> None:
         self.extras_paused_until = 0.0
-        self._items = items
         self._clock = clock
         self._entries: OrderedDict[bytes, tuple[float, bytes]] = OrderedDict()
         self._bytes = 0
@@ -154,31 +150,14 @@ class RecentResults:
             _, response = self._entries.pop(key)
             self._bytes -= len(key) + len(response) + _ENTRY_OVERHEAD_BYTES
 
-    def without_hidden(self, call: str, response: bytes) -> bytes | None:
-        """Take the items that are no longer for sale out of a recent response."""
-        if call not in ("get_item", "find_items"):
-            return response
-        result = msgspec.json.decode(response)
-        if call == "get_item":
-            return response if self._for_sale([result["id"]]) else None
-        result["items"] = [i for i in result["items"] if self._for_sale([i["id"]])]
-        for item in result["items"]:
-            if "variant_ids" in item:
-                item["variant_ids"] = self._for_sale(item["variant_ids"])
-        return msgspec.json.encode(result)
-
-    def _for_sale(self, ids: list[str]) -> list[str]:
-        known = self._items.lookup(ids) if self._items else {}
-        gone = {each for each, item in known.items() if item is None or item.hidden}
-        return [each for each in ids if each not in gone]
-
 
 class CatalogueReader:
     """Makes the calls for one page, which share a deadline.
 
     The calls carry no session, so a page is the same for every visitor.
 
-    :ivar is_stale: whether the page uses a recent result in place of a current one.
+    :ivar is_stale: whether the page uses a recent result, or a response from a replica
+        that is known to be behind.
     :ivar is_current: whether every response so far is valid for the whole generation.
     :ivar responses: the response to each call so far, or b"" if the call failed.
     :ivar call_names: the name of each call so far.
@@ -195,17 +174,18 @@ class CatalogueReader:
         self.is_current = False
         self.responses: list[bytes] = []
         self.call_names: list[str] = []
-        self._shared: tuple[Generation, CallRateLimits] | None = None
+        self._caching: PageCaching | None = None
+        self._generation: Generation | None = None
         self._calls = calls
         self._caller = caller
         self._clock = clock
         self._recent = recent
         self._started_at = clock.seconds()
 
-    def share(self, generation: Generation, rate_limits: CallRateLimits) -> None:
-        """Share calls and responses with the other pages of a generation."""
-        self._shared = generation, rate_limits
-        self.is_current = True
+    def use_cache(self, caching: PageCaching, generation: Generation | None) -> None:
+        """Leave out hidden items, and share calls with the pages of any generation."""
+        self._caching, self._generation = caching, generation
+        self.is_current = generation is not None
 
     async def read(self, kind: type[T], call: str, **arguments: Any) -> T:
         """Make a call, leaving out the arguments that are None.
@@ -232,11 +212,13 @@ class CatalogueReader:
         even ask, so they neither wait nor add to the load.
         """
         recent, clock = self._recent, self._clock
-        response = Response(b"")
+        response, args = Response(b""), msgspec.json.encode(arguments)
         is_paused = recent is not None and clock.seconds() < recent.extras_paused_until
+        if is_paused and self._generation:
+            is_paused = self._generation.responses.get(call.encode() + args) is None
         if not (self.is_stale or is_paused):
             deadline = clock.seconds() + EXTRA_WAIT_SECONDS_MAX
-            fetch = self._call(call, msgspec.json.encode(arguments))
+            fetch = self._call(call, args)
             with suppress(ApiError):
                 response = await self._wait(fetch, EXTRA_WAIT_SECONDS_MAX)
             if recent and not response.body and clock.seconds() >= deadline:
@@ -262,13 +244,15 @@ class CatalogueReader:
             response = await self._wait(self._fetch(call, args, key), remaining)
         except ApiError as error:
             self._record(call, Response(b""))
-            if not (self._recent and recent and is_outage(error)):
+            if not (recent and is_outage(error)):
                 raise
-            if (fallback := self._recent.without_hidden(call, recent)) is None:
+            if (fallback := self._without_hidden(call, recent)) is None:
                 raise
             self.is_stale = True
             return msgspec.json.decode(fallback, type=kind)
         self._record(call, response)
+        if self._generation and 0 <= response.revision < self._generation.shown_at:
+            self.is_stale = True
         return msgspec.json.decode(response.body, type=kind)
 
     def _wait(
@@ -276,6 +260,8 @@ class CatalogueReader:
     ) -> Deferred[Response]:
         # The call outlives the timeout, so that a late response serves the next page.
         running = Deferred.fromCoroutine(call)
+        if running.called:
+            return running
         outcome = with_timeout(self._clock, seconds, observe(running), _timeout_error)
         running.addErrback(lambda _: None)  # ``outcome`` reports the error.
         return outcome
@@ -284,41 +270,71 @@ class CatalogueReader:
         request = Request(id=0, call=call, args=msgspec.Raw(args), stale=True)
         # A page counts as one call towards the rate limit on all calls.
         caller, self._caller = self._caller, FollowUpCaller(self._caller)
-        if self._shared is None or call not in _SHARED_CALLS:
+        if self._caching is None or call not in _SHARED_CALLS:
             return Response(
                 msgspec.json.encode(await self._calls.call(request, caller))
             )
-        generation, rate_limits = self._shared
-        rate_limits.admit((call,), caller)
-        key = call.encode() + args
+        self._caching.rate_limits.admit((call,), caller)
+        if self._generation is None:
+            response = await self._send(request)
+        else:
+            response = await self._share(request, self._generation)
+        if response.is_current:
+            return response
+        if not 0 <= response.revision < self._caching.items.revision:
+            return response
+        # The replica is behind this process's feed.
+        if (body := self._without_hidden(call, response.body)) is None:
+            raise ApiError("not_found", "the item is no longer for sale")
+        return response._replace(body=body)
+
+    async def _share(self, request: Request, generation: Generation) -> Response:
+        """Return a generation's response, or join the pages that wait for it."""
+        key = request.call.encode() + bytes(request.args)
         if response := generation.responses.get(key):
             return response
         outcome: Deferred[Response] = Deferred()
         waiters = generation.waiters.setdefault(key, [])
         waiters.append(outcome)
-        if len(waiters) == 1:
+        if len(waiters) > 1:
+            return await outcome
 
-            def finish(result: Any) -> None:
-                for waiter in generation.waiters.pop(key):
-                    waiter.callback(result)  # A Failure goes to the errbacks.
+        def store(response: Response) -> Response:
+            # The settings belong to the generation, so they need no revision.
+            if request.call == "get_shop" or response.revision >= generation.shown_at:
+                response = response._replace(is_current=True)
+                generation.responses.put(key, response, len(response.body))
+            return response
 
-            running = self._call_shared(request, generation, key)
-            Deferred.fromCoroutine(running).addBoth(finish)
+        def finish(result: Any) -> None:
+            for waiter in generation.waiters.pop(key):
+                waiter.callback(result)  # A Failure goes to the errbacks.
+
+        Deferred.fromCoroutine(self._send(request)).addCallback(store).addBoth(finish)
         return await outcome
 
-    async def _call_shared(
-        self, request: Request, generation: Generation, key: bytes
-    ) -> Response:
+    async def _send(self, request: Request) -> Response:
         body = msgspec.json.encode(await self._calls.call(request, PageCaller()))
         read = msgspec.json.decode(body, type=_AtRevision)
-        response = Response(
-            bytes(read.result) or body,
-            # The settings belong to the generation, so they need no revision.
-            request.call == "get_shop" or read.at_revision >= generation.shown_at,
-        )
-        if response.is_current:
-            generation.responses.put(key, response, len(response.body))
-        return response
+        return Response(bytes(read.result) or body, read.at_revision)
+
+    def _without_hidden(self, call: str, response: bytes) -> bytes | None:
+        """Take the items that are no longer for sale out of an older response."""
+        if call not in ("get_item", "get_items", "find_items"):
+            return response
+        result = msgspec.json.decode(response)
+        if call == "get_item":
+            return response if self._for_sale([result["id"]]) else None
+        result["items"] = [i for i in result["items"] if self._for_sale([i["id"]])]
+        for item in result["items"]:
+            if "variant_ids" in item:
+                item["variant_ids"] = self._for_sale(item["variant_ids"])
+        return msgspec.json.encode(result)
+
+    def _for_sale(self, ids: list[str]) -> list[str]:
+        known = self._caching.items.lookup(ids) if self._caching else {}
+        gone = {each for each, item in known.items() if item is None or item.hidden}
+        return [each for each in ids if each not in gone]
 
     async def _fetch(self, call: str, args: bytes, key: bytes) -> Response:
         """Make a call, and update its entry among the recent results."""

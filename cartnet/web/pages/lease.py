@@ -60,10 +60,12 @@ _STAFF_WRITES: Final = frozenset(
 class Response(NamedTuple):
     """The response to one of a page's calls.
 
+    :ivar revision: the catalogue's revision that it has reached, or -1 if not known.
     :ivar is_current: whether it is known to be valid for the page's whole generation.
     """
 
     body: bytes
+    revision: int = -1
     is_current: bool = False
 
 

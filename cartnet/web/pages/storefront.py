@@ -107,7 +107,7 @@ class Storefront:
         self._settings = settings
         self._clock = clock
         self._caching = caching
-        self._recent = RecentResults(clock, caching.items if caching else None)
+        self._recent = RecentResults(clock)
         self._rendered: SegmentedLru[RenderedPage] = SegmentedLru(
             RENDERED_PAGES_BYTES_MAX
         )
@@ -211,8 +211,8 @@ class Storefront:
             generation = await self._caching.lease.acquire(
                 fresh=_wants_fresh_page(request)
             )
-            if generation is not None:
-                catalogue.share(generation, self._caching.rate_limits)
+        if self._caching:
+            catalogue.use_cache(self._caching, generation)
         shop, config = self._settings.current, self._settings.config
         visit = Visit(
             catalogue,
@@ -273,15 +273,17 @@ class Storefront:
     def _render_cached(
         self, address: bytes, route: str, page: Page, visit: Visit
     ) -> StaticFile:
-        catalogue = visit.catalogue
+        catalogue, generation = visit.catalogue, visit.generation
         inputs = PageInputs.of(visit.shop, catalogue.responses)
         rendered = self._rendered.get(address)
         if rendered is None or rendered.inputs != inputs:
             file = self._render(page, visit, is_stale=False)
+            if rendered and generation and rendered.generation >= generation.number:
+                return file  # A late or rate-limited visit must not evict that page.
             rendered = RenderedPage(inputs, file, route, tuple(catalogue.call_names))
             self._rendered.put(address, rendered, rendered.size)
-        if visit.generation and catalogue.is_current:
-            rendered.generation = max(rendered.generation, visit.generation.number)
+        if generation and catalogue.is_current:
+            rendered.generation = max(rendered.generation, generation.number)
         return rendered.file
 
     def _render(self, page: Page, visit: Visit, *, is_stale: bool) -> StaticFile:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 import jinja2
 import msgspec
 from msgspec.structs import replace
+from typing_extensions import override
 
 from cartnet.base import i18n
 from cartnet.base.currencies import Currency
@@ -24,7 +25,7 @@ from cartnet.web.pages.unit_prices import content_text, unit_price
 from cartnet.web.pages.urls import all_products_url, is_uploaded, item_url, picture_url
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Mapping, MutableMapping
 
     from cartnet.shop.settings.model import Settings
     from cartnet.web.pages.static_files import StaticFiles
@@ -65,6 +66,14 @@ class Page:
     structured_data: tuple[Mapping[str, Any], ...] = ()
 
 
+class _Environment(jinja2.Environment):
+    """Gives templates a copy of the globals. Jinja2's ``ChainMap`` is slow to read."""
+
+    @override
+    def make_globals(self, d: MutableMapping[str, Any] | None) -> dict[str, Any]:
+        return {**self.globals, **(d or {})}
+
+
 class Templates:
     """The templates, each compiled at its first use."""
 
@@ -73,7 +82,7 @@ class Templates:
             path.name: path.read_text("utf-8")
             for path in files.templates.glob("*.html")
         }
-        environment = jinja2.Environment(
+        environment = _Environment(
             loader=jinja2.DictLoader(sources),
             autoescape=True,
             auto_reload=False,
@@ -82,6 +91,8 @@ class Templates:
             lstrip_blocks=True,
         )
         i18n.install_in_templates(environment)
+        # Jinja2's own alias looks the function up again at every call.
+        environment.globals["_"] = environment.globals["gettext"]
         environment.policies["json.dumps_kwargs"] = {"separators": (",", ":")}
         environment.globals |= {**CONSTANTS, "static": f"{STATIC}{files.version}"}
         environment.filters |= {

@@ -7,10 +7,13 @@ from random import Random
 from typing import Any
 
 import msgspec
-from twisted.internet.defer import Deferred, fail
+import pytest
+from twisted.internet.defer import Deferred, fail, succeed
+from twisted.internet.task import deferLater
 
 from cartnet.base.errors import ApiError, Code
 from cartnet.config.shop import ShopConfig
+from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.cache import InventoryEvent
 from cartnet.shop.catalogue.results import Item
 from cartnet.shop.search.indexer import Indexer
@@ -27,15 +30,21 @@ class CachingTestCase(PagesTestCase):
 
     caches_pages = True
     poll_error: Code | None = None
+    poll_seconds = 0.0
 
     def setUp(self) -> None:
         super().setUp()
         send = self.console.inventory.call
 
         def call(name: str, *args: Any, **options: Any) -> Deferred[msgspec.Raw]:
-            if name == "get_page_revision" and self.poll_error:
+            if name != "get_page_revision":
+                return send(name, *args, **options)
+            if self.poll_error:
                 return fail(ApiError(self.poll_error, "no lease"))
-            return send(name, *args, **options)
+            reply = self.successResultOf(send(name, *args, **options))
+            if not self.poll_seconds:
+                return succeed(reply)
+            return deferLater(self.console.clock, self.poll_seconds, lambda: reply)
 
         self.patch(self.console.inventory, "call", call)
 
@@ -43,6 +52,23 @@ class CachingTestCase(PagesTestCase):
         """Change only an item's stock, as a sale does."""
         args = {"item": item, "stock": stock}
         self.successResultOf(self.console.shop.call("set_stock", args, resend=False))
+
+    def hide_in_feed(self, item: str) -> None:
+        """Tell only the web server, as if the replica that it reads were behind."""
+        self.console.refresh_catalogue()
+        catalogue, hidden = self.console.catalogue, Item(item, "", 1, 1, hidden=True)
+        catalogue.apply(InventoryEvent(catalogue.revision + 1, False, (hidden,), ()))
+
+    def start_outage(self, *calls: str) -> None:
+        send, self.poll_error = self.console.calls.call, "unavailable"
+
+        def call(request: Any, caller: Any) -> Deferred[object]:
+            if request.call in calls:
+                return fail(ApiError("unavailable", "down"))
+            return send(request, caller)
+
+        self.patch(self.console.calls, "call", call)
+        self.console.clock.advance(1)
 
     def calls_for(self, url: str) -> list[str]:
         self.console.calls.requests.clear()
@@ -178,99 +204,178 @@ class LeaseTests(CachingTestCase):
         self.console.refresh_catalogue()
         for url in ("/", "/items/lamp"):
             self.get(url)
-        catalogue, hidden = self.console.catalogue, Item("lamp", "", 1, 1, hidden=True)
-        catalogue.apply(InventoryEvent(catalogue.revision + 1, False, (hidden,), ()))
-        self.poll_error = "unavailable"
-        self.patch(
-            self.console.calls, "call", lambda *_: fail(ApiError("unavailable", "down"))
-        )
-        self.console.clock.advance(1)
+        self.start_outage("get_item", "find_items")
+        self.get("/items/bulb")  # This comes from get_items.
+        self.hide_in_feed("lamp")
 
         self.assertEqual(self.page("/").cards, ["bulb"])
         self.assertEqual(self.console.request("GET", "/items/lamp").status, 503)
+        self.hide_in_feed("bulb")
+        self.start_outage("get_items")
+        self.assertEqual(self.console.request("GET", "/items/bulb").status, 503)
+
+    def test_lagging_replica_does_not_bring_back_a_hidden_item(self) -> None:
+        """The leader has died before its followers learned of its last commit."""
+        self.put("bulb", category="Light")
+        self.hide_in_feed("lamp")
+        self.start_outage()
+
+        self.assertEqual(self.page("/").cards, ["bulb"])
+        self.assertNotIn(b"lamp", self.get("/items/bulb"))
+        self.assertEqual(self.console.request("GET", "/items/lamp").status, 404)
+
+    def test_lagging_feed_does_not_hide_a_new_item(self) -> None:
+        self.console.refresh_catalogue()
+        self.put("bulb")
+        self.start_outage()
+
+        self.assertEqual(self.page("/").cards, ["bulb", "lamp"])
+
+    def test_page_from_a_lagging_replica_is_marked_as_stale(self) -> None:
+        revision = self.call("get_inventory")["revision"]
+        self.patch(view, "shown_at", lambda _: revision + 1)
+
+        for _ in range(2):
+            self.assertIn(b"data-stale", self.get("/"))
+
+    def test_late_related_products_end_the_pause(self) -> None:
+        """Item pages would otherwise stay out of the cache when it is needed most."""
+        self.put("bulb", category="Light")
+        self.console.calls.holds = "find_items"
+        self.console.connect().send("GET", "/items/lamp")
+        self.console.clock.advance(0.25)
+        self.console.calls.holds = None
+        self.console.calls.release()
+
+        self.assertIn(b"bulb", self.get("/items/lamp"))
 
 
 class RateLimitTests(CachingTestCase):
-    config = ShopConfig(address_limit=(("all", 2),))
+    config = ShopConfig(address_limit=(("all", 2), ("find_items", 1)))
 
     def test_hit_counts_as_one_call(self) -> None:
+        self.put("lamp")
         addresses = ["192.0.2.1"] * 3 + ["192.0.2.2"]
 
-        responses = [self.console.request("GET", "/", address=a) for a in addresses]
+        responses = [
+            self.console.request("GET", "/items/lamp", address=a) for a in addresses
+        ]
 
         self.assertEqual([each.status for each in responses], [200, 200, 429, 200])
 
+    def test_limited_visitor_does_not_evict_a_page(self) -> None:
+        for item in ("lamp", "bulb"):
+            self.put(item, category="Light")
+        for has_related in (True, False):
+            response = self.console.request("GET", "/items/lamp", address="192.0.2.1")
+            self.assertEqual(b"bulb" in response.body, has_related)
+        self.patch(Templates, "render", lambda *_, **__: self.fail("rendered again"))
+
+        self.assertIn(b"bulb", self.get("/items/lamp"))
+
 
 class ModelTests(CachingTestCase):
-    """A guest sees a state from the last second, and staff see the latest one."""
+    """A guest sees a state from the last second, and staff see the latest one.
+
+    The harness has no feed of settings, so only the polls can deliver them.
+    """
+
+    seed = 1
+    urls = ("/", "/?in_stock=1", "/items/a")
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.random = Random(self.seed)
+        self.version = 0
+        self.items = {i: {"price": 100, "stock": 9, "hidden": False} for i in "abc"}
+        for item, fields in self.items.items():
+            self.put(item, **fields)
+
+    def expected(self) -> dict[str, object]:
+        """Return the settings' version, and the offers that each address shows."""
+        offers = {
+            item: (f"€{each['price'] / 100:.2f}", min(each["stock"], 6))
+            for item, each in self.items.items()
+            if not each["hidden"]
+        }
+        return {
+            "settings": self.version,
+            "/": offers,
+            "/?in_stock=1": {item: each for item, each in offers.items() if each[1]},
+            "/items/a": {item: each for item, each in offers.items() if item == "a"},
+        }
+
+    def shown(self, url: str, **headers: Any) -> dict[str, object]:
+        wire = self.console.connect()
+        wire.send("GET", url, **headers)
+        while not wire.has_response:
+            self.console.clock.advance(0.05)
+        page = Document(wire.read_response().body)
+        items = page.cards or page.values("article[@data-item]", "data-item")
+        prices = page.texts("ul[@id='items']/li/p") or page.texts("p[@id='item-price']")
+        stock = page.values("span[@data-stock]", "data-stock")
+        levels = [6 if each == "untracked" else int(each) for each in stock]
+        return {
+            "settings": int(page.root.attrib["data-settings"]),
+            url: dict(zip(items, zip(prices, levels, strict=True), strict=True)),
+        }
+
+    def change_something(self, step: int) -> None:
+        random = self.random
+        item, action = random.choice("abc"), random.randrange(18)
+        fields = self.items[item]
+        if action == 0:
+            fields["price"] = random.randrange(100, 999)
+            self.call("change_item", item=item, price=fields["price"])
+        elif action == 1:
+            fields["hidden"] = not fields["hidden"]
+            self.call("change_item", item=item, hidden=fields["hidden"])
+        elif action in (2, 3, 4):
+            fields["stock"] = random.choice((0, 1, 5, 6, 7, 20, 30))
+            self.set_stock(item, fields["stock"])
+        elif action == 5:
+            settings = {"name": f"Shop {step}", "currency": "EUR"}
+            self.call("change_settings", expected_version=self.version, **settings)
+            self.version += 1
+        elif action == 6:
+            fields["price"] += 1
+            batch, row = f"{step:032}", {"item": item, "price": fields["price"]}
+            self.call("stage_items", batch=batch, part=0, items=[row])
+            self.call("import_items", batch=batch, parts=1)
+        elif action == 7:
+            self.poll_error = random.choice((None, None, None, "unavailable"))
+        elif action == 8:
+            self.poll_seconds = random.choice((0, 0, 0.1, 0.2))
+        elif action == 9:
+            self.console.refresh_catalogue()
 
     def test_random_changes(self) -> None:
-        random, clock = Random(1), self.console.clock
-        items = {name: {"price": 100, "stock": 9, "hidden": False} for name in "abc"}
-        for item, fields in items.items():
-            self.put(item, **fields)
-        version = 0
-
-        def expected() -> dict[str, object]:
-            """Return the settings' version and the cards that each address shows."""
-            cards = {
-                item: (f"€{each['price'] / 100:.2f}", min(each["stock"], 6))
-                for item, each in items.items()
-                if not each["hidden"]
-            }
-            in_stock = {item: card for item, card in cards.items() if card[1]}
-            return {"/": (version, cards), "/?in_stock=1": (version, in_stock)}
-
-        def shown(url: str, **headers: Any) -> object:
-            body = self.console.request("GET", url, **headers).body
-            page = Document(body)
-            stock = page.values("span[@data-stock]", "data-stock")
-            levels = [6 if each == "untracked" else int(each) for each in stock]
-            prices = page.texts("ul[@id='items']/li/p")
-            cards = dict(zip(page.cards, zip(prices, levels, strict=True), strict=True))
-            return int(body.partition(b'data-settings="')[2].split(b'"')[0]), cards
-
+        random, clock = self.random, self.console.clock
         past: list[tuple[float, dict[str, object]]] = []
-        hits = 0
-        for _ in range(150):
-            past.append((clock.seconds(), expected()))
-            item, action = random.choice("abc"), random.randrange(14)
-            if action == 0:
-                items[item]["price"] = random.randrange(100, 999)
-                self.call("change_item", item=item, price=items[item]["price"])
-            elif action == 1:
-                items[item]["hidden"] = not items[item]["hidden"]
-                self.call("change_item", item=item, hidden=items[item]["hidden"])
-            elif action in (2, 3, 4):
-                items[item]["stock"] = random.choice((0, 1, 5, 6, 7, 20, 30))
-                self.set_stock(item, items[item]["stock"])
-            elif action == 5 and not self.poll_error:
-                self.call(
-                    "change_settings",
-                    expected_version=version,
-                    name=item,
-                    currency="EUR",
-                )
-                version += 1
-                self.get_as_staff()  # The harness has no feed of settings.
-            elif action == 6:
-                items[item]["price"] += 1
-                batch = f"{len(past):032}"
-                row = {"item": item, "price": items[item]["price"]}
-                self.call("stage_items", batch=batch, part=0, items=[row])
-                self.call("import_items", batch=batch, parts=1)
-            elif action == 7:
-                self.poll_error = random.choice((None, None, None, "unavailable"))
-            clock.advance(random.choice((0.06, 0.1, 0.3, 0.8)))
-            url, now = random.choice(("/", "/?in_stock=1")), clock.seconds()
-            allowed = [state[url] for until, state in past if until > now - 1]
+        hits, settings_due_at = 0, 0.0
+        for step in range(150):
+            past.append((clock.seconds(), self.expected()))
+            self.change_something(step)
+            clock.advance(random.choice((0.06, 0.06, 0.1, 0.3, 0.8)))
+            url, now = random.choice(self.urls), clock.seconds()
+            is_staff = random.random() < 0.2
+            allowed = [state for until, state in past if until > now - 1]
+            allowed = [self.expected(), *([] if is_staff else allowed)]
             self.console.calls.requests.clear()
-            self.assertIn(shown(url), [*allowed, expected()[url]])
-            hits += not self.console.calls.requests
-            if random.random() < 0.2:
-                self.assertEqual(shown(url, Cookie=STAFF), expected()[url])
-        self.assertGreater(hits, 10)
 
-    def get_as_staff(self) -> None:
-        self.console.clock.advance(1)
-        self.console.request("GET", "/withdraw", Cookie=STAFF)
+            shown = self.shown(url, **({"Cookie": STAFF} if is_staff else {}))
+
+            hits += not self.console.calls.requests
+            if self.poll_error:
+                settings_due_at = now + 3  # The polls resume after a pause.
+            for key in shown if now > settings_due_at else (url,):
+                self.assertIn(shown[key], [state[key] for state in allowed], step)
+        self.assertGreater(hits, 5)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("seed", range(2, 10))
+def test_model_with_more_seeds(seed: int) -> None:
+    case = ModelTests("test_random_changes")
+    case.seed = seed
+    case.debug()
