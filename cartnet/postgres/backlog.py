@@ -19,7 +19,8 @@ from msgspec.structs import replace
 from cartnet.postgres.backlog_queries import ITEMS_IN_BACKLOG, REVISION, SHARE_REVISION
 from cartnet.postgres.server_state import IS_CHECKED
 from cartnet.replication.cluster.topology import INVENTORY
-from cartnet.shop.catalogue.tables import MERGED_REVISION, ItemRow
+from cartnet.shop.catalogue.tables import MERGED_REVISION, ImportedItemRow, ItemRow
+from cartnet.shop.catalogue.view import is_shown
 from cartnet.shop.discounts.tables import DiscountRow
 
 if TYPE_CHECKING:
@@ -35,6 +36,11 @@ CREATE_STATEMENTS: Final = (
     f"CREATE TABLE IF NOT EXISTS {_IT}.backlog (group_id text, log_index bigint,"
     " event bigint, items text[], code text, uses bigint,"
     " PRIMARY KEY (group_id, log_index))",
+    # An older process ignores these columns, so its sales count as changes of pages.
+    f"ALTER TABLE {_IT}.backlog"
+    " ADD COLUMN IF NOT EXISTS is_ordinary boolean NOT NULL DEFAULT false",
+    f"ALTER TABLE {_IT}.counters"
+    " ADD COLUMN IF NOT EXISTS ordinary_sales bigint NOT NULL DEFAULT 0",
     f"CREATE TABLE IF NOT EXISTS {_IT}.stock_revisions"
     " (item text PRIMARY KEY, revision bigint NOT NULL)",
     "CREATE INDEX IF NOT EXISTS stock_revisions_by_revision"
@@ -52,11 +58,13 @@ class Entry:
 
     :ivar event: The number of its order event, if it has one.
     :ivar items: The items whose stock it changes.
+    :ivar is_shown: Whether the shop's pages may show one of those changes.
     :ivar uses: The number that it adds to the uses of the unlimited discount ``code``.
     """
 
     event: int | None = None
     items: list[str] = field(default_factory=list)
+    is_shown: bool = False
     code: str | None = None
     uses: int = 0
 
@@ -65,6 +73,8 @@ class Entry:
         items = changes.get(ItemRow, [])
         for at, (old, new) in enumerate(items):
             self.items.append(new.item)
+            # While an import is merged, the stored row may not be what pages showed.
+            self.is_shown |= is_shown(old, new) or bool(changes.get(ImportedItemRow))
             revision = MERGED_REVISION if old is None else old.revision
             items[at] = old, replace(new, revision=revision)
         for old, new in changes.get(DiscountRow, ()):
@@ -77,9 +87,11 @@ class Entry:
         if self.items:
             cursor.execute(SHARE_REVISION)
         if self.items or self.event is not None:
+            items = self.items or None
+            is_ordinary = items is not None and not self.is_shown
             cursor.execute(
-                f"INSERT INTO {_IT}.backlog VALUES (?, ?, ?, ?, ?, ?)",
-                (group_id, index, self.event, self.items or None, self.code, self.uses),
+                f"INSERT INTO {_IT}.backlog VALUES (?, ?, ?, ?, ?, ?, ?)",
+                (group_id, index, self.event, items, self.code, self.uses, is_ordinary),
             )
 
 
@@ -104,7 +116,8 @@ offsets AS (
   SELECT places - count(*) OVER () + {_FEED_POSITION}, group_id, event
   FROM taken, feed WHERE event IS NOT NULL),
 counter AS (
-  UPDATE {_IT}.counters SET revision = GREATEST(revision, {REVISION})
+  UPDATE {_IT}.counters SET revision = GREATEST(revision, {REVISION}),
+    ordinary_sales = ordinary_sales + (SELECT count(*) FROM taken WHERE is_ordinary)
   WHERE EXISTS (SELECT FROM taken WHERE items IS NOT NULL)),
 revisions AS (
   INSERT INTO {_IT}.stock_revisions

@@ -63,6 +63,8 @@ _CHANGED: Final = "(SELECT item FROM {} WHERE revision > $1 ORDER BY revision LI
 
 QUERIES: Final = {
     view.LATEST_REVISION: f"SELECT {REVISION}",
+    view.ORDINARY_SALES: f"""SELECT ordinary_sales
+      + (SELECT count(*) FROM {_IT}.backlog WHERE is_ordinary) FROM {_IT}.counters""",
     f"SELECT * FROM items WHERE {view.CHANGED_SINCE}": f"""
 SELECT * FROM items WHERE item = ANY(ARRAY(
   {_CHANGED.format("items")} UNION {_CHANGED.format(f"{_IT}.stock_revisions")}

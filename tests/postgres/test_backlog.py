@@ -16,8 +16,8 @@ from cartnet.postgres import bulk
 from cartnet.postgres.command_runner import CommandRunner
 from cartnet.postgres.transaction import BEGIN_WRITE, Transaction
 from cartnet.replication.objects.tables import Tables
+from cartnet.shop.catalogue import page_revision, view
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.commands import SetStock
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.orders import feed_offsets
@@ -140,6 +140,40 @@ class BacklogTests(TwoProcessTestCase):
         self.assertEqual((await self.changes(revisions[-2]))[1]["C"], 99)
         await self.inventory.propose(SetStock("B", 8))
         self.assertEqual((await self.changes(latest))[1], {"B": 8})
+
+    async def test_only_ordinary_sales_leave_pages_current(self) -> None:
+        await self.open()
+        await self.inventory.propose(SetStock("A", 7))
+        read = partial(page_revision.read, settings_version=0)
+        older = self.connect(autocommit=True)
+
+        async def sell(*items: str) -> None:
+            for item in items:
+                await self.order_and_die(item)
+
+        async def edit_between_sales() -> None:
+            await sell("B")
+            await self.inventory.propose(SetStock("C", 50))
+            await sell("B")
+
+        async def sell_as_older_release() -> None:
+            older.execute(
+                "INSERT INTO it.backlog VALUES ('s', 1, NULL, '{B}', NULL, 0)"
+            )
+
+        for step, is_same in (
+            (partial(sell, "A", "B"), True),
+            (partial(sell, "B", "A", "B"), False),  # Only five of A are left.
+            (edit_between_sales, False),
+            (sell_as_older_release, False),
+            (partial(sell, "C"), True),
+        ):
+            before = await self.inventory.read(read)
+            await step()
+            after = await self.inventory.read(read)
+            self.assertEqual(after.has_same_pages(before), is_same, step)
+            await self.inventory.clean_up()
+            self.assertEqual(await self.inventory.read(read), after)
 
     async def test_each_revision_has_one_state(self) -> None:
         """A watcher's copy equals the catalogue, under sales and staff changes."""

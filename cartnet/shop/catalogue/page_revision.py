@@ -21,13 +21,23 @@ class PageRevision(msgspec.Struct, frozen=True):
     :ivar history: The inventory's id. Revisions of different ids cannot be compared.
     :ivar revision: The catalogue's revision.
     :ivar shown_at: A revision after which nothing has changed that pages show.
+    :ivar ordinary_sales: A count of the revisions that are known to change no page.
     :ivar settings: The saved settings, if they are newer than the caller's.
     """
 
     history: str | None
     revision: int
     shown_at: int
+    ordinary_sales: int
     settings: Settings | None
+
+    def has_same_pages(self, earlier: PageRevision) -> bool:
+        """Return whether pages show the catalogue as they did at an earlier reply."""
+        changes = self.revision - earlier.revision
+        if self.history != earlier.history or changes < 0:
+            return False
+        sales = self.ordinary_sales - earlier.ordinary_sales
+        return self.shown_at <= earlier.revision or changes == sales
 
 
 class AtRevision(msgspec.Struct, frozen=True):
@@ -58,5 +68,6 @@ def read(tables: Tables, settings_version: int) -> PageRevision:
         group_id(tables),
         view.revision(tables),
         view.shown_at(tables),
+        view.ordinary_sales(tables),
         saved if saved and saved.version > settings_version else None,
     )

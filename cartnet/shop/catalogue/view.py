@@ -53,6 +53,7 @@ _SHOWN_AT: Final = "items shown at"
 changed.
 """
 
+ORDINARY_SALES: Final = "SELECT 0 AS ordinary_sales"
 LATEST_REVISION: Final = "SELECT COALESCE(MAX(revision), 0) FROM items"
 CHANGED_SINCE: Final = "revision > ? ORDER BY revision LIMIT ?"
 """The SQL about revisions. :mod:`cartnet.postgres.backlog_queries` has its own."""
@@ -226,6 +227,19 @@ def shown_at(tables: Tables) -> int:
     """Return a revision after which nothing has changed that the shop's pages show."""
     noted: int | None = tables.notes.get(_SHOWN_AT)
     return revision(tables) if noted is None else max(noted, reloaded_at(tables))
+
+
+def ordinary_sales(tables: Tables) -> int:
+    """Return a count of the revisions that changed no page. Only PostgreSQL keeps one.
+
+    It takes the place of :func:`shown_at` there, as no note outlives a transaction.
+    """
+    count: int | None = tables.notes.get(ORDINARY_SALES)
+    if count is None:
+        tables.cursor.execute(ORDINARY_SALES)
+        count = int(tables.cursor.fetchone()[0])
+        tables.note(ORDINARY_SALES, count)
+    return count
 
 
 def is_shown(old: ItemRow | None, new: ItemRow) -> bool:

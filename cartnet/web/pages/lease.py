@@ -198,8 +198,7 @@ class PageLease:
             self._settings.advance(msgspec.Raw(msgspec.json.encode(new.settings)))
         if (
             old is None
-            or old.history != new.history
-            or not new.shown_at <= old.revision <= new.revision
+            or not new.has_same_pages(old)
             or self._clock.seconds() - self._generation.began_at
             >= CACHED_PAGE_SECONDS_MAX
         ):
