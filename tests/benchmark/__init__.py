@@ -21,7 +21,7 @@ files, so no result depends on an earlier load. Read in this order::
     shards.py      a separate command: the inventory's cost per order, by shard count
     catalogue.py   a separate command: compares catalogues of several sizes
     index.py       a separate command: the time and the writes of building the index
-    indexing.py    builds one index for that command, with any release
+    index_timer.py times one build for that command, with any release
     search.py      a separate command: the slowest forgiving searches
     books.py       a separate command: the tax report and the journal of a year
     hops.py        a separate command: counts the files that one call runs through

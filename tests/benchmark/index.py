@@ -68,7 +68,7 @@ def write_catalogue(path: Path, count: int) -> None:
 
 
 def measure(source: Path, catalogue: Path, count: int) -> Iterator[Figure]:
-    script = Path(__file__).with_name("indexing.py")
+    script = Path(__file__).with_name("index_timer.py")
     with TemporaryDirectory() as folder:
         index = Path(folder, "it0.search.db")
         output = subprocess.check_output(
