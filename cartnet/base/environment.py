@@ -71,6 +71,15 @@ class Disk(Protocol):
     def open(self, path: Path, *, read_only: bool) -> Worker:
         """Open the database at ``path``, creating it unless ``read_only`` is set."""
 
+    def open_scratch(self, path: Path) -> Worker:
+        """Create a database that can sort in temporary files, instead of in memory.
+
+        Nothing else may open it until the worker is closed.
+        """
+
+    def free_bytes(self, folder: Path) -> int:
+        """Return the free space on a folder's disk. Call this in a worker thread."""
+
     def exists(self, path: Path) -> bool:
         """Return whether there is a database or a marker at ``path``."""
 

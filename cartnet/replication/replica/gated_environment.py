@@ -164,6 +164,12 @@ class GatedDisk:
     def open(self, path: Path, *, read_only: bool) -> Worker:
         return _GatedWorker(self._disk.open(path, read_only=read_only), self._gate)
 
+    def open_scratch(self, path: Path) -> Worker:
+        return _GatedWorker(self._disk.open_scratch(path), self._gate)
+
+    def free_bytes(self, folder: Path) -> int:
+        return self._disk.free_bytes(folder)
+
     def exists(self, path: Path) -> bool:
         return self._disk.exists(path)
 

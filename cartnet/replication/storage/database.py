@@ -113,6 +113,10 @@ class ThreadedDisk(LocalFiles):
             self._writers[path] = worker
         return worker
 
+    def open_scratch(self, path: Path) -> Worker:
+        """Use Python's own library, as ``pysqlite3`` ignores ``temp_store = FILE``."""
+        return ThreadWorker(self._reactor, "sqlite3", path.absolute(), False, {})
+
     def yield_to_threads(self) -> None:
         """Sleep briefly, so that a scrub does not hold the GIL half of the time."""
         self._never.wait(SCRUB_PAUSE_SECONDS)

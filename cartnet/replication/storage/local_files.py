@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 from typing import TYPE_CHECKING
 
 from cartnet.replication.storage import join_marker
@@ -15,6 +16,9 @@ if TYPE_CHECKING:
 
 class LocalFiles:
     """Inspects files and keeps markers on the real file system."""
+
+    def free_bytes(self, folder: Path) -> int:
+        return shutil.disk_usage(folder).free
 
     def exists(self, path: Path) -> bool:
         # Unlike Path.exists, this does not raise if access to the folder is denied.

@@ -24,7 +24,13 @@ from cartnet.shop.catalogue import size, view
 from cartnet.shop.catalogue.handlers import require_initialised
 from cartnet.shop.catalogue.rules import to_response
 from cartnet.shop.search.builder import Builder, read_changes
-from cartnet.shop.search.schema import IndexDamaged, State, read_state, write_state
+from cartnet.shop.search.schema import (
+    DiskFull,
+    IndexDamaged,
+    State,
+    read_state,
+    write_state,
+)
 from cartnet.shop.search.updates import update
 
 if TYPE_CHECKING:
@@ -291,7 +297,7 @@ class Indexer:
             step.page = None
         state = before
         if step.state != before or step.page is not None:
-            state, count = await self._index.write(partial(_write_step, before, step))
+            state, count = await self._write(partial(_write_step, before, step))
             self._rewritten += count
         self._state, self._needs_pass = state, False
         if self._builder is not None:
@@ -310,6 +316,16 @@ class Indexer:
             self._state = replace(state, pass_after="")
             self._wake_waiters()
 
+    async def _write(self, job: Callable[[Sql], T]) -> T:
+        """Write to the index. If the disk is full, a bulk build gives up its space."""
+        try:
+            return await self._index.write(job)
+        except DiskFull as error:
+            if self._builder is None:
+                raise
+            await self._abandon_build(self._builder, error)
+        return await self._index.write(job)
+
     async def _is_build_better(self, state: State) -> bool:
         """Return whether a bulk build should take the place of the current pass."""
         if self._index.draft is None or self._has_build_failed:
@@ -320,29 +336,27 @@ class Indexer:
 
     async def _build(self, builder: Builder) -> State | None:
         """Take a step of the bulk build. After the last, return the new state."""
-        is_installing = False
         try:
             if not await builder.step():
                 return None
-            is_installing = True
             await builder.draft.install()
         except (ApiError, CancelledError):
             raise
         except Exception as error:
-            self._logger.warn(
-                "cannot build a new search index, so the old one is updated: {why}",
-                why=error,
-            )
-            self._builder, self._has_build_failed = None, True
-            if is_installing:
-                self._state = None  # Opening the index again discards the draft.
-            else:
-                await builder.draft.discard()
+            await self._abandon_build(builder, error)
             return None
         # Any damage that a query has found meanwhile was in the old file.
         self._state, self._builder, self._damage = builder.state, None, None
         self._rewritten = 0
         return self._state
+
+    async def _abandon_build(self, builder: Builder, error: Exception) -> None:
+        self._logger.warn(
+            "cannot build a new search index, so the old one is updated: {why}",
+            why=error,
+        )
+        self._builder, self._has_build_failed = None, True
+        await builder.draft.discard()
 
     async def _can_collect_more(self, state: State) -> bool:
         """Return whether the step can wait, because it would only update some stock."""

@@ -118,6 +118,10 @@ class IndexDamaged(Exception):
     """The index is damaged, missing or not this catalogue's, and must be rebuilt."""
 
 
+class DiskFull(IndexDamaged):
+    """A write has failed for lack of space, or with an error that may mean the same."""
+
+
 class Text(msgspec.Struct, frozen=True):
     """The searchable text of an item, or the part of it that a search asks for.
 
@@ -173,11 +177,11 @@ class Draft(Protocol):
     async def install(self) -> None:
         """Make the file the index. Reads of the index wait meanwhile.
 
-        After a failure, :meth:`Index.open` must be called again.
+        The index is open afterwards, even if this fails.
         """
 
     async def discard(self) -> None:
-        """Delete the file, if there is one."""
+        """Delete the file, if there is one and that is possible."""
 
 
 class Index(Protocol):

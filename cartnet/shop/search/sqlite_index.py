@@ -14,13 +14,14 @@ from operator import add
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
-from twisted.internet.defer import CancelledError, Deferred, DeferredList
+from twisted.internet.defer import CancelledError, Deferred, DeferredList, succeed
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import observe
 from cartnet.shop.search.schema import (
     INDEXES,
     TABLES,
+    DiskFull,
     IndexDamaged,
     run_all,
     too_much_work,
@@ -41,6 +42,11 @@ _SUFFIX: Final = ".search.db"
 
 SEARCH_INSTRUCTIONS_MAX: Final = 10_000_000
 """The most SQLite instructions that one search may run before it gets ``too_large``."""
+
+INDEX_SPARE_BYTES_MAX: Final = 512 * 1024 * 1024
+"""The disk space that a bulk build of the search index leaves free for the replicas, or
+half of the free space at its start if that is less.
+"""
 
 _WORK_CHECKS: Final = 100
 """The number of checks before a search reaches its limit.
@@ -83,6 +89,8 @@ _DRAFT_PRAGMAS: Final = (
     "journal_mode = OFF",
     # Otherwise SQLite would sort a whole table in memory to create an index.
     "temp_store = FILE",
+    # Some libraries would overwrite each dropped table with zeros.
+    "secure_delete = OFF",
 )
 
 _LIST: Final = re.compile(r"\bIN (:\w+)")
@@ -97,6 +105,8 @@ _DAMAGE: Final = re.compile(
     "|vtable constructor|file format|not decode"
 )
 """Matches the errors of a query that are the fault of the file, not of the query."""
+
+_FULL: Final = re.compile("disk is full|disk I/O error")
 
 
 def index_path(database: Path) -> Path:
@@ -132,10 +142,11 @@ class SqliteIndex:
     async def open(self) -> bool:
         if self._writer is None:
             self._writer = self._disk.open(self._path, read_only=False)
-        await _run(self._writer, _create, writes=True)
-        await self.draft.discard()  # A stop or a crash may have left one.
         if self._reader is None:
             self._reader = self._disk.open(self._path, read_only=True)
+        await _run(self._writer, _create, writes=True)
+        # A stop or a crash may have left a draft. Searches need not wait for this.
+        self.remove_draft()
         return True
 
     async def read(self, job: Callable[[Sql], T]) -> T:
@@ -149,9 +160,12 @@ class SqliteIndex:
             raise IndexDamaged("its file was deleted")
         return await _run(self._writer, partial(_transact, job), writes=True)
 
-    async def remove_file(self, path: Path) -> None:
-        """Delete another database in the writer's thread, as a large one takes long."""
-        await _run(self._writer, lambda _: self._disk.remove(path), writes=True)
+    def remove_draft(self) -> Deferred[Any]:
+        """Try to delete the draft, in the writer's thread as a large one takes long."""
+        path = draft_path(self._path)
+        if self._writer is None or not self._disk.exists(path):
+            return succeed(None)
+        return _ignore_errors([self._writer.run(lambda _: self._disk.remove(path))])
 
     async def replace_file(self, rename: Callable[[Path], Awaitable[None]]) -> None:
         """Close the file, have ``rename`` move another to its path, and open that."""
@@ -161,7 +175,11 @@ class SqliteIndex:
             reader, self._reader = self._reader, None
             await _close(reader)
             await self._close()
-            await rename(self._path)
+            try:
+                await rename(self._path)
+            except IndexDamaged:
+                await self.open()
+                raise
             await self.open()
         except Exception:
             self._release_reads()
@@ -178,7 +196,8 @@ class SqliteIndex:
         await self.draft.close()
         await self._close()
         self._disk.remove(self._path)
-        self._disk.remove(draft_path(self._path))
+        with suppress(OSError):
+            self._disk.remove(draft_path(self._path))
 
     def close(self) -> None:
         for worker in (self._reader, self._writer):
@@ -201,14 +220,17 @@ class _Draft:
         self._path = path
         self._index = index
         self._worker: Worker | None = None
+        self._spare_bytes = 0
 
     async def create(self) -> None:
         def configure(connection: Any) -> None:
             for pragma in _DRAFT_PRAGMAS:
                 connection.cursor().execute(f"PRAGMA {pragma}").fetchall()
+            free = self._disk.free_bytes(self._path.parent)
+            self._spare_bytes = min(free // 2, INDEX_SPARE_BYTES_MAX)
 
         await self.discard()
-        self._worker = self._disk.open(self._path, read_only=False)
+        self._worker = self._disk.open_scratch(self._path)
         await _run(self._worker, configure, writes=True)
         await self.write(partial(run_all, _CREATE_TABLES))
 
@@ -216,6 +238,8 @@ class _Draft:
         def run(connection: Any) -> T:
             level = "FULL" if sync else "OFF"
             connection.cursor().execute(f"PRAGMA synchronous = {level}")
+            room = self._disk.free_bytes(self._path.parent) - self._spare_bytes
+            _limit_growth(connection, room)
             return _transact(job, connection)
 
         return await _run(self._worker, run, writes=True)
@@ -229,7 +253,11 @@ class _Draft:
                 if self._worker is not None:
                     self._disk.replace(self._path, target)
 
-            await _run(self._worker, run, writes=True)
+            try:
+                await _run(self._worker, run, writes=True)
+            except IndexDamaged:
+                await self.close()
+                raise
             await self.close()
 
         await self.write(partial(run_all, _CREATE_STATISTICS), sync=True)
@@ -237,8 +265,7 @@ class _Draft:
 
     async def discard(self) -> None:
         await self.close()
-        if self._disk.exists(self._path):
-            await self._index.remove_file(self._path)
+        await self._index.remove_draft()
 
     def close(self) -> Deferred[Any]:
         """Interrupt the running statement, and close the file."""
@@ -256,7 +283,8 @@ async def _run(worker: Worker | None, job: Callable[[Any], T], *, writes: bool) 
     except (ApiError, CancelledError, IndexDamaged):
         raise
     except Exception as error:
-        # This includes a full disk, where the replica needs the space more.
+        if writes and _FULL.search(str(error)):
+            raise DiskFull(str(error)) from error  # The replica needs the space more.
         if writes or _DAMAGE.search(str(error)):
             raise IndexDamaged(str(error)) from error
         raise
@@ -264,9 +292,21 @@ async def _run(worker: Worker | None, job: Callable[[Any], T], *, writes: bool) 
 
 
 def _close(*workers: Worker | None) -> Deferred[Any]:
-    """Close workers. Cancelling the result fails it, but lets them finish."""
-    closing = [each.close() for each in workers if each is not None]
-    return observe(DeferredList(closing, consumeErrors=True))
+    return _ignore_errors([each.close() for each in workers if each is not None])
+
+
+def _ignore_errors(jobs: list[Deferred[Any]]) -> Deferred[Any]:
+    """Wait for some jobs. Cancelling the result fails it, but lets them finish."""
+    return observe(DeferredList(jobs, consumeErrors=True))
+
+
+def _limit_growth(connection: Any, room: int) -> None:
+    """Make SQLite report a full disk before the file grows by over ``room`` bytes."""
+    cursor = connection.cursor()
+    ((pages,),) = cursor.execute("PRAGMA page_count").fetchall()
+    ((page_bytes,),) = cursor.execute("PRAGMA page_size").fetchall()
+    limit = min(max(1, pages + room // page_bytes), 2**30)
+    cursor.execute(f"PRAGMA max_page_count = {limit}").fetchall()
 
 
 def _create(connection: Any) -> None:

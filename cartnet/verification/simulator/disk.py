@@ -138,6 +138,12 @@ class SimulatedDisk:
         self._workers[worker] = None
         return worker
 
+    def open_scratch(self, path: Path) -> SimulatedWorker:
+        return self.open(path, read_only=False)
+
+    def free_bytes(self, folder: Path) -> int:
+        return 2**40
+
     def exists(self, path: Path) -> bool:
         return path in self.files or path in self.indexes or path in self.markers
 

@@ -59,6 +59,9 @@ class SlowDisk(LocalFiles):
     def open(self, path: Path, *, read_only: bool) -> SlowWorker:
         return SlowWorker(self, self.disk.open(path, read_only=read_only))
 
+    def open_scratch(self, path: Path) -> SlowWorker:
+        return self.open(path, read_only=False)
+
     def release(self) -> None:
         self.held = False
         while self.waiting:

@@ -127,6 +127,9 @@ class InlineDisk(LocalFiles):
         self.workers.append(worker)
         return worker
 
+    def open_scratch(self, path: Path) -> InlineWorker:
+        return self.open(path, read_only=False)
+
     def yield_to_threads(self) -> None:
         """Do nothing, because there is only one thread."""
 

@@ -44,6 +44,12 @@ class MemoryDisk:
             self.files[path] = MemoryFile()
         return self.files[path]
 
+    def open_scratch(self, path: Path) -> MemoryFile:
+        return self.open(path, read_only=False)
+
+    def free_bytes(self, folder: Path) -> int:
+        return 2**40
+
     def exists(self, path: Path) -> bool:
         return path in self.files
 

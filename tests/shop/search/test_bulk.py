@@ -16,6 +16,7 @@ import pytest
 from twisted.internet.defer import Deferred, execute
 from twisted.internet.task import Clock
 from twisted.logger import Logger, formatEvent
+from twisted.python.failure import Failure
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
@@ -31,12 +32,14 @@ from tests.shop.search.memory_index import MemoryIndex
 from tests.shop.search.test_sqlite_index import new_inventory
 
 READY = "the search index is ready"
+CANNOT_BUILD = "cannot build a new search index, so the old one is updated"
 
 
 class SteppedDisk(LocalFiles):
     """A disk whose jobs wait until the test runs them.
 
     :ivar fails: Returns whether a job on a file finds the disk full.
+    :ivar capacity: The bytes that the files of a folder may take.
     """
 
     def __init__(self) -> None:
@@ -44,10 +47,17 @@ class SteppedDisk(LocalFiles):
         self.workers: list[SteppedWorker] = []
         self.renames = 0
         self.fails: Callable[[Path], bool] = lambda _: False
+        self.capacity = 2**40
 
     def open(self, path: Path, *, read_only: bool) -> SteppedWorker:
         self.workers.append(SteppedWorker(self, path))
         return self.workers[-1]
+
+    def open_scratch(self, path: Path) -> SteppedWorker:
+        return self.open(path, read_only=False)
+
+    def free_bytes(self, folder: Path) -> int:
+        return self.capacity - sum(each.stat().st_size for each in folder.iterdir())
 
     def replace(self, source: Path, target: Path) -> None:
         assert target not in [each.path for each in self.workers]
@@ -350,10 +360,73 @@ def test_without_room_for_a_second_file_the_index_is_updated_in_place(tmp_path):
     replica.disk.fails = draft_path(replica.path).__eq__
     replica.check_and_stop()
     assert replica.disk.renames == 0
-    assert replica.log[1:] == [
-        "cannot build a new search index, so the old one is updated:"
-        " database or disk is full"
-    ]
+    assert replica.log[1:] == [f"{CANNOT_BUILD}: database or disk is full"]
+
+
+def search_until_settled(replica: Replica) -> list[Any]:
+    """Search all the time, and return the failures."""
+    searches = []
+    for _ in replica.steps():
+        searches.append(replica.start(replica.indexer.query(read_state)))
+        for _ in range(len(replica.disk.jobs)):
+            replica.step()
+    return [outcome for (outcome,) in searches if isinstance(outcome, Failure)]
+
+
+def test_a_build_leaves_free_space_for_the_replica(tmp_path):
+    replica = before_rebuild(tmp_path, items=70)
+    disk, draft = replica.disk, draft_path(replica.path)
+    disk.capacity -= disk.free_bytes(tmp_path) - 200_000  # A draft would fit.
+    while not draft.exists():
+        replica.step()
+    while draft.exists():
+        assert draft.stat().st_size <= 100_000
+        replica.step()
+    replica.check_and_stop()
+    assert replica.log[1:] == [f"{CANNOT_BUILD}: database or disk is full"]
+
+
+def test_the_old_index_outlives_a_draft_that_fills_the_disk(tmp_path):
+    replica = before_rebuild(tmp_path)
+    draft = draft_path(replica.path)
+    while not draft.exists():
+        replica.step()
+    write = SqliteIndex.write
+
+    async def write_unless_full(index: SqliteIndex, job: Any) -> Any:
+        def fail(_: Sql) -> None:
+            raise sqlite3.OperationalError("database or disk is full")
+
+        return await write(index, fail if draft.exists() else job)
+
+    replica.store.propose(commands.PutItem(None, None, "new", "New", 1, 1))
+    with pytest.MonkeyPatch.context() as patched:
+        patched.setattr(SqliteIndex, "write", write_unless_full)
+        assert search_until_settled(replica) == []
+    replica.check_and_stop()
+    assert replica.log[1:] == [f"{CANNOT_BUILD}: database or disk is full"]
+
+
+def test_the_old_index_answers_throughout_a_failed_rename(tmp_path, monkeypatch):
+    def fail(*_: Path) -> None:
+        raise OSError("no rename")
+
+    replica = before_rebuild(tmp_path)
+    monkeypatch.setattr(replica.disk, "replace", fail)
+    assert search_until_settled(replica) == []
+    replica.check_and_stop()
+    assert replica.log[1:] == [f"{CANNOT_BUILD}: no rename"]
+
+
+def test_a_draft_that_cannot_be_deleted_does_not_stop_searches(tmp_path):
+    replica = before_rebuild(tmp_path)
+    replica.stop()
+    draft_path(replica.path).mkdir()
+    replica = Replica(replica.store, tmp_path)
+    replica.settle()
+    draft_path(replica.path).rmdir()
+    replica.check_and_stop()
+    assert replica.log == [f"{CANNOT_BUILD}: unable to open database file"]
 
 
 def test_another_program_holds_the_old_file_and_its_wal(tmp_path):

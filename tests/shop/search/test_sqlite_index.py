@@ -82,6 +82,20 @@ class SqliteIndexTests(ModelCase):
             searcher = await self.start_with_chair(store)
             self.assertEqual(await searcher.ids(text="stuhl"), ["chair"])
 
+    async def test_a_build_does_not_sort_in_memory(self) -> None:
+        """Some SQLite libraries ignore the setting for that."""
+        index = SqliteIndex(ThreadedDisk(CLOCK), self.path)
+        await index.open()
+        await index.draft.create()
+
+        def find_mode(sql: Sql) -> Any:
+            sql.rows("CREATE TEMP TABLE sorted (a)")
+            return sql.rows("PRAGMA temp.journal_mode")
+
+        mode = await index.draft.write(find_mode)
+        await index.discard()
+        self.assertNotEqual(mode, [("memory",)])
+
     async def test_a_restart_rewrites_nothing(self) -> None:
         store = new_inventory()
         query = "SELECT number, id FROM search_items"
