@@ -24,7 +24,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Iterator
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager, suppress
 from time import perf_counter
 from typing import Final
 
@@ -77,7 +77,7 @@ class Sale:
         self.orders: list[str] = []
         self._cluster, self._options, self._layout = cluster, options, layout
         self._site = Site(Proxy(cluster.console_port), options.websockets)
-        self._killing: asyncio.Future[None] | None = None
+        self._halfway = asyncio.Event()
 
     async def run(self, storefront: Storefront, table: Table) -> None:
         options, site = self._options, self._site
@@ -117,23 +117,30 @@ class Sale:
 
     async def _rush(self) -> None:
         count, seconds = self._options.rush, self._options.rush_seconds
+        is_replicated = self._layout == "replicas"
+        killing = asyncio.create_task(self._kill_leader()) if is_replicated else None
         await asyncio.gather(
             *(
                 visit_sale(self._site, seconds * number / count, self._on_order)
                 for number in range(count)
             )
         )
-        if self._killing is not None:
-            await self._killing
+        if killing is not None and self._halfway.is_set():
+            await killing
 
     def _on_order(self, order: str) -> None:
         self.orders.append(order)
-        is_halfway = len(self.orders) == (self._options.units + 1) // 2
-        if is_halfway and self._layout == "replicas":
-            self._killing = asyncio.create_task(asyncio.to_thread(self._kill_leader))
+        if 2 * len(self.orders) >= self._options.units:
+            self._halfway.set()
 
-    def _kill_leader(self) -> None:
-        self._cluster.kill(leader := self._cluster.wait_for_leader("it"))
+    async def _kill_leader(self) -> None:
+        """Keep track of the leader, because the sale may end while we ask for it."""
+        while True:
+            leader = await asyncio.to_thread(self._cluster.wait_for_leader, "it")
+            with suppress(TimeoutError):
+                await asyncio.wait_for(self._halfway.wait(), 1)
+                break
+        self._cluster.kill(leader)
         print(f"  killed the process of {leader} at {len(self.orders)} units sold")
 
 

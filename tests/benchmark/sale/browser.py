@@ -12,9 +12,9 @@ import itertools
 import random
 import re
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address
-from time import perf_counter
 from typing import Any, Final
 
 from msgspec import json
@@ -181,13 +181,13 @@ class Browser:
 
     async def view(self, path: str) -> None:
         """Load a page. The first one of a visit also starts the scripts."""
-        began, request = perf_counter(), self.encode(path)
-        while (response := await self._exchange(request)).status != 200:
-            self._tally.shown[f"page, {error_code(response)}"] += 1
-            if 0 < response.status < 500:
-                raise CallFailed
-            await asyncio.sleep(2)
-        self._tally.pages.add(began)
+        request = self.encode(path)
+        with self._tally.pages.measure():
+            while (response := await self._exchange(request)).status != 200:
+                self._tally.shown[f"page, {error_code(response)}"] += 1
+                if 0 < response.status < 500:
+                    raise CallFailed
+                await asyncio.sleep(2)
         if path not in self._site.shown_items:
             found = set(ITEM_ID.findall(gzip.decompress(response.body)))
             self._site.shown_items[path] = sorted(each.decode() for each in found)
@@ -245,22 +245,17 @@ class Browser:
         await self._call("order", f"/orders/{order}", itertools.repeat(5))
 
     async def _check_out(self, body: dict[str, Any]) -> dict[str, Any]:
-        began, delays = perf_counter(), backoff(1, 8)
-        request = self._encode_call("/checkout", body, key=True)
-        try:
+        request, delays = self._encode_call("/checkout", body, key=True), backoff(1, 8)
+        with self._tally.checkouts.measure(), suppress(SoldOut):
             while True:
                 response = await self._retry("checkout", request, delays)
                 order: dict[str, Any] = json.decode(response.body)
                 if order["status"] != "pending":
-                    break
+                    self._tally.orders += 1
+                    return order
                 self._tally.retried["checkout, pending"] += 1
                 await asyncio.sleep(next(delays))
-        except SoldOut:
-            self._tally.checkouts.add(began)
-            raise
-        self._tally.checkouts.add(began)
-        self._tally.orders += 1
-        return order
+        raise SoldOut
 
     async def _enter_view(self, items: list[str]) -> None:
         """Watch the items on the screen, and load the settings, as every view does."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from itertools import pairwise
+from contextlib import contextmanager
 from time import perf_counter
 
 from tests.benchmark.figures import Figure
@@ -12,15 +12,35 @@ from tests.benchmark.load import quantile
 
 
 class Times:
-    """The end and the duration of each operation of one kind, including its retries."""
+    """The duration of each operation of one kind, including its retries."""
 
     def __init__(self) -> None:
-        self.ends: list[float] = []
-        self.took: list[float] = []
+        self._waiting = 0
+        self.begin_phase()
 
-    def add(self, began: float) -> None:
-        self.ends.append(now := perf_counter())
-        self.took.append(now - began)
+    def begin_phase(self) -> None:
+        self.took: list[float] = []
+        self._pause, self._since = 0.0, perf_counter()
+
+    @property
+    def longest_pause(self) -> float:
+        """The longest time in which guests were waiting and none got a result."""
+        return max(self._pause, perf_counter() - self._since if self._waiting else 0)
+
+    @contextmanager
+    def measure(self) -> Iterator[None]:
+        """Time one operation. It has no result if it raises an exception."""
+        began = perf_counter()
+        if not self._waiting:
+            self._since = began
+        self._waiting += 1
+        try:
+            yield
+        finally:
+            self._pause = self.longest_pause
+            self._waiting -= 1
+        self._since = perf_counter()
+        self.took.append(self._since - began)
 
 
 class Tally:
@@ -32,22 +52,20 @@ class Tally:
     """
 
     def __init__(self) -> None:
+        self.pages, self.checkouts = Times(), Times()
         self.begin_phase()
 
     def begin_phase(self) -> None:
         self.began = perf_counter()
-        self.pages, self.checkouts = Times(), Times()
+        self.pages.begin_phase()
+        self.checkouts.begin_phase()
         self.orders = self.requests = 0
         self.retried: Counter[str] = Counter()
         self.shown: Counter[str] = Counter()
 
     def figures(self) -> Iterator[Figure]:
-        """Yield the figures of the phase so far.
-
-        A pause is a time in which no guest at all got a page, or a checkout's result.
-        """
-        now = perf_counter()
-        seconds = now - self.began
+        """Yield the figures of the phase so far."""
+        seconds = perf_counter() - self.began
         yield Figure("seconds", seconds)
         yield Figure("pages a second", len(self.pages.took) / seconds)
         yield Figure("orders a second", self.orders / seconds)
@@ -56,8 +74,7 @@ class Tally:
             if times.took:
                 yield Figure(f"{name}, p50 ms", quantile(times.took, 0.5))
                 yield Figure(f"{name}, p99 ms", quantile(times.took, 0.99))
-            pause = max(b - a for a, b in pairwise([self.began, *times.ends, now]))
-            yield Figure(f"longest pause in {name}s, ms", 1e3 * pause)
+            yield Figure(f"longest pause in {name}s, ms", 1e3 * times.longest_pause)
         for name, errors in ("shown", self.shown), ("retried", self.retried):
             yield Figure(f"errors {name}", errors.total())
             for kind, count in sorted(errors.items()):
