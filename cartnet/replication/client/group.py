@@ -384,10 +384,8 @@ class GroupClient:
             on_event,
             on_state or (lambda is_live: None),
             on_end or (lambda error: None),
+            self._watches.pop,
         )
-        self._watches = {
-            existing: None for existing in self._watches if not existing.stopped
-        }
         self._watches[watch] = None
         watch.start()
         return watch
@@ -399,7 +397,7 @@ class GroupClient:
         used afterwards.
         """
         self._stopped = True
-        for watch in self._watches:
+        for watch in list(self._watches):
             watch.stop()
         for pause in list(self._backoff_waits):
             pause.cancel()

@@ -65,6 +65,7 @@ class Watch:
         on_event: Callable[[msgspec.Raw], None],
         on_state: Callable[[bool], None],
         on_end: Callable[[ApiError], None],
+        on_stop: Callable[[Watch], None],
     ) -> None:
         self._members = members
         self._calls = calls
@@ -73,6 +74,7 @@ class Watch:
         self._on_event = on_event
         self._on_state = on_state
         self._on_end = on_end
+        self._on_stop = on_stop
         self._random = random
         self._links: list[Link] = []
         self._turn = 0
@@ -177,6 +179,7 @@ class Watch:
         if self.stopped:
             return
         self.stopped = True
+        self._on_stop(self)
         self._cancel_timer()
         if self._link is not None:
             self._cancel()

@@ -142,7 +142,8 @@ class ItemFeed(Feed[_ItemSubscription]):
         """Send an empty event after a quiet time, or when ``stale`` has changed."""
         oldest = self._clock.seconds() - QUIET_SECONDS_MAX
         for subscription in self.subscriptions:
-            self.wake(subscription)
+            if subscription.unsent or subscription.revision is None:
+                self.wake(subscription)
             is_due = (
                 subscription.sent_at <= oldest
                 or subscription.stale != self._is_stale(subscription)

@@ -245,7 +245,9 @@ class HttpApp:
             key = method.encode(), path.encode()
             self._literal_routes[key] = _LiteralRoute(handler)
 
-    def _limit_in_flight(self, handle: _Handler) -> _Handler:
+    def _limit_in_flight(self, handle: _Handler, *, urgent: bool = False) -> _Handler:
+        """:param urgent: whether the request goes ahead of the queue."""
+
         async def start(request: HttpRequest, params: Mapping[str, str]) -> bytes:
             # Nobody waits for the response, and Twisted has discarded the body.
             return await handle(request, params) if request.is_connected else b""
@@ -258,6 +260,8 @@ class HttpApp:
                     f"{HTTP_REQUESTS_MAX}); try again later"
                 )
                 raise ApiError("overloaded", message)
+            if urgent:
+                return await handle(request, params)
             return await self._queue.run(partial(start, request, params))
 
         return limited
@@ -367,7 +371,10 @@ class HttpApp:
             body = b"" if route.call.response is None else msgspec.json.encode(value)
             return respond(request, body, route.status)
 
-        return self._limit_in_flight(handle)
+        # These are few. The calls that lead up to a checkout have already been paced.
+        is_for_staff = route.call.access in ("staff", "operator")
+        urgent = is_for_staff or route.call.name == "checkout"
+        return self._limit_in_flight(handle, urgent=urgent)
 
     async def _login(self, request: HttpRequest, call_request: Request) -> bytes:
         cookies, secure = header(request, "Cookie"), request.isSecure()

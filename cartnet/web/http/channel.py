@@ -68,6 +68,7 @@ _TLS: Final = b"\x16\x03"
 break, so the line parser would wait instead of rejecting it.
 """
 
+_PHRASES: Final = {status.value: status.phrase.encode() for status in HTTPStatus}
 _MIB: Final = 1024**2
 _ENCODINGS: Final = (b"chunked", b"identity")
 _ABSOLUTE: Final = re.compile(rb"https?://[^/?]*", re.IGNORECASE)
@@ -122,6 +123,7 @@ class HttpRequest(server.Request):
         self.started_at = self._services.seconds()
         self._body_bytes = 0
         self._body_bytes_max = 0
+        self._is_secure: bool | None = None
 
     @property
     def is_connected(self) -> bool:
@@ -135,8 +137,11 @@ class HttpRequest(server.Request):
     @override
     def isSecure(self) -> bool:
         """Return whether the client used HTTPS, directly or to a trusted proxy."""
-        proxies, headers = self._services.proxies, self.requestHeaders
-        return super().isSecure() or proxies.is_secure(self._peer, headers)
+        if self._is_secure is None:
+            proxies, peer = self._services.proxies, self._peer
+            is_forwarded = proxies.is_secure(peer, self.requestHeaders)
+            self._is_secure = is_forwarded or super().isSecure()
+        return self._is_secure
 
     @override
     def getClientAddress(self) -> IAddress:
@@ -226,7 +231,7 @@ class HttpRequest(server.Request):
     @override
     def setResponseCode(self, code: int, message: bytes | None = None) -> None:
         # Twisted lacks the reason phrases of newer status codes.
-        super().setResponseCode(code, message or HTTPStatus(code).phrase.encode())
+        super().setResponseCode(code, message or _PHRASES[code])
 
     def _validation_error(self) -> str | None:
         """Return why Klein could not route this request, or None if it is valid."""

@@ -14,8 +14,8 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IAddress
     from twisted.web.http_headers import Headers
 
-_ADDRESSES_CACHED_MAX: Final = 256
-"""Parsing an address is slow, and each request asks about its own several times."""
+_ADDRESSES_CACHED_MAX: Final = 4_096
+"""Parsing an address is slow, and each visitor sends many requests."""
 
 
 class TrustedProxies:

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 HTTP_ACTIVE_REQUESTS_MAX: Final = 128
 """The most API requests and uncached pages that a web server works on at once. Further
-ones wait in the order of their arrival.
+ones wait in the order of their arrival, except for checkouts and the calls of staff.
 """
 
 HTTP_QUEUE_SECONDS_MAX: Final = 3.0

@@ -99,6 +99,9 @@ class WebSocketConnection(WebSocketServerProtocol):
     trusted = False
     is_supervisor = False
     log = _ErrorOnlyLogger()
+    # Autobahn would copy these options from the factory, and pretty-print them for a
+    # debug line. That takes a third of a handshake, so the factory copies them itself.
+    CONFIG_ATTRS = ()  # type: ignore[assignment]
 
     def __init__(
         self, server: SocketOwner, address: str, is_secure: bool, cookie: str | None
@@ -272,7 +275,8 @@ class WebSocketConnection(WebSocketServerProtocol):
             elif now - self._closing_since > CLOSE_SECONDS_MAX:
                 self.abort()
             return
-        self._dispatcher.expire(now)
+        if self._dispatcher.in_flight:
+            self._dispatcher.expire(now)
         silent_seconds = now - self._last_data_at
         if silent_seconds > WEBSOCKET_PING_SECONDS + WEBSOCKET_PONG_SECONDS_MAX:
             self._server.log_rejection(
@@ -302,7 +306,7 @@ class WebSocketConnection(WebSocketServerProtocol):
     def dataReceived(self, data: bytes) -> None:
         self._last_data_at = self._server.clock.seconds()
         self._pinged = False
-        super().dataReceived(data)
+        self._dataReceived(data)  # The inherited method only adds a slow debug line.
 
     @override
     def onPing(self, payload: bytes) -> None:

@@ -6,7 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from autobahn.twisted.resource import WebSocketResource
-from autobahn.twisted.websocket import WebSocketServerFactory
+from autobahn.twisted.websocket import WebSocketServerFactory, WebSocketServerProtocol
 from twisted.internet.defer import Deferred, succeed
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from typing_extensions import override
@@ -311,6 +311,8 @@ class _WebSocketFactory(WebSocketServerFactory):
     def buildProtocol(self, addr: object) -> WebSocketConnection:
         socket = WebSocketConnection(self._sockets, *self.next_client)
         socket.factory = self
+        for name in WebSocketServerProtocol.CONFIG_ATTRS:
+            setattr(socket, name, getattr(self, name))
         return socket
 
 

@@ -434,12 +434,14 @@ class QueueTests(SiteTestCase):
         self.assertEqual(waiting.read_response().status, 201)
         self.assertNotIn("failed", self.console.logged())
 
-    def test_health_checks_and_payment_webhooks_do_not_wait(self) -> None:
+    def test_urgent_requests_do_not_wait(self) -> None:
         for method, path in (
             ("GET", "/healthz"),
             ("GET", "/readyz"),
             ("GET", "/metrics"),
             ("POST", "/webhooks/stripe"),
+            ("POST", "/api/v1/checkout"),
+            ("GET", "/api/v1/settings"),
         ):
             wire = self.console.connect()
             wire.send(method, path)
