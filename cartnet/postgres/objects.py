@@ -92,6 +92,7 @@ class TransactionObjects(Tables):
 
     cursor: GroupCursor
     entry: backlog.Entry | None = None
+    is_long_lived = False
 
     def __init__(self, cursor: GroupCursor, group: GroupRow) -> None:
         super().__init__(cursor)

@@ -6,6 +6,7 @@ before any timer fires, and heartbeats, scans and flushes are not counted.
 
 from __future__ import annotations
 
+import json
 import os
 from collections import Counter
 from dataclasses import replace
@@ -58,6 +59,7 @@ class Shop:
         cluster.run_until_serving()
         self._web = self._start_web_server(logs)
         client, environment = cluster.client(), cluster.environment("client")
+        self._client = client
         self.shoppers = [Shopper(f"user{n}", client, environment) for n in range(8)]
         for shopper in self.shoppers:
             account = {"username": shopper.name, "password": "password1"}
@@ -102,6 +104,19 @@ class Shop:
         for item in ITEMS:
             self.call(shoppers, "add_to_cart", item=item, quantity=1)
         self.call(shoppers, "checkout")
+
+    def add_as_new_guest(self) -> None:
+        async def visit() -> None:
+            guest = await self._client.call("create_guest", resend=False)
+            session, args = (
+                json.loads(bytes(guest))["session"],
+                {"item": "A", "quantity": 1},
+            )
+            await self._client.call(
+                "add_to_cart", args, session=session, key="1", resend=True
+            )
+
+        self.cluster.run_until_complete(Deferred.fromCoroutine(visit()))
 
     def view(self, path: str) -> None:
         self._web.send("GET", path)
@@ -155,6 +170,7 @@ def measure_all(shop: Shop) -> dict[str, list[int]]:
     return {
         "an order of three items": least([partial(shop.order, shop.shoppers[:1])] * 3),
         "eight such orders at once": least([partial(shop.order, shop.shoppers)] * 3),
+        "a new guest's first add": least([shop.add_as_new_guest] * 3),
         "an item page, uncached": least(items),
         "an item page, cached": least(items, warm=True),
         "a search page, uncached": least(searches),

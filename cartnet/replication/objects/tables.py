@@ -57,7 +57,10 @@ class Tables:
     :ivar keys_used: notes on each user's idempotency keys, by username.
     :ivar extra_size: the approximate number of cached lines and notes.
     :ivar generation: the number of times that objects have been evicted.
+    :ivar is_long_lived: whether later commands use this cache, so that preloading pays.
     """
+
+    is_long_lived = True
 
     def __init__(self, cursor: Cursor) -> None:
         self.cursor = cursor

@@ -22,6 +22,7 @@ from cartnet.shop.accounts.commands import (
     SetPassword,
 )
 from cartnet.shop.accounts.tables import ResetTokenRow
+from cartnet.shop.carts import read_ahead
 from cartnet.shop.machines.results import NoResult
 
 if TYPE_CHECKING:
@@ -59,6 +60,9 @@ def apply_account_command(
     """Apply a command that concerns an account or its sessions."""
     match command:
         case CreateGuest():
+            if tables.is_long_lived:
+                # This entry misses the cache anyway. The guest's first add need not.
+                read_ahead.load_user(tables, command.username)
             return accounts.open_guest(tables, index, now, command)
         case OpenSession():
             return accounts.open_session(tables, index, now, command)

@@ -1,4 +1,4 @@
-"""Preloads recent sessions into a shard's in-memory row cache when a replica starts.
+"""Preloads a shard's row cache: recent sessions when a replica starts, and new guests.
 
 A cache miss costs a database transaction, and delays all later log entries.
 """
@@ -37,13 +37,18 @@ def plan(cursor: Cursor) -> ReadAhead | None:
     return partial(_load_batch, sessions) if sessions else None
 
 
+def load_user(tables: Tables, username: str) -> int:
+    """Cache what a change to a user's cart needs, and return the number of rows."""
+    cart = carts.find(tables, username)
+    return 1 + len(cart.lines) + idempotency.read_ahead(tables, username)
+
+
 def _load_batch(sessions: list[str], tables: Tables) -> bool:
     """Pop some sessions off the list, and load their carts and idempotency keys."""
     rows = 0
     while sessions and rows < ROWS_READ_AHEAD_MAX:
         rows += 1
         if (session := tables.get(SessionRow, sessions.pop())) is not None:
-            rows += 1 + len(carts.find(tables, session.username).lines)
-            rows += idempotency.read_ahead(tables, session.username)
+            rows += load_user(tables, session.username)
     # Leave half the cache for live traffic.
     return bool(sessions) and tables.extra_size <= OBJECTS_CACHED_MAX // 2
