@@ -24,10 +24,13 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.catalogue.results import Item
     from cartnet.shop.catalogue.tables import ItemRow
-    from cartnet.shop.search.schema import Draft, Sql
+    from cartnet.shop.search.schema import Draft, Sql, Text
 
 _STEPS_PER_SYNC: Final = 32
 """One sync of a whole large file would hold up the replica's syncs on the same disk."""
+
+_PAGES_PER_SEGMENT: Final = 8
+"""FTS5 writes a segment at each commit of texts, and must then merge those."""
 
 _CREATE_OUTDATED: Final = "CREATE TABLE outdated (id TEXT PRIMARY KEY) WITHOUT ROWID"
 
@@ -81,6 +84,7 @@ class Builder:
         self._steps = 0
         # The last id appended, or None once all items are.
         self._after: str | None = ""
+        self._unindexed: dict[int, Text] = {}
         self._statements = list(bulk.FINISH)
 
     async def step(self) -> bool:
@@ -105,12 +109,16 @@ class Builder:
 
         def write(sql: Sql) -> None:
             _add_outdated(sql, changed)
-            bulk.append(sql, state, items, descriptions)
+            self._unindexed |= bulk.append(sql, state, items, descriptions)
+            if is_last or self._steps % _PAGES_PER_SEGMENT == 0:
+                sql.index_texts({}, self._unindexed)
+                self._unindexed = {}
 
         state, changed, items, descriptions = await self._store.read(read, stale=True)
+        is_last = len(items) < self._page_items
         await self.draft.write(write, sync=self._steps % _STEPS_PER_SYNC == 0)
         self.state = state
-        self._after = items[-1].id if len(items) == self._page_items else None
+        self._after = None if is_last else items[-1].id
 
     async def _finish_tables(self) -> None:
         def write(sql: Sql) -> None:

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
     from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.search.schema import Sql, State
+    from cartnet.shop.search.schema import Sql, State, Text
 
 PREPARE: Final = (
     # The keys that an item's product has if that item stands for it.
@@ -41,10 +41,6 @@ PREPARE: Final = (
 )
 """The statements to run before the first :func:`append`."""
 
-_SUMS_AND_PATHS: Final = (
-    "search_sums s CROSS JOIN bulk_paths p ON p.category = s.category"
-)
-
 FINISH: Final = (
     *(f"CREATE {index}" for index in INDEXES if "ON search_items" in index),
     "INSERT INTO search_sums"
@@ -52,14 +48,16 @@ FINISH: Final = (
     " FROM search_items GROUP BY 1, 2, 3 ORDER BY 1, 2, 3",
     "INSERT OR IGNORE INTO search_products"
     " SELECT p.list, s.product, k.product_key, k.name_key, i.availability, i.price,"
-    f" i.id FROM {_SUMS_AND_PATHS} CROSS JOIN search_items i CROSS JOIN bulk_keys k"
-    " WHERE k.number = i.number AND i.number = (SELECT number FROM search_items"
+    " i.id FROM search_sums s CROSS JOIN search_items i CROSS JOIN bulk_keys k"
+    " CROSS JOIN bulk_paths p WHERE p.category = s.category AND k.number = i.number"
+    " AND i.number = (SELECT number FROM search_items"
     " WHERE product = s.product ORDER BY availability, price, id LIMIT 1)"
     " ORDER BY 1, 2",
     "INSERT INTO search_categories"
     " SELECT path, parent, sort_key, count(DISTINCT product),"
     f" count(DISTINCT CASE WHEN {VISIBLE} THEN product END)"
-    f" FROM {_SUMS_AND_PATHS} WHERE path <> '' GROUP BY path",
+    " FROM search_sums s CROSS JOIN bulk_paths p ON p.category = s.category"
+    " WHERE path <> '' GROUP BY path",
     *(f"DROP TABLE bulk_{name}" for name in ("keys", "groups", "paths")),
     *(f"CREATE {index}" for index in INDEXES if "ON search_items" not in index),
 )
@@ -68,8 +66,11 @@ FINISH: Final = (
 
 def append(
     sql: Sql, state: State, items: Sequence[Item], descriptions: Mapping[str, str]
-) -> None:
-    """Store items that the index does not have yet, and update ``state``'s totals."""
+) -> dict[int, Text]:
+    """Store items that the index does not have yet, and update ``state``'s totals.
+
+    :return: their texts, which the caller must pass to ``Sql.index_texts``.
+    """
     known = dict(
         sql.rows(
             "SELECT product_key, product FROM bulk_groups WHERE product_key IN :keys",
@@ -97,10 +98,10 @@ def append(
         "INSERT INTO search_texts VALUES (?, ?, ?)",
         [(number, text.title, text.words) for number, text in texts.items()],
     )
-    sql.index_texts({}, texts)
     sql.write("INSERT INTO bulk_keys VALUES (?, ?, ?)", keys)
     sql.write("INSERT INTO bulk_groups VALUES (?, ?)", groups)
     _add_paths(sql, {text.category for text in texts.values()})
+    return texts
 
 
 def _add_paths(sql: Sql, categories: set[str]) -> None:

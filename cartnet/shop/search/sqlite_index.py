@@ -93,6 +93,7 @@ _DRAFT_PRAGMAS: Final = (
     "secure_delete = OFF",
 )
 
+_DIGIT: Final = re.compile("[0-9]")
 _LIST: Final = re.compile(r"\bIN (:\w+)")
 
 _AS_LETTERS: Final = {
@@ -379,11 +380,11 @@ class _Sql:
         # FTS5 writes a segment whenever the row numbers stop ascending.
         self.write(
             "INSERT INTO search_tokens (search_tokens, rowid, tokens)"
-            " VALUES ('delete', ?, ?)",
+            " VALUES ('delete', ?, CAST(? AS TEXT))",
             [(number, _tokens(removed[number])) for number in sorted(removed)],
         )
         self.write(
-            "INSERT INTO search_tokens (rowid, tokens) VALUES (?, ?)",
+            "INSERT INTO search_tokens (rowid, tokens) VALUES (?, CAST(? AS TEXT))",
             [(number, _tokens(added[number])) for number in sorted(added)],
         )
 
@@ -410,43 +411,43 @@ def _token_query(wanted: Text) -> str:
     return " ".join(f'"{token}"' for token in dict.fromkeys(tokens))
 
 
-def _tokens(text: Text) -> str:
+def _tokens(text: Text) -> bytes:
+    """Return an item's tokens in UTF-8, in which they are cached and stored."""
     title = _runs(text.title)
-    return " ".join(
+    return b" ".join(
         (
-            title and "title" + title.replace(" ", " title"),
+            title and b"title" + title.replace(b" ", b" title"),
             _runs(text.words),
             _category_tokens(text.category),
         )
     )
 
 
-def _runs(text: str) -> str:
-    """Return a text's tokens. Only short words are cached, to bound the memory."""
-    return " ".join(
-        [
-            _cached_runs(word) if len(word) <= 16 else _make_runs(word)
-            for word in text.split()
-        ]
-    )
+def _runs(text: str) -> bytes:
+    return b" ".join(map(_RUNS.__getitem__, text.split()))
 
 
-def _make_runs(word: str) -> str:
-    if not word.isalnum():
-        word = word.translate(_AS_LETTERS)
-    runs = longer = list(word)
-    for skipped in range(1, _RUN):
-        longer = list(map(add, longer, word[skipped:]))
-        runs += longer
-    return " ".join(dict.fromkeys(runs))
+class _Runs(dict[str, bytes]):
+    """The tokens of each word. It keeps only some short words, to bound the memory."""
+
+    def __missing__(self, word: str) -> bytes:
+        letters = word if word.isalnum() else word.translate(_AS_LETTERS)
+        pairs = list(map(add, letters, letters[1:]))
+        runs = " ".join([*letters, *pairs, *map(add, pairs, letters[2:])]).encode()
+        # A longer word with a digit is usually an id, which no other item has.
+        if len(word) <= 4 or (len(word) <= 16 and not _DIGIT.search(word)):
+            if len(self) >= 20_000:
+                self.clear()
+            self[word] = runs
+        return runs
 
 
-_cached_runs: Final = lru_cache(20_000)(_make_runs)
+_RUNS: Final = _Runs()
 
 
 @lru_cache(2_000)
-def _category_tokens(category: str) -> str:
-    return " ".join(map(_category_token, path_and_ancestors(category)))
+def _category_tokens(category: str) -> bytes:
+    return " ".join(map(_category_token, path_and_ancestors(category))).encode()
 
 
 def _category_token(path: str) -> str:
