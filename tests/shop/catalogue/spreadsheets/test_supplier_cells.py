@@ -28,7 +28,7 @@ def read_cell(title: str, cell: str, field: str) -> tuple[object, str]:
     if title == "Preis":
         rows = [["sku", "name", title], ["a", "A", cell], ["b", "B", "9,90"]]
     parsed = parse(csv_text(rows, ";"), currency="EUR")
-    assert parsed.errors.first == []
+    assert (parsed.errors.first, parsed.file_error) == ([], None)
     notices = "".join(f"{'!' * each.warning}{each.text}" for each in parsed.notices)
     return getattr(by_row(parsed).get(2), field, "left out"), notices
 
@@ -39,6 +39,9 @@ def read_cell(title: str, cell: str, field: str) -> tuple[object, str]:
         ("Preis", "price", "12,50 €/St.", 1250, ""),
         ("Preis", "price", "€12.50 each", 1250, ""),
         ("Preis", "price", "12€50", 1250, ""),
+        ("Preis", "price", "€ 4,50 cad.", 450, ""),
+        ("Preis", "price", "500/-", 50_000, ""),
+        ("Preis", "price", "- €", "left out", "!Left out"),
         ("Preis", "price", "DA 500", 50_000, ""),
         ("Preis", "price", "12,50 € inkl. 19% MwSt.", 1250, ""),
         ("Preis", "price", "ab 5,–", 500, "!Their prices are minimums"),

@@ -156,8 +156,8 @@ def _is_currency(before: str, after: str) -> bool:
     """Return whether the text around a number has nothing but a currency and a sign."""
     if any(each.isdigit() for each in before + after):
         return False
-    # A sign may stand for zero cents: 49.- is Swiss, 49:- Swedish and 49,= Dutch.
-    after = re.sub(r"^[.,:]?\s*[-–—=]+", "", after)
+    # A sign may stand for zero cents: 49.-, 49:-, 49,= or 49/-.
+    after = re.sub(r"^[.,:/]?\s*[-–—=]+", "", after)
     before = re.sub(r"^S/", "S", before)  # The Peruvian sol.
     words = re.findall(r"[^\W\d_]+", f"{before} {after}")
     signs = re.sub(r"[\w\s.]", "", f"{before}{after}")

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 _CELL_CHARACTERS_MAX: Final = 100
 
 _NO_PRICE: Final = re.compile(
-    r"[-–—?/ ]+|n[./]?a\.?|p\.?o\.?[ar]\.?|a\. ?a\.?|tb[acd]|n\.?c\.?"
+    r"[$€£]?[-–—?/ ]+[$€£]?|n[./]?a\.?|p\.?o\.?[ar]\.?|a\. ?a\.?|tb[acd]|n\.?c\.?"
     r"|\D*\b(request|call|ask|enquire|inquire|quote|anfrage|tagespreis|demande|devis"
     r"|consult\w*|richiesta|aanvraag|zapytanie|dotaz|запросу|договор\w*"
     r"|дог|уточн\w*|звоните|заказ|запитом|договірна|cotizar|convenir|combinar|telefon\w*"
@@ -32,7 +32,8 @@ _REMARKS: Final = tuple(
             "Their prices have a footnote, which was left out",
         ),
         (
-            rf"\(?(?:\b(?:in[ck]l\.?|inc\.?|con|с|з) ?{_TAX}|\b(?:brutto|ttc))\)?\Z",
+            rf"\(?(?:\b(?:in[ck]l\.?|inc\.?|con|с|з) ?{_TAX}"
+            r"|\b(?:brutto|ttc)|税込)\)?\Z",
             "",
         ),
         (
@@ -40,7 +41,7 @@ _REMARKS: Final = tuple(
             r"|\b(?:netto|net|ht))\)?\Z",
             "Their prices are without tax, and no tax was added",
         ),
-        (rf"(?:{_PER}{_PIECE}|\b(?:each|ea\.?|c/u))\Z", ""),
+        (rf"(?:{_PER}{_PIECE}|\b(?:each|ea\.?|c/u|(?-i:cad)\.))\Z", ""),
         (
             rf"{_PER}(?:п\. ?|пог\. ?|кв\. ?)?[^\W\d_]{{1,12}}[23²³]?\.?\Z",
             "Their prices are for a unit such as a kilogram or a box, which is now sold"

@@ -483,6 +483,8 @@ def _round(amount: Decimal) -> int:
 
 def _currency_of(row: ProductRow) -> str | None:
     for text in (row.text("currency"), row.text("price")):
-        if text.strip(_DIGITS_AND_SEPARATORS) and (label := currency_in(text)):
+        if text.strip(_DIGITS_AND_SEPARATORS) and (
+            label := currency_in(split_remarks(text).amount)
+        ):
             return label
     return None

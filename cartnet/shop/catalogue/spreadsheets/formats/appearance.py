@@ -7,12 +7,9 @@ import io
 import re
 import zipfile
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Any, Final
 
 from cartnet.shop.catalogue.spreadsheets.columns.letters import column_letters
-
-if TYPE_CHECKING:
-    import xlrd
 
 _ATTRIBUTE: Final = re.compile(r'(?<![\w:-])(?:\w+:)?([\w-]+)="([^"]*)"')
 _HIDDEN_ROW: Final = re.compile(rb'<row (?=[^<>]*\bhidden="[1t])[^<>]*?\br="(\d{1,7})"')
@@ -101,7 +98,7 @@ def xlsx_shows_three_decimals(data: bytes, sheet: str, column: int) -> bool:
     return False
 
 
-def _open_xls(data: bytes) -> xlrd.Book:
+def _open_xls(data: bytes) -> Any:
     import xlrd
 
     return xlrd.open_workbook(
