@@ -49,7 +49,7 @@ def test_choices_are_made_remembered_and_forgotten(browsers, shop, width):
         field(page, column).select_option(label=label)
     expect(products).to_contain_text("Blue mug")
     expect(page.get_by_label("Import sheet Plates")).not_to_be_checked()
-    expect(page.get_by_text("may list products too: Plates.")).to_be_visible()
+    expect(page.get_by_text('may list products too: "Plates".')).to_be_visible()
     page.get_by_label("Import sheet Plates").check()
     expect(page.get_by_text("may list products too")).to_have_count(0)
     expect(page.get_by_label("Import sheet Old")).not_to_be_checked()

@@ -25,8 +25,8 @@ import {
   optionField,
   reportSummary,
   rowRemarks,
-  sheetWarnings,
   skippedList,
+  withSheetWarning,
 } from "./import_report.js";
 import { importResult } from "./import_result.js";
 import { ItemField } from "./item_fields.js";
@@ -249,8 +249,7 @@ export class ImportPage {
   }
 
   #show(received) {
-    const notices = [...sheetWarnings(this.#layout.overlookedSheets), ...received.notices];
-    const report = { ...received, notices };
+    const report = withSheetWarning(received, this.#layout.overlookedSheets);
     const { added, changed, removed, errors_count: errorCount } = report;
     const count = added + changed;
     const counts = changeCounts(report);

@@ -333,7 +333,7 @@ export class ImportGrid {
       const remark = isChosen && remarks.find((each) => each.row === number);
       const isLeftOut = !isChosen || number < headerRow || remark;
       row.className =
-        number === headerRow ? "header" : remark?.isError ? "error" : isLeftOut ? "left-out" : "";
+        number === headerRow ? "titles" : remark?.isError ? "error" : isLeftOut ? "left-out" : "";
       setAttribute(row, "title", remark ? `Not imported: ${remark.reason}` : null);
       for (const [position, field] of fields.entries()) {
         row.cells[position + 1].classList.toggle("used", field !== null);

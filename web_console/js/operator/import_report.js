@@ -161,12 +161,15 @@ export function importNotices({ notices }, preview) {
   ];
 }
 
-/** Return the warning about sheets that the owner may have forgotten to tick, in a list. */
-export function sheetWarnings(sheets) {
-  if (!sheets.length) return [];
-  const names = sheets.map(({ name }) => name).join(", ");
-  const text = `Sheets that are not ticked may list products too: ${names}. Tick each sheet that you want to import.`;
-  return [{ text, warning: true }];
+/** Return a report that warns about sheets that the owner may have forgotten to tick. */
+export function withSheetWarning(report, sheets) {
+  if (!sheets.length) return report;
+  const names = sheets.map(({ name }) => `"${name}"`).join(", ");
+  const text =
+    `Sheets that are not ticked may list products too: ${names}. ` +
+    "Tick each sheet that you want to import.";
+  const others = report.notices.filter((each) => !each.text.startsWith("These sheets were left"));
+  return { ...report, notices: [{ text, warning: true }, ...others] };
 }
 
 /** Create the preview table of the first items. */
