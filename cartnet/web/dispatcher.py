@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, cast
 
+import msgspec
 from twisted.internet.defer import Deferred, DeferredLock
 from twisted.python.failure import Failure
 
@@ -12,6 +13,7 @@ from cartnet.base.errors import ApiError, Code
 from cartnet.base.timeouts import observe, with_timeout
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.accounts.results import Session
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
 from cartnet.shop.api.audit import Audit
 from cartnet.shop.api.request_context import RequestContext
@@ -169,7 +171,11 @@ class ConsoleDispatcher:
                 f"{request.call} is available only on replica ports, not on a console",
             )
         result = await self._router.call(request, caller)
-        if request.call == "logout":
+        if request.call == "create_guest":
+            # The rate limits would otherwise ask the shard at the guest's next calls.
+            guest = msgspec.json.decode(msgspec.json.encode(result), type=Session)
+            self._users.put(guest.session, guest.user)
+        elif request.call == "logout":
             assert request.session is not None, "a successful logout has a session"
             self._authorizer.forget(request.session)
             for listener in self._logout_listeners:

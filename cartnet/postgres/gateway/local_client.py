@@ -146,10 +146,12 @@ class LocalClient:
         watch = _LocalWatch(
             self, self._clock, call, resume, session, on_event, on_state, on_end
         )
-        self._watches = {each: None for each in self._watches if not each.stopped}
         self._watches[watch] = None
         watch.subscribe()
         return watch
+
+    def forget(self, watch: _LocalWatch) -> None:
+        self._watches.pop(watch, None)
 
     def resubscribe_all(self) -> None:
         """Renew all subscriptions, since the database may have been replaced."""
@@ -157,7 +159,7 @@ class LocalClient:
             watch.fail_over()
 
     def stop(self) -> None:
-        for watch in self._watches:
+        for watch in list(self._watches):
             watch.stop()
 
 
@@ -239,6 +241,7 @@ class _LocalWatch:
 
     def stop(self) -> None:
         self.stopped = True
+        self._client.forget(self)
         subscription, self._subscription = self._subscription, None
         if subscription is not None:
             subscription.cancel()

@@ -11,8 +11,10 @@ from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.group import time_at
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.carts import calls
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart, MergeCart, SetQuantity
@@ -57,6 +59,10 @@ class CartHandlers(Listener):
             dispatcher.on_fatal_error,
             checkout_arguments,
         )
+        self._unchecked_sessions: list[str] = []
+        self._session_checks = SharedRead(
+            dispatcher.environment.clock, self._check_sessions
+        )
         dispatcher.listeners.append(self)
         dispatcher.serve(calls.GET_CART, self._get_cart)
         dispatcher.serve(calls.ADD_TO_CART, self._change_cart)
@@ -90,20 +96,24 @@ class CartHandlers(Listener):
 
     async def _watch_cart(self, context: RequestContext) -> object:
         session = self._dispatcher.session_hash(context)
-        user = self._dispatcher.user_query(context)
-        reading = self._store.read(user, stale=True)
-        try:
-            await self._dispatcher.wait_until(
-                context.deadline, reading, _session_not_replicated
-            )
-        except ApiError as error:
-            if error.code != "unauthenticated":
-                raise
+        self._unchecked_sessions.append(session)
+        if session not in await self._session_checks.get(context.deadline):
             if not self._store.is_leader:
                 # This follower may not have applied the login yet.
-                raise _session_not_replicated() from None
+                raise _session_not_replicated()
+            user = self._dispatcher.user_query(context)
             await self._dispatcher.read_linearizable(context, user)
         return WatchResult(lambda sink: self._feed.subscribe(session, sink))
+
+    def _check_sessions(self, deadline: float) -> Deferred[dict[str, carts.CartState]]:
+        """Read the sessions of all new watches together, and return the valid ones."""
+        sessions, self._unchecked_sessions = self._unchecked_sessions, []
+        now = self._store.now()
+        reading = self._store.read(
+            lambda tables: carts.states(tables, sessions, time_at(tables, now)),
+            stale=True,
+        )
+        return self._dispatcher.wait_until(deadline, reading, _session_not_replicated)
 
     def _change_cart(
         self,

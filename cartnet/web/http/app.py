@@ -36,7 +36,7 @@ from cartnet.web.files.sample import SAMPLE, SampleHandlers
 from cartnet.web.http.connection_info import CONNECTION, describe_connection
 from cartnet.web.http.cookies import Cookie, cookie_name, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of
-from cartnet.web.http.request_queue import RequestQueue
+from cartnet.web.http.request_queue import RequestKind, RequestQueue
 from cartnet.web.http.requests import (
     CallDispatcher,
     HttpCaller,
@@ -245,9 +245,9 @@ class HttpApp:
             key = method.encode(), path.encode()
             self._literal_routes[key] = _LiteralRoute(handler)
 
-    def _limit_in_flight(self, handle: _Handler, *, urgent: bool = False) -> _Handler:
-        """:param urgent: whether the request goes ahead of the queue."""
-
+    def _limit_in_flight(
+        self, handle: _Handler, kind: RequestKind = "page"
+    ) -> _Handler:
         async def start(request: HttpRequest, params: Mapping[str, str]) -> bytes:
             # Nobody waits for the response, and Twisted has discarded the body.
             return await handle(request, params) if request.is_connected else b""
@@ -260,9 +260,7 @@ class HttpApp:
                     f"{HTTP_REQUESTS_MAX}); try again later"
                 )
                 raise ApiError("overloaded", message)
-            if urgent:
-                return await handle(request, params)
-            return await self._queue.run(partial(start, request, params))
+            return await self._queue.run(partial(start, request, params), kind)
 
         return limited
 
@@ -371,10 +369,9 @@ class HttpApp:
             body = b"" if route.call.response is None else msgspec.json.encode(value)
             return respond(request, body, route.status)
 
-        # These are few. The calls that lead up to a checkout have already been paced.
         is_for_staff = route.call.access in ("staff", "operator")
-        urgent = is_for_staff or route.call.name == "checkout"
-        return self._limit_in_flight(handle, urgent=urgent)
+        is_urgent = is_for_staff or route.call.name == "checkout"
+        return self._limit_in_flight(handle, "urgent call" if is_urgent else "call")
 
     async def _login(self, request: HttpRequest, call_request: Request) -> bytes:
         cookies, secure = header(request, "Cookie"), request.isSecure()

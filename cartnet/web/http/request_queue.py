@@ -3,37 +3,56 @@
 Without it, a rush starts thousands of requests at once. They then all wait for each
 other at every step, reach their timeouts together, and are retried. The reactor's turns
 also grow so long that the replicas in the same process miss their heartbeats.
+
+The active requests may be slow for two reasons. If they are waiting for a group that is
+down, the others must start anyway. If they do get results, the shop is *saturated*, and
+starting more would only make them all time out.
 """
 
 from __future__ import annotations
 
-from collections import deque
-from typing import TYPE_CHECKING, Final
+import itertools
+import math
+from heapq import heappop, heappush
+from typing import TYPE_CHECKING, Final, Literal, TypeAlias
 
 from twisted.internet.defer import Deferred
+
+from cartnet.base.errors import ApiError
+from cartnet.web.pages.catalogue import is_outage
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
 
-HTTP_ACTIVE_REQUESTS_MAX: Final = 128
+HTTP_ACTIVE_REQUESTS_MAX: Final = 64
 """The most API requests and uncached pages that a web server works on at once. Further
-ones wait in the order of their arrival, except for checkouts and the calls of staff.
+ones wait in the order of their arrival, but checkouts and the calls of staff go first.
 """
 
-HTTP_QUEUE_SECONDS_MAX: Final = 3.0
-"""A request that has waited this long starts anyway, so that an outage of one group
-cannot hold up the requests for the others.
+HTTP_QUEUE_SECONDS_MAX: Final = 9.0
+"""An API request that has waited this long in the queue gets ``overloaded``."""
+
+ACTIVE_SECONDS_MAX: Final = 0.75
+"""Unless the shop is saturated, a request that has been active for this long is taken
+to be waiting for a group that is down. It gives way to two queued ones, so that the
+queue soon catches up with any number of such requests. It is shorter than a page's wait
+for its fallback.
 """
 
-ACTIVE_SECONDS_MAX: Final = 1.0
-"""A request no longer counts as active after this long. It is probably waiting for a
-group that is down, and uses no processor time.
+SLOW_SECONDS: Final = 0.375
+"""The shop counts as saturated for ``ACTIVE_SECONDS_MAX`` after a call has taken this
+long to get its result.
 """
 
 TURN_SECONDS_MAX: Final = 0.01
 """After starting requests for this long, the queue lets the reactor do other work."""
+
+RequestKind: TypeAlias = Literal["urgent call", "call", "page"]
+"""The kinds of request. A page is never refused, because nothing would retry it. Its
+result is no sign of saturation either, because it may be the fallback for an outage.
+"""
 
 
 class RequestQueue:
@@ -43,33 +62,62 @@ class RequestQueue:
         self._clock = clock
         # The start times of the active requests, oldest first.
         self._active: dict[object, float] = {}
-        # The waiting requests' arrival times, and the functions that start them.
-        self._waiting: deque[tuple[float, Callable[[], None]]] = deque()
+        # A heap of arrival times, serial numbers and the functions that start requests.
+        self._waiting: list[tuple[float, int, Callable[[], None]]] = []
+        self._serials = itertools.count()
+        self._saturated_until = -math.inf
         self._busy_seconds = 0.0
         self._timer: IDelayedCall | None = None
 
-    def run(self, handle: Callable[[], Awaitable[bytes]]) -> Deferred[bytes]:
+    def run(
+        self, handle: Callable[[], Awaitable[bytes]], kind: RequestKind
+    ) -> Deferred[bytes]:
         """Call a request's handler, at once if there is room, and return its result."""
+        arrival = self._clock.seconds()
+        if not self._waiting and self._has_room() and not self._is_turn_over():
+            return self._start(handle, kind)
         result: Deferred[bytes] = Deferred()
 
+        def start() -> None:
+            waited = self._clock.seconds() - arrival
+            if kind != "page" and waited >= HTTP_QUEUE_SECONDS_MAX:
+                message = "the shop is too busy at the moment; try again later"
+                result.errback(ApiError("overloaded", message))
+            else:
+                self._start(handle, kind).chainDeferred(result)
+
+        # The head start is limited, so that urgent calls cannot starve the others.
+        head_start = HTTP_QUEUE_SECONDS_MAX if kind == "urgent call" else 0
+        heappush(self._waiting, (arrival - head_start, next(self._serials), start))
+        self._schedule()
+        return result
+
+    def _start(
+        self, handle: Callable[[], Awaitable[bytes]], kind: RequestKind
+    ) -> Deferred[bytes]:
         async def run_handler() -> bytes:
+            has_result = False
             try:
-                return await handle()
+                body = await handle()
+            except ApiError as error:
+                has_result = not is_outage(error)
+                raise
+            else:
+                has_result = True
+                return body
             finally:
-                self._active.pop(result, None)
+                now = self._clock.seconds()
+                is_slow = now >= started_at + SLOW_SECONDS
+                if has_result and is_slow and kind != "page":
+                    self._saturated_until = now + ACTIVE_SECONDS_MAX
+                self._active.pop(serial, None)
                 self._schedule()
 
-        def start() -> None:
-            started_at = self._active[result] = self._clock.seconds()
-            Deferred.fromCoroutine(run_handler()).chainDeferred(result)
-            self._busy_seconds += self._clock.seconds() - started_at
-
-        if self._waiting or self._is_turn_over() or not self._has_room():
-            self._waiting.append((self._clock.seconds(), start))
-            self._schedule()
-        else:
-            start()
-        return result
+        serial = next(self._serials)
+        started_at = self._active[serial] = self._clock.seconds()
+        running = Deferred.fromCoroutine(run_handler())
+        self._busy_seconds += self._clock.seconds() - started_at
+        return running
 
     def _is_turn_over(self) -> bool:
         return self._busy_seconds >= TURN_SECONDS_MAX
@@ -78,11 +126,11 @@ class RequestQueue:
         return len(self._active) < HTTP_ACTIVE_REQUESTS_MAX
 
     def _delay(self) -> float:
-        """Return the seconds until the first waiting request may start."""
+        """Return the seconds until the queue can move, if no request finishes first."""
         if self._has_room():
             return 0.0
-        oldest_start, arrival = next(iter(self._active.values())), self._waiting[0][0]
-        due = min(oldest_start + ACTIVE_SECONDS_MAX, arrival + HTTP_QUEUE_SECONDS_MAX)
+        oldest_start = next(iter(self._active.values()))
+        due = max(self._saturated_until, oldest_start + ACTIVE_SECONDS_MAX)
         return max(0.0, due - self._clock.seconds())
 
     def _schedule(self) -> None:
@@ -98,7 +146,10 @@ class RequestQueue:
     def _start_waiting(self) -> None:
         self._busy_seconds = 0.0
         while self._waiting and not self._is_turn_over() and not self._delay():
+            count = 1
             if not self._has_room():
                 del self._active[next(iter(self._active))]
-            self._waiting.popleft()[1]()
+                count = 2
+            for _ in range(min(count, len(self._waiting))):
+                heappop(self._waiting)[2]()
         self._schedule()

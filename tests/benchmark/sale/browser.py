@@ -29,6 +29,9 @@ FIRST_ADDRESS: Final = IPv4Address("198.18.0.1")
 TRANSIENT: Final = frozenset(
     {"network", "timeout", "internal", "unavailable", "overloaded", "not_leader"}
 )
+RETRIES: Final = (0.7, 1.4, 2.1)
+"""The seconds before each retry of a write."""
+
 UPGRADE: Final = (
     "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
     f"Sec-WebSocket-Key: {'A' * 22}==\r\nOrigin: https://{DOMAIN}\r\n"
@@ -200,7 +203,9 @@ class Browser:
     async def add_to_cart(self, item: str) -> None:
         """Add one unit. The first addition starts a guest session."""
         if not self._cart:
-            response = await self._call("guest", "/session/guest", (), {}, key=True)
+            response = await self._call(
+                "guest", "/session/guest", RETRIES, {}, key=True
+            )
             cookies = b"; ".join(COOKIE.findall(response.head)).decode()
             self._headers += f"Cookie: {cookies}\r\n"
             await self._call("session", "/session", backoff(0.7, 8))
@@ -208,7 +213,7 @@ class Browser:
             self._live.watch("lines", "watch_cart", {})
         self._cart.append(item)
         self._live.watch_items("cart", sorted(set(self._cart)))
-        delays = itertools.chain((0.7, 1.4, 2.1), itertools.repeat(2.8))
+        delays = itertools.chain(RETRIES, itertools.repeat(2.8))
         line = {"item": item, "quantity": 1}
         await self._call("add", "/cart/items", delays, line, key=True)
 

@@ -6,6 +6,7 @@ from typing import Any
 import msgspec
 from hypothesis import given
 from hypothesis import strategies as st
+from twisted.internet.defer import Deferred
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
@@ -15,6 +16,7 @@ from cartnet.base.limits import (
     SESSION_SECONDS_MAX,
     WATCH_KEEPALIVE_SECONDS,
 )
+from cartnet.base.timeouts import observe
 from cartnet.replication.replica.interfaces import Subscription, WatchResult
 from cartnet.shop.carts.rules import read
 from tests import examples
@@ -182,6 +184,26 @@ class CartFeedTests(ShardTestCase):
             [[(1, {"A": quantity}, None)] for quantity in (1, 2, 3, 1)],
         )
         self.assertEqual(sum(" FROM carts " in each for each in statements), 1)
+
+    def test_new_watches_share_the_check_of_their_sessions(self) -> None:
+        log, held = self.shop.shard.members[FOLLOWER], Deferred[None]()
+        read, before = log.read, log.reads
+        self.patch(
+            log,
+            "read",
+            lambda *a, **k: observe(held).addCallback(lambda _: read(*a, **k)),
+        )
+        *valid, unknown = [
+            self.shop.send(FOLLOWER, "watch_cart", session=session)
+            for session in (*[self.session] * 5, "s1.made-up")
+        ]
+
+        held.callback(None)
+
+        for watching in valid:
+            self.assertIsInstance(self.successResultOf(watching), WatchResult)
+        self.assertEqual(self.failureResultOf(unknown).value.code, "unavailable")
+        self.assertEqual(log.reads - before, 2)
 
     def test_idle_watch_gets_keep_alives(self) -> None:
         watcher, _ = self.watch()

@@ -7,11 +7,14 @@ import random
 import pytest
 from twisted.internet.defer import Deferred, succeed
 from twisted.internet.task import Clock
+from twisted.python.failure import Failure
 
+from cartnet.base.errors import ApiError
 from cartnet.web.http.request_queue import (
     ACTIVE_SECONDS_MAX,
     HTTP_ACTIVE_REQUESTS_MAX,
     HTTP_QUEUE_SECONDS_MAX,
+    SLOW_SECONDS,
     TURN_SECONDS_MAX,
     RequestQueue,
 )
@@ -25,17 +28,26 @@ class Requests:
         self.queue = RequestQueue(self.clock)
         self.arrivals, self.starts, self.hanging, self.results = [], {}, {}, {}
 
-    def send(self, count):
+    def send(self, count, kind="call"):
         for _ in range(count):
             number = len(self.arrivals)
             self.arrivals.append(self.clock.seconds())
-            result = self.queue.run(lambda number=number: self._start(number))
+            result = self.queue.run(lambda number=number: self._start(number), kind)
             result.addBoth(lambda value, n=number: self.results.update({n: value}))
 
     def _start(self, number):
         self.starts[number] = self.clock.seconds()
         self.hanging[number] = Deferred()
         return self.hanging[number]
+
+    def serve(self, seconds, outcome=b""):
+        """Finish the oldest request every eighth of a second; return the most open."""
+        most = 0
+        for _ in range(round(8 * seconds)):
+            self.clock.advance(0.125)
+            most = max(most, len(self.hanging))
+            self.hanging.pop(min(self.hanging)).callback(outcome)
+        return most
 
 
 def test_a_finished_or_failed_request_makes_room():
@@ -54,11 +66,56 @@ def test_a_finished_or_failed_request_makes_room():
 
 def test_hanging_requests_stop_counting():
     requests = Requests()
-    requests.send(3 * HTTP_ACTIVE_REQUESTS_MAX)
+    requests.send(4 * HTTP_ACTIVE_REQUESTS_MAX)
 
     requests.clock.advance(ACTIVE_SECONDS_MAX)
 
-    assert len(requests.starts) == 2 * HTTP_ACTIVE_REQUESTS_MAX
+    assert len(requests.starts) == 3 * HTTP_ACTIVE_REQUESTS_MAX
+
+
+def saturated(kind="call", outcome=b""):
+    """Return requests that fill the queue's room, and that have become slow."""
+    requests = Requests()
+    requests.send(HTTP_ACTIVE_REQUESTS_MAX + 1, kind)
+    requests.clock.rightNow += SLOW_SECONDS
+    requests.hanging.pop(0).callback(outcome)
+    requests.clock.advance(0)
+    return requests
+
+
+@pytest.mark.parametrize("outcome", [b"", Failure(ApiError("out_of_stock", ""))])
+def test_a_saturated_shop_gets_no_further_load(outcome):
+    requests = saturated(outcome=outcome)
+    requests.send(1000)
+
+    assert (
+        requests.serve(HTTP_QUEUE_SECONDS_MAX / 2, outcome) == HTTP_ACTIVE_REQUESTS_MAX
+    )
+
+
+def test_slow_pages_are_no_sign_of_saturation():
+    requests = saturated("page")
+    requests.send(HTTP_ACTIVE_REQUESTS_MAX)
+
+    requests.clock.advance(ACTIVE_SECONDS_MAX - SLOW_SECONDS)
+
+    assert len(requests.starts) == len(requests.arrivals)
+
+
+def test_urgent_calls_go_first_and_late_calls_are_refused():
+    requests = saturated()
+    requests.send(100)
+    requests.send(1, "page")
+    requests.send(1, "urgent call")
+    *_, call, page, urgent = range(len(requests.arrivals))
+
+    requests.serve(0.25)
+    assert list(requests.starts)[HTTP_ACTIVE_REQUESTS_MAX + 1] == urgent
+    requests.serve(HTTP_QUEUE_SECONDS_MAX)
+
+    assert call not in requests.starts
+    assert requests.results[call].value.code == "overloaded"
+    assert page in requests.starts
 
 
 def test_slow_handlers_leave_the_reactor_a_turn():
@@ -71,7 +128,7 @@ def test_slow_handlers_leave_the_reactor_a_turn():
         return succeed(b"")
 
     for _ in range(5):
-        queue.run(handle)
+        queue.run(handle, "call")
     assert len(started) == 2
 
     other_work = []
@@ -81,16 +138,16 @@ def test_slow_handlers_leave_the_reactor_a_turn():
 
 
 @pytest.mark.parametrize("seed", range(5))
-def test_requests_start_in_order_and_in_time(seed):
+def test_requests_start_in_order_and_in_time_during_an_outage(seed):
     chance, requests, step = random.Random(seed), Requests(), 0.125
     for _ in range(40):
         requests.send(chance.choice([0, 1, 30, 400]))
         for number in list(requests.hanging)[: chance.choice([0, 0, 50])]:
-            requests.hanging.pop(number).callback(b"")
+            requests.hanging.pop(number).errback(ApiError("timeout", ""))
         requests.clock.advance(step)
     requests.clock.pump([step] * round(HTTP_QUEUE_SECONDS_MAX / step))
 
     assert list(requests.starts) == list(range(len(requests.arrivals)))
     waits = [start - requests.arrivals[n] for n, start in requests.starts.items()]
-    assert ACTIVE_SECONDS_MAX < max(waits) <= HTTP_QUEUE_SECONDS_MAX
+    assert ACTIVE_SECONDS_MAX < max(waits) < HTTP_QUEUE_SECONDS_MAX
     assert not requests.clock.getDelayedCalls()

@@ -24,7 +24,7 @@ from cartnet.web.http.channel import (
     HTTP_LINGER_SECONDS_MAX,
     HTTP_REQUEST_SECONDS_MAX,
 )
-from cartnet.web.http.request_queue import HTTP_ACTIVE_REQUESTS_MAX
+from cartnet.web.http.request_queue import ACTIVE_SECONDS_MAX, HTTP_ACTIVE_REQUESTS_MAX
 from cartnet.web.http.site import HTTP_IDLE_SECONDS_MAX
 from tests.web.http_harness import (
     PASSWORD,
@@ -434,18 +434,28 @@ class QueueTests(SiteTestCase):
         self.assertEqual(waiting.read_response().status, 201)
         self.assertNotIn("failed", self.console.logged())
 
-    def test_urgent_requests_do_not_wait(self) -> None:
+    def test_health_checks_and_payment_webhooks_do_not_wait(self) -> None:
         for method, path in (
             ("GET", "/healthz"),
             ("GET", "/readyz"),
             ("GET", "/metrics"),
             ("POST", "/webhooks/stripe"),
-            ("POST", "/api/v1/checkout"),
-            ("GET", "/api/v1/settings"),
         ):
             wire = self.console.connect()
             wire.send(method, path)
             self.assertTrue(wire.has_response, path)
+
+    def test_checkouts_and_staff_go_first(self) -> None:
+        for _ in range(2 * HTTP_ACTIVE_REQUESTS_MAX):
+            self.console.connect().send("GET", "/api/v1/inventory")
+        wires = [self.console.connect() for _ in range(3)]
+        wires[0].send("GET", "/api/v1/cart")
+        wires[1].send("POST", "/api/v1/checkout")
+        wires[2].send("GET", "/api/v1/settings")
+
+        self.clock.advance(ACTIVE_SECONDS_MAX)
+
+        self.assertEqual([wire.has_response for wire in wires], [False, True, True])
 
 
 class ShutdownTests(SiteTestCase):

@@ -120,7 +120,7 @@ export class Session extends Store {
   }
 
   async #logInAsGuest() {
-    const user = await logInAsGuest();
+    const user = await withRetry(logInAsGuest); // An unused session is harmless.
     this.#generation += 1;
     this.#setUser({ user });
     writeStored("session", Date.now());
