@@ -5,12 +5,14 @@ from __future__ import annotations
 import itertools
 import re
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager, suppress
+from http.client import HTTPConnection, HTTPException
 from typing import Any, Literal
 
 from axe_playwright_python.base import AXE_SCRIPT
 from playwright.sync_api import Browser, BrowserContext, Page, expect
 
+from cartnet.web.pages.lease import STAFF_WRITES
 from tests.system.clusters import ProcessCluster
 from tests.system.customers import RetryingClient
 
@@ -107,6 +109,17 @@ class ShopHelper:
         self.cluster = cluster
         self.operator = operator
         self._numbers = itertools.count(1)
+        operator.on_success = self._refresh_pages
+
+    def _refresh_pages(self, call: str) -> None:
+        """Reload a page after a change, or guests could see old ones for a second."""
+        if call in STAFF_WRITES:
+            console = HTTPConnection("127.0.0.1", self.cluster.console_port, timeout=5)
+            with closing(console), suppress(OSError, HTTPException):  # It may be down.
+                console.request(
+                    "HEAD", "/withdraw", headers={"Cache-Control": "no-cache"}
+                )
+                console.getresponse()
 
     def unique_name(self, prefix: str) -> str:
         """Return a name for an account or item that no other test has used."""

@@ -1,4 +1,4 @@
-"""The product form works while the replicas still run release 0.6.0."""
+"""The product form and the shop's pages work while the replicas run release 0.6.0."""
 
 from __future__ import annotations
 
@@ -27,6 +27,10 @@ def test_product_form_with_older_replicas(chromium, tmp_path):
             browsers.allow_error("status of (400|503)")
             shop = ShopHelper(cluster, operator)
             small, medium, _ = add_shirts(shop)
+            guest = browsers.page().request
+            urls = ("/categories/Clothes", "/search?q=shirt", f"/items/{small}")
+            for url in urls:
+                assert medium in guest.get(url).text()
             page = open_page(browsers, shop, f"items/{small}")
             page.get_by_label("For sale", exact=True).uncheck()
             page.get_by_label("Description").fill("Linen.")
@@ -36,6 +40,7 @@ def test_product_form_with_older_replicas(chromium, tmp_path):
             page.keyboard.type("XL")
             save_item(page)
 
+            assert [guest.get(url).status for url in urls] == [404, 200, 404]
             listed = operator.call("list_items")["items"]
             assert {
                 each["id"]: (each["stock"], each["hidden"], each["description"])

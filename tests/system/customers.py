@@ -29,6 +29,7 @@ class RetryingClient:
     """One user, who fails over between balancers and retries with idempotency keys.
 
     :ivar attempts: the number of times that the last call was sent.
+    :ivar on_success: is given the name of each call that has succeeded.
     :param timeout: the seconds to wait for a response before dropping the connection.
     :param connect: opens a connection, given an address and that timeout.
     """
@@ -44,6 +45,7 @@ class RetryingClient:
         self.user = user
         self.session = ""
         self.attempts = 0
+        self.on_success: Callable[[str], None] = lambda _: None
         self._password = password
         self._balancers = balancers
         self._timeout = timeout
@@ -99,7 +101,7 @@ class RetryingClient:
         for balancer in itertools.cycle(self._balancers):
             self.attempts += 1
             try:
-                return self._attempt(balancer, call, args or {}, fields)
+                result = self._attempt(balancer, call, args or {}, fields)
             except ErrorResponse as error:
                 if error.code not in TRANSIENT or time.monotonic() > deadline:
                     raise
@@ -107,6 +109,9 @@ class RetryingClient:
                 self.close()
                 if time.monotonic() > deadline:
                     raise
+            else:
+                self.on_success(call)
+                return result
             time.sleep(RETRY_SECONDS)
         raise AssertionError("the list of balancers is empty")
 

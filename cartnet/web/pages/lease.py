@@ -50,11 +50,12 @@ change. That keeps the recent results for outages fresh.
 SHARED_RESPONSES_BYTES_MAX: Final = 4 * 1024 * 1024
 """The total size of the responses that a web server shares between its pages."""
 
-_STAFF_WRITES: Final = frozenset(
+STAFF_WRITES: Final = frozenset(
     name
     for name, call in ROUTED.items()
     if call.access in ("staff", "operator") and not call.is_read
 )
+"""The staff calls that only a leader serves, including all that change a page."""
 
 
 class Response(NamedTuple):
@@ -146,7 +147,7 @@ class PageLease:
 
     def on_call(self, call: str, *_: object) -> None:
         """End the lease if a call through this web server may have changed a page."""
-        if call in _STAFF_WRITES:
+        if call in STAFF_WRITES:
             self._revoke()
 
     def _on_items_change(self, _: object) -> None:
