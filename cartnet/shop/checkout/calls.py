@@ -76,6 +76,12 @@ class CheckoutArgs(QuoteArgs, frozen=True):
         check_email("contact.email", self.contact.email if self.contact else None)
 
 
+def _count_set_fields(*objects: msgspec.Struct | None) -> int:
+    """Count the fields that are not None, each of which had a key in the JSON."""
+    fields = [astuple(each) for each in objects if each is not None]
+    return sum([len(values) - values.count(None) for values in fields])
+
+
 ADVERTISED: Final = marked_fields(CheckoutArgs, Advertised)
 
 
@@ -123,9 +129,7 @@ class AllocateStockArgs(Arguments, frozen=True):
 
 def _count_line_keys(args: AllocateStockArgs) -> int:
     count = len(RequestedLine.__struct_fields__) * len(args.lines)
-    if args.choice is not None:
-        count += sum([value is not None for value in astuple(args.choice)])
-    return count
+    return count + _count_set_fields(args.choice)
 
 
 class AllocateBatchArgs(Arguments, frozen=True):
@@ -171,6 +175,9 @@ CHECKOUT: Final = Call(
     ),
     group="session",
     direct=True,
+    count_nested_keys=lambda args: _count_set_fields(
+        args.contact, args.address, args.billing_address
+    ),
 )
 
 
