@@ -124,7 +124,7 @@ class ItemTable:
                 yield row, True
 
     def adopt_former_ids(self, names: Mapping[str, str]) -> bool:
-        """Switch to the ids that release 0.5.0 gave these rows, if the shop uses them.
+        """Switch to the ids that an earlier release gave, if the shop uses them.
 
         :param names: some of the shop's items, by id.
         """

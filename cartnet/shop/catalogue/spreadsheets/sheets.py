@@ -152,8 +152,8 @@ def _header_problem(table: Table) -> str | None:
         return None
     missing = " or ".join(header.missing_fields) or "further"
     return (
-        f"no {missing} column was found; {_columns(table)}. Choose their fields with"
-        " the columns option, as in name=B,price=D"
+        f"no {missing} column was found; {_columns(table)}. Say which column holds"
+        " which field, as in name=B,price=D"
     )
 
 

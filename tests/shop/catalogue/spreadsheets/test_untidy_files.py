@@ -62,7 +62,7 @@ def test_repeated_skus_get_ids_that_do_not_depend_on_the_order() -> None:
             400: "pump",
         }
     text = notices(SHOPIFY + "\n".join(rows))
-    assert "share a SKU or a name: bell-blue" in text
+    assert "share a SKU or a similar name: bell-blue" in text
     assert "more than 64 characters: pump" in text
 
 
@@ -99,6 +99,17 @@ def test_shop_keeps_the_ids_of_release_0_5() -> None:
         StagedItem("7", price=300)
     ]
     assert changes(text, [DescribedItem("7", "Rug", 200, 1)])[0].item == "MAT"
+
+
+@pytest.mark.parametrize("title", ["Nr kat.", "IdProd"])
+def test_list_keeps_the_ids_from_before_its_id_title_was_known(title: str) -> None:
+    """Release 0.6.0 ignored that column, and made ids from the names."""
+    text = f"{title},Name,Price\nM-1,Mat,3.00\n"
+
+    assert changes(text, [DescribedItem("mat", "Mat", 200, 1)]) == [
+        StagedItem("mat", price=300)
+    ]
+    assert changes(text, [DescribedItem("rug", "Rug", 200, 1)])[0].item == "M-1"
 
 
 def test_platform_rules_do_not_apply_to_a_price_list() -> None:

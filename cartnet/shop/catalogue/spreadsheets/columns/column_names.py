@@ -59,8 +59,13 @@ EXTRA_FIELDS: Final = (
 use titles such as "Tax class" for values of their own.
 """
 
+_NEWER_IDS: Final = "idprod|id prodotto|id producto"
+_NEWER_SKUS: Final = (
+    "num kat|nr kat|nr katalogowy|numer katalogowy|indeks|код товара|код товару"
+)
+
 _TITLES_BY_ROLE: Final = {
-    "id": "id|product id|item id|item number|listing id|idprod|id prodotto|id producto",
+    "id": f"id|product id|item id|item number|listing id|{_NEWER_IDS}",
     "sku": "variant sku|sku|article number|article no|article nr|item no|item code"
     "|product code|product number|part number|internal reference|custom label"
     "|artikelnummer|artikel nummer|artikelnr|artikel nr|art nr|artnr|artikelcode"
@@ -70,7 +75,7 @@ _TITLES_BY_ROLE: Final = {
     "|riferimento|kod produktu|kod|symbol|varenummer|varenr|артикул|код|cikkszam"
     "|urun kodu|stok kodu|κωδικος|商品コード|商品番号"
     "|型番|商品编码|货号|编号|code"
-    "|num kat|nr kat|nr katalogowy|numer katalogowy|indeks|код товара|код товару",
+    f"|{_NEWER_SKUS}",
     "handle": "handle|url handle",
     "name": "name|title|item name|product name|product title|product|article name|item"
     "|bezeichnung|artikelbezeichnung|produktbezeichnung|artikelname|produktname|titel"
@@ -246,6 +251,12 @@ def role_of(title: str) -> tuple[str, int] | None:
         return "price", len(_ROLES) + found[1]  # Any plain title is better.
     # Lists that were cut out of Square's export have a stock column for each location.
     return ("stock", 99) if whole.startswith("current quantity ") else None
+
+
+def is_newer_id_title(title: str) -> bool:
+    """Return whether a title names a column of ids that release 0.6.0 ignored."""
+    newer = f"{_NEWER_IDS}|{_NEWER_SKUS}".split("|")
+    return role_of(title) in [role_of(each) for each in newer]
 
 
 def extra_field(title: str) -> Field | None:

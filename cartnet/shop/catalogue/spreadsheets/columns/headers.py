@@ -20,6 +20,7 @@ from cartnet.shop.catalogue.spreadsheets.columns.column_names import (
     LIST_ROLES,
     Field,
     extra_field,
+    is_newer_id_title,
     normalise_title,
     role_of,
     spellings,
@@ -112,13 +113,19 @@ class Header:
         return self.source is not None and not self.is_own_export
 
     @cached_property
+    def had_id_column(self) -> bool:
+        """Whether earlier releases knew the title of the ``id`` column."""
+        return not is_newer_id_title(self.title_of("id"))
+
+    @cached_property
     def may_have_former_ids(self) -> bool:
-        """Whether release 0.5.0 may have read this export without its SKU column."""
+        """Whether an earlier release may have read this file without its SKU column."""
+        if not self.is_platform_export:
+            return is_newer_id_title(self.title_of("sku") or self.title_of("id"))
         role, _ = role_of(self.title_of("sku")) or ("", 0)
         is_list = {"id", "name", "price"} <= {title.lower() for title in self.titles}
-        has_skus = self.is_platform_export and "sku" in self.positions
         return (
-            has_skus
+            "sku" in self.positions
             and "chosen id" not in self.positions
             and (role != "sku" or is_list)
         )

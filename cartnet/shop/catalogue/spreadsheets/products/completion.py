@@ -65,7 +65,7 @@ class ItemRow(msgspec.Struct):
     :ivar label: the text that tells it from those variants.
     :ivar id_source: the texts from which an id is derived if its own will not do.
     :ivar token: a text that tells it from another item with the same ``id_source``.
-    :ivar former_id: the id that release 0.5.0 gave it, if that is another one.
+    :ivar former_id: the id that an earlier release gave it, if that is another one.
     """
 
     row: ProductRow
@@ -236,8 +236,10 @@ class RowCompleter:
         tokens = "-".join(map(row.text, ("token", "product", "id")))
         item.token = tokens.strip("-") or row.text("picture")
         item.id = self._own_id(row) or derive_id(item.id_source)
-        if header.may_have_former_ids and row.text("sku") and row.kind == "item":
-            item.former_id = str(row.text("id")) or derive_id(item.id_source)
+        if header.may_have_former_ids and row.kind == "item":
+            own_id = str(row.text("id")) if header.had_id_column else ""
+            former_id = own_id or derive_id(item.id_source)
+            item.former_id = "" if former_id == item.id else former_id
         if "group" in header.positions:
             item.group, item.label = row.text("group"), row.text("option")
             if (
