@@ -95,7 +95,7 @@ class Tables:
             return
         *shared, last = layout.table.key
         for start in range(0, len(missing), _LOAD_KEYS_MAX):
-            chunk = missing[start : start + _LOAD_KEYS_MAX]
+            chunk = padded(missing[start : start + _LOAD_KEYS_MAX])
             columns = [layout.key_columns(key) for key in chunk]
             terms = [f"{name} = ?" for name in shared]
             terms.append(f"{last} IN ({', '.join('?' * len(chunk))})")
@@ -340,6 +340,15 @@ class CacheView(Tables):
 
     def __getattr__(self, name: str) -> NoReturn:
         raise NotInMemory(name)
+
+
+def padded(keys: Sequence[Any]) -> list[Any]:
+    """Repeat the last key of an ``IN`` list until its length is a power of two.
+
+    Each length is another statement, and a connection keeps only so many prepared.
+    """
+    length = 1 << (len(keys) - 1).bit_length()
+    return [*keys, *[keys[-1]] * (length - len(keys))]
 
 
 def _count(objects: _ByKind) -> int:

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from cartnet.base.limits import CART_LINES_MAX, QUANTITY_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.layout import interned
-from cartnet.replication.objects.tables import CacheView
+from cartnet.replication.objects.tables import CacheView, padded
 from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
 from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
@@ -171,7 +171,7 @@ def states(tables: Tables, sessions: Sequence[str], now: int) -> dict[str, CartS
                 found[session] = CartState(cart.username, cart.version, cart.pending)
         return found
     for first in range(0, len(sessions), _SESSIONS_PER_QUERY):
-        batch = sessions[first : first + _SESSIONS_PER_QUERY]
+        batch = padded(sessions[first : first + _SESSIONS_PER_QUERY])
         placeholders = ", ".join("?" * len(batch))
         tables.cursor.execute(
             "SELECT s.session, s.username, COALESCE(c.version, 0), c.pending"  # noqa: S608 (only placeholders are interpolated)

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import itertools
 import math
+from collections import deque
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, Final, Literal, TypeAlias
 
@@ -28,7 +29,7 @@ if TYPE_CHECKING:
 
 HTTP_ACTIVE_REQUESTS_MAX: Final = 64
 """The most API requests and uncached pages that a web server works on at once. Further
-ones wait in the order of their arrival, but checkouts and the calls of staff go first.
+ones wait in a queue, in which checkouts, the calls of staff and pages get a head start.
 """
 
 HTTP_QUEUE_SECONDS_MAX: Final = 9.0
@@ -42,8 +43,11 @@ for its fallback.
 """
 
 SLOW_SECONDS: Final = 0.375
-"""The shop counts as saturated for ``ACTIVE_SECONDS_MAX`` after a call has taken this
-long to get its result.
+"""A call is slow if it takes this long to get its result."""
+
+SLOW_CALLS_MIN: Final = 8
+"""The shop is saturated if this many slow calls have ended in ``ACTIVE_SECONDS_MAX``.
+Fewer prove nothing, because long polls and calls to Stripe are always slow.
 """
 
 TURN_SECONDS_MAX: Final = 0.01
@@ -54,18 +58,28 @@ RequestKind: TypeAlias = Literal["urgent call", "call", "page"]
 result is no sign of saturation either, because it may be the fallback for an outage.
 """
 
+HEAD_START_SECONDS: Final[dict[RequestKind, float]] = {
+    "urgent call": 6.0,
+    "page": 3.0,
+    "call": 0.0,
+}
+"""A request queues as if it had arrived this much earlier. Unlike a strict priority,
+that cannot starve the others.
+"""
+
 
 class RequestQueue:
-    """Starts requests in the order of their arrival, as fast as they finish."""
+    """Starts requests as fast as others finish."""
 
     def __init__(self, clock: IReactorTime) -> None:
         self._clock = clock
         # The start times of the active requests, oldest first.
         self._active: dict[object, float] = {}
-        # A heap of arrival times, serial numbers and the functions that start requests.
+        # A heap of places, serial numbers and the functions that start the requests.
         self._waiting: list[tuple[float, int, Callable[[], None]]] = []
         self._serials = itertools.count()
-        self._saturated_until = -math.inf
+        # The times at which the latest slow calls have ended.
+        self._slow_ends = deque([-math.inf] * SLOW_CALLS_MIN, SLOW_CALLS_MIN)
         self._busy_seconds = 0.0
         self._timer: IDelayedCall | None = None
 
@@ -86,9 +100,8 @@ class RequestQueue:
             else:
                 self._start(handle, kind).chainDeferred(result)
 
-        # The head start is limited, so that urgent calls cannot starve the others.
-        head_start = HTTP_QUEUE_SECONDS_MAX if kind == "urgent call" else 0
-        heappush(self._waiting, (arrival - head_start, next(self._serials), start))
+        place = arrival - HEAD_START_SECONDS[kind]
+        heappush(self._waiting, (place, next(self._serials), start))
         self._schedule()
         return result
 
@@ -109,7 +122,7 @@ class RequestQueue:
                 now = self._clock.seconds()
                 is_slow = now >= started_at + SLOW_SECONDS
                 if has_result and is_slow and kind != "page":
-                    self._saturated_until = now + ACTIVE_SECONDS_MAX
+                    self._slow_ends.append(now)
                 self._active.pop(serial, None)
                 self._schedule()
 
@@ -130,7 +143,7 @@ class RequestQueue:
         if self._has_room():
             return 0.0
         oldest_start = next(iter(self._active.values()))
-        due = max(self._saturated_until, oldest_start + ACTIVE_SECONDS_MAX)
+        due = max(self._slow_ends[0], oldest_start) + ACTIVE_SECONDS_MAX
         return max(0.0, due - self._clock.seconds())
 
     def _schedule(self) -> None:

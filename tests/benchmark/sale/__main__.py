@@ -4,6 +4,7 @@ Regular guests browse, search, fill carts and buy in a shop with tax and shippin
 twenty pages to an order. They never pause, so the first phase finds the capacity.
 In the second phase, a rush of further guests wants one unit each of the same item. On
 replicas, the process of the inventory's leader is killed when half the units are sold.
+Every page has been viewed once before, as in a shop that has been running for a while.
 The exit status is 1 unless the shop has sold exactly the units that it had.
 
 Guests make the calls of the storefront's scripts. Like browsers, they each hold a
@@ -33,7 +34,12 @@ from tests.benchmark.figures import Figure, Table
 from tests.benchmark.layouts import LAYOUTS
 from tests.benchmark.sale.browser import Site
 from tests.benchmark.sale.connections import Proxy
-from tests.benchmark.sale.guests import SALE_ITEM, visit_repeatedly, visit_sale
+from tests.benchmark.sale.guests import (
+    SALE_ITEM,
+    view_every_page,
+    visit_repeatedly,
+    visit_sale,
+)
 from tests.benchmark.shop import pids
 from tests.benchmark.storefront import Storefront, import_catalogue
 from tests.postgres import server
@@ -82,6 +88,7 @@ class Sale:
     async def run(self, storefront: Storefront, table: Table) -> None:
         options, site = self._options, self._site
         with closing(site.proxy):
+            await view_every_page(site, storefront)
             async with asyncio.TaskGroup() as tasks:
                 regulars = [
                     tasks.create_task(visit_repeatedly(site, storefront, seed))

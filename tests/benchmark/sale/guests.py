@@ -38,6 +38,18 @@ def choose_pages(storefront: Storefront, random: Random) -> list[str]:
     return ["/", *paths]
 
 
+async def view_every_page(site: Site, storefront: Storefront) -> None:
+    """Fill the web server's cache of pages."""
+    items = [f"/items/{item}" for item in storefront.items]
+    paths = iter([*storefront.categories, *storefront.searches, *items])
+
+    async def view_pages() -> None:
+        for path in paths:
+            await site.proxy.exchange(Browser(site).encode(path))
+
+    await asyncio.gather(*(view_pages() for _ in range(8)))
+
+
 async def visit_repeatedly(site: Site, storefront: Storefront, seed: int) -> NoReturn:
     """Make one visit after the other without a pause. Half of them end in an order."""
     random = Random(seed)

@@ -2,6 +2,7 @@ from __future__ import annotations
 
 from random import Random
 from typing import Any
+from unittest.mock import Mock
 
 import msgspec
 from hypothesis import given
@@ -17,8 +18,10 @@ from cartnet.base.limits import (
     WATCH_KEEPALIVE_SECONDS,
 )
 from cartnet.base.timeouts import observe
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.replica.interfaces import Subscription, WatchResult
-from cartnet.shop.carts.rules import read
+from cartnet.shop.carts.rules import read, states
+from cartnet.shop.carts.tables import CartRow
 from tests import examples
 from tests.shop.api.groups_fixture import STRANGER, ShopFixture
 from tests.shop.api.test_shard_handlers import ADA, FOLLOWER, LEADER, ShardTestCase
@@ -184,6 +187,17 @@ class CartFeedTests(ShardTestCase):
             [[(1, {"A": quantity}, None)] for quantity in (1, 2, 3, 1)],
         )
         self.assertEqual(sum(" FROM carts " in each for each in statements), 1)
+
+    def test_any_number_of_sessions_needs_few_prepared_statements(self) -> None:
+        statements: set[str] = set()
+        cursor = Mock(fetchall=list, execute=lambda sql, _: statements.add(sql))
+
+        for count in range(1, 600, 7):
+            keys = [str(each) for each in range(count)]
+            states(Tables(cursor), keys, 0)
+            Tables(cursor).load(CartRow, keys)
+
+        self.assertLessEqual(len(statements), 20)
 
     def test_new_watches_share_the_check_of_their_sessions(self) -> None:
         log, held = self.shop.shard.members[FOLLOWER], Deferred[None]()

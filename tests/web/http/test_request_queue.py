@@ -14,6 +14,7 @@ from cartnet.web.http.request_queue import (
     ACTIVE_SECONDS_MAX,
     HTTP_ACTIVE_REQUESTS_MAX,
     HTTP_QUEUE_SECONDS_MAX,
+    SLOW_CALLS_MIN,
     SLOW_SECONDS,
     TURN_SECONDS_MAX,
     RequestQueue,
@@ -41,10 +42,10 @@ class Requests:
         return self.hanging[number]
 
     def serve(self, seconds, outcome=b""):
-        """Finish the oldest request every eighth of a second; return the most open."""
+        """Finish the oldest request 16 times a second; return the most open."""
         most = 0
-        for _ in range(round(8 * seconds)):
-            self.clock.advance(0.125)
+        for _ in range(round(16 * seconds)):
+            self.clock.advance(1 / 16)
             most = max(most, len(self.hanging))
             self.hanging.pop(min(self.hanging)).callback(outcome)
         return most
@@ -73,12 +74,13 @@ def test_hanging_requests_stop_counting():
     assert len(requests.starts) == 3 * HTTP_ACTIVE_REQUESTS_MAX
 
 
-def saturated(kind="call", outcome=b""):
+def saturated(kind="call", outcome=b"", count=SLOW_CALLS_MIN):
     """Return requests that fill the queue's room, and that have become slow."""
     requests = Requests()
-    requests.send(HTTP_ACTIVE_REQUESTS_MAX + 1, kind)
+    requests.send(HTTP_ACTIVE_REQUESTS_MAX + count, kind)
     requests.clock.rightNow += SLOW_SECONDS
-    requests.hanging.pop(0).callback(outcome)
+    for number in range(count):
+        requests.hanging.pop(number).callback(outcome)
     requests.clock.advance(0)
     return requests
 
@@ -93,8 +95,9 @@ def test_a_saturated_shop_gets_no_further_load(outcome):
     )
 
 
-def test_slow_pages_are_no_sign_of_saturation():
-    requests = saturated("page")
+@pytest.mark.parametrize(("kind", "count"), [("page", SLOW_CALLS_MIN), ("call", 2)])
+def test_slow_pages_and_a_few_long_polls_are_no_sign_of_saturation(kind, count):
+    requests = saturated(kind, count=count)
     requests.send(HTTP_ACTIVE_REQUESTS_MAX)
 
     requests.clock.advance(ACTIVE_SECONDS_MAX - SLOW_SECONDS)
@@ -102,20 +105,28 @@ def test_slow_pages_are_no_sign_of_saturation():
     assert len(requests.starts) == len(requests.arrivals)
 
 
-def test_urgent_calls_go_first_and_late_calls_are_refused():
+def test_urgent_calls_and_pages_go_first():
     requests = saturated()
-    requests.send(100)
-    requests.send(1, "page")
-    requests.send(1, "urgent call")
+    for kind in "call", "page", "urgent call":
+        requests.send(1, kind)
     *_, call, page, urgent = range(len(requests.arrivals))
 
     requests.serve(0.25)
-    assert list(requests.starts)[HTTP_ACTIVE_REQUESTS_MAX + 1] == urgent
-    requests.serve(HTTP_QUEUE_SECONDS_MAX)
 
+    assert list(requests.starts)[-3:] == [urgent, page, call]
+
+
+def test_late_calls_are_refused_but_late_pages_start():
+    requests = saturated()
+    requests.send(1, "page")
+    requests.send(1)
+    *_, page, call = range(len(requests.arrivals))
+
+    requests.clock.advance(HTTP_QUEUE_SECONDS_MAX)
+
+    assert page in requests.starts
     assert call not in requests.starts
     assert requests.results[call].value.code == "overloaded"
-    assert page in requests.starts
 
 
 def test_slow_handlers_leave_the_reactor_a_turn():
