@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from cartnet.replication.objects.tables import CacheView
 from cartnet.shop.catalogue import fields
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.tables import (
@@ -234,12 +235,10 @@ def ordinary_sales(tables: Tables) -> int:
 
     It takes the place of :func:`shown_at` there, as no note outlives a transaction.
     """
-    count: int | None = tables.notes.get(ORDINARY_SALES)
-    if count is None:
-        tables.cursor.execute(ORDINARY_SALES)
-        count = int(tables.cursor.fetchone()[0])
-        tables.note(ORDINARY_SALES, count)
-    return count
+    if isinstance(tables, CacheView):
+        return 0  # SQL would move the read to a thread, which lacks the notes.
+    tables.cursor.execute(ORDINARY_SALES)
+    return int(tables.cursor.fetchone()[0])
 
 
 def is_shown(old: ItemRow | None, new: ItemRow) -> bool:
