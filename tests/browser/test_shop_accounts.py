@@ -65,6 +65,26 @@ def test_guest_checkout(browsers: Browsers, shop: ShopHelper) -> None:
     assert shop.stock(lamp) == 8
 
 
+def test_busy_shop_delays_a_guests_first_item(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """The creation of a guest is retried, like the addition that follows it."""
+    lamp = shop.put_item(shop.unique_name("RUSH"), "Signed lamp", stock=9)
+    page = browsers.page()
+    browsers.allow_error("status of 503")
+    error = {"code": "overloaded", "message": "too busy", "details": {}}
+    page.route(
+        "**/api/v1/session/guest",
+        lambda route: route.fulfill(status=503, json={"error": error}),
+        times=1,
+    )
+    page.goto("/")
+
+    item(page, lamp).get_by_role("button", name="Add").click()
+
+    expect(item(page, lamp)).to_contain_text("1 in cart")
+
+
 def test_guest_cart_is_merged(browsers: Browsers, shop: ShopHelper) -> None:
     """A guest's cart is merged into the account at login and at registration."""
     user = shop.create_account()
