@@ -314,7 +314,9 @@ class GroupClient:
         backoff_seconds = RETRY_SECONDS_MIN
         while not self._stopped and clock.seconds() < deadline:
             for name in sorted(members.links, key=self._preference):
-                seconds = min(deadline - clock.seconds(), MEMBER_REPLY_SECONDS_MAX)
+                seconds = deadline - clock.seconds()
+                if len(members.links) > 1:
+                    seconds = min(seconds, MEMBER_REPLY_SECONDS_MAX)
                 if seconds <= 0 or self._stopped:
                     break
                 try:

@@ -446,3 +446,18 @@ class AnyMemberTests(GroupClientTestCase):
 
         self.assertEqual(caught.exception.code, "too_large")
         self.assertEqual(sum(len(member.requests) for member in self.members), 1)
+
+    def test_an_only_member_gets_all_the_time(self) -> None:
+        """Sending a slow call again would double its work, and time out as well."""
+        group = ScriptedGroup(size=1)
+        (member,), clock, client = group.members, group.world.clock, group.client()
+        self.addCleanup(client.stop)
+        group.lead(0)
+
+        def answer_slowly(request: dict[str, Any]) -> None:
+            clock.callLater(2, member.connections[-1].reply, request["id"], ok())
+
+        member.answer = answer_slowly
+        group.run(client.call_any_member("find", {}, deadline=clock.seconds() + 3))
+
+        self.assertEqual(member.calls, ["find"])
