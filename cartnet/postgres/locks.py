@@ -76,7 +76,7 @@ LOCK_BOOKS: Final = f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetB')}
 _LOCK_WITHDRAWALS: Final = (
     f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetW')})"
 )
-_LOCK_REDIRECTS: Final = f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetR')})"
+_LOCK_REDIRECTS: Final = f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetA')})"
 
 _BY_SESSION = "username = (SELECT username FROM sessions WHERE session = ?)"
 _SESSION_COLUMNS = """
