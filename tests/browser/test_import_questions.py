@@ -89,7 +89,7 @@ def test_page_asks_whether_prices_are_in_cents(
             {"name": "products.csv", "mimeType": "text/csv", "buffer": content}
         )
         expect(page.get_by_text("Did you mean 50.00 and 70.00?")).to_be_visible()
-        answer = page.get_by_role("button", name="Yes, 50 means 50.00")
+        answer = page.get_by_role("button", name="Yes, multiply the prices by 100")
         expect(answer).to_be_visible()
 
         answer.click()
@@ -98,6 +98,34 @@ def test_page_asks_whether_prices_are_in_cents(
         page.get_by_role("button", name="Import 2 items").click()
         expect(page.get_by_role("link", name="View products")).to_be_visible()
     assert (euro_shop.price("x1"), euro_shop.price("x2")) == (5000, 7000)
+
+
+def test_page_asks_for_the_name_column(
+    chromium: Browser, euro_shop: ShopHelper
+) -> None:
+    """One row that happens to match a product does not make the file an update."""
+    known = {"item": "w1", "name": "Soap", "price": 100, "stock": 1}
+    euro_shop.operator.call("put_item", known)
+    rows = "Rosé;Wine;3.50;w1\nCafé;Pantry;4.50;w2\nThé;Pantry;5.50;w3\n"
+    content = f"Xyz;category;price;sku\n{rows}".encode("cp1252")
+    with open_browsers(chromium, euro_shop.cluster) as browsers:
+        page = open_page(browsers, euro_shop, "import")
+        page.locator("#view input[type=file]").first.set_input_files(
+            {"name": "products.csv", "mimeType": "text/csv", "buffer": content}
+        )
+        expect(page.get_by_role("alert").last).to_contain_text(
+            "Choose which column holds the name."
+        )
+        expect(page.get_by_role("button", name="Skip these rows")).to_have_count(0)
+        assert violations(page) == []
+
+        page.get_by_label("Column A, Xyz").select_option(label="Name")
+        page.get_by_label("Encoding").select_option(
+            label="Windows-1252 (Western European)"
+        )
+
+        expect(product_row(page, "Café")).to_contain_text("Category: Pantry")
+        expect(page.get_by_text("start with 0: w2 (Café), w3 (Thé)")).to_be_visible()
 
 
 BAD_ROWS = """\

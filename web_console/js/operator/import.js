@@ -17,6 +17,7 @@ import { ImportProgress } from "./import_progress.js";
 import {
   badRowList,
   changeCounts,
+  columnRequest,
   errorList,
   firstItem,
   importNotices,
@@ -253,10 +254,14 @@ export class ImportPage {
     const { added, changed, removed, errors_count: errorCount } = report;
     const count = added + changed;
     const counts = changeCounts(report);
-    const summary = reportSummary(report);
+    const request = columnRequest(report);
+    const summary = request ?? reportSummary(report);
     this.#shownLayout = String(this.#layout.parameters());
     this.problem.replaceChildren();
-    this.grid.show(this.#layout, rowRemarks(report), [h("strong", {}, summary), firstItem(report)]);
+    this.grid.show(this.#layout, rowRemarks(report), [
+      h("strong", {}, summary),
+      !request && firstItem(report),
+    ]);
     const preview = (options) => this.#choose(options);
     const focused = document.activeElement?.id;
     const hadFocus = this.report.contains(document.activeElement);

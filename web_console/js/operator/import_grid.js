@@ -1,6 +1,7 @@
 // The first rows of a file, with the choices of its sheets, header row, encoding and fields.
 
 import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
+import { encodingLabel } from "./import_encodings.js";
 import { columnLetters } from "./import_layout.js";
 import { shorten } from "./import_report.js";
 
@@ -168,7 +169,7 @@ export class ImportGrid {
     if (this.#isNew("encodings", names))
       setChildren(
         this.encoding,
-        names.map((n) => option(n, n)),
+        names.map((n) => option(n, encodingLabel(n))),
       );
     this.encoding.value = encoding;
     const isNewTable = this.#isNew("table", [sheet.name, sheet.rows]);

@@ -5,6 +5,7 @@ import { h } from "../lib/dom.js";
 import { decimals, formatDateTime, formatInteger, formatMoney, plural } from "../lib/format.js";
 import { parseAmount } from "../lib/input.js";
 import { icon } from "./icons.js";
+import { encodingLabel } from "./import_encodings.js";
 
 const OPEN_ROWS_MAX = 20;
 const NAME_CHARACTERS_MAX = 60;
@@ -14,23 +15,37 @@ const CHANGES = { added: ["New", "accent"], changed: ["Changed", "warn"] };
 
 /** Button labels for alternative interpretations of the file, by option name and value. */
 const ALTERNATIVES = {
-  prices: { whole: "Yes, 50 means 50.00", cents: "Yes, 50 means 0.50" },
   omit_zero_prices: { true: "Leave out the rows with a price of 0" },
   weights: { kg: "The weights are in kilograms", lb: "The weights are in pounds" },
 };
 
 /** Return the label of the button that applies a notice's option, if it has one. */
 function optionLabel(name, value) {
-  if (name === "encoding") return `Read it as ${value}`;
+  if (name === "encoding") return `Read it as ${encodingLabel(value)}`;
+  if (name === "prices")
+    return `Yes, ${value === "whole" ? "multiply" : "divide"} the prices by ${10 ** decimals}`;
   // TITLE stands for a column that the owner has to choose in the grid.
   if (name === "columns") return value.endsWith("=TITLE") ? null : "Use these amounts unconverted";
   return ALTERNATIVES[name]?.[value];
+}
+
+/** Return the request to choose the columns that new items lack, or null if none are missing. */
+export function columnRequest({ notices }) {
+  const columns = notices
+    .map(({ warning, options = {} }) => (warning ? "" : (options.columns ?? "")))
+    .find((each) => /^(name|price)=TITLE/.test(each));
+  if (!columns) return null;
+  return columns.includes(",")
+    ? "Choose which columns hold the name and the price."
+    : `Choose which column holds the ${columns.split("=")[0]}.`;
 }
 
 /** Create the list of errors that block the import, with a button to skip their rows. */
 export function errorList({ errors, errors_count: count, notices }, preview) {
   const offering = (name) => notices.find(({ options = {} }) => options[name]);
   const [skip, rename] = [offering("skip_bad_rows"), offering("keep_repeats")];
+  const request = columnRequest({ notices });
+  const skipLabel = count === 1 ? "Skip this row" : "Skip these rows";
   return h(
     "div",
     { class: "notice bad", role: "alert" },
@@ -39,10 +54,13 @@ export function errorList({ errors, errors_count: count, notices }, preview) {
       "div",
       { class: "stack-s grow" },
       h("p", { class: "title" }, "This file cannot be imported yet. Nothing has been changed."),
-      reasonList(errors, count),
+      request && h("p", {}, `${request} Use the lists above the columns of your file.`),
+      request && count > 1
+        ? h("details", {}, h("summary", {}, plural(count, "error")), reasonList(errors, count))
+        : reasonList(errors, count),
       rename && optionButton(RENAME_LABEL, () => preview(rename.options)),
       skip &&
-        optionButton(count === 1 ? "Skip this row" : "Skip these rows", () =>
+        optionButton(request ? "Only update the products that are in the shop" : skipLabel, () =>
           preview(skip.options),
         ),
     ),
@@ -109,7 +127,7 @@ function reasonList(list, count) {
       h(
         "li",
         {},
-        row !== null && h("strong", {}, `Row ${formatInteger(row)}`),
+        row !== null && h("strong", {}, `Row ${row}`),
         sheet && [" of ", h("bdi", {}, sheet)],
         column ? `, ${column}: ` : row === null ? "" : ": ",
         reason,
@@ -139,6 +157,7 @@ export function importNotices({ notices }, preview) {
         "div",
         { class: "stack-s grow wrap-anywhere" },
         h("p", {}, text),
+        options.prices && h("p", {}, "If not, do nothing: the prices stay as they are shown."),
         Object.entries(options)
           .filter(([name, value]) => optionLabel(name, value))
           .map(([name, value]) =>
@@ -207,6 +226,8 @@ export function itemsTable({ items, added, changed }) {
               { scope: "row", class: "wrap-anywhere" },
               h("bdi", {}, name),
               h("div", { class: "item-id mono" }, id),
+              item.category &&
+                h("div", { class: "muted small" }, "Category: ", h("bdi", {}, item.category)),
             ),
             h("td", { class: "num" }, priceChange(item)),
             h("td", { class: "num" }, stockChange(stockBefore, stock)),

@@ -124,7 +124,7 @@ class Comparison:
         self._items = items
         self._ahead: list[tuple[int, StagedItem]] = []
         self._after = ""
-        self._is_demo = self._has_large_values = False
+        self._is_first = self._has_large_values = False
         self._changed_fields: set[str] = set()
         self._compared = self._listed = self._lookups_left = 0
         self._added = self._changed = self._unchanged = 0
@@ -151,7 +151,7 @@ class Comparison:
         existing = {item.id: item for item in page.items}
         if not self._after and page.next is None:
             found = {(item.id, item.name, item.price) for item in page.items}
-            self._is_demo = found == _DEMO_ITEMS
+            self._is_first = found == _DEMO_ITEMS and not self._edits_demo_items()
         if not self._after and self._parsed.header.may_have_former_ids:
             self._adopt_former_ids(page)
         self._listed += len(existing)
@@ -166,6 +166,14 @@ class Comparison:
         cost = len(existing) // _LOOKUP_COST
         self._lookups_left = cost if self._compared - before < cost else 0
         return self._next_query()
+
+    def _edits_demo_items(self) -> bool:
+        """Return whether a row means a demo item, and does not just share its id."""
+        return any(
+            item.price is None or not item.name or item.name == demo.name
+            for demo in INITIAL_ITEMS
+            if (item := self._parsed.table.find(demo.id))
+        )
 
     def _adopt_former_ids(self, first_page: DescribedItems) -> None:
         names = {item.id: item.name for item in first_page.items}
@@ -224,6 +232,9 @@ class Comparison:
                 self._reject_incomplete(row, item)
                 continue
             self.valid_rows += 1
+            if old is not None and self._is_first:
+                self._replace_demo_item(row, old, item)
+                continue
             if old is not None and self._has_options:
                 item = self._keep_identity(row, old, item)
             if is_stock_ignored(old, item):
@@ -234,10 +245,23 @@ class Comparison:
             if old is not None and "price" in changes and self._matches_chosen_names:
                 self._repriced_by_name.add(row, row)
             if old is None and "stock" not in changes:
-                changes["stock"] = self._stock or 0
-                if self._stock is None and item.track_stock is not False:
-                    self._unstocked.add(row, row)
+                changes["stock"] = self._initial_stock(row, item)
             self._record(row, item.item, old, changes)
+
+    def _replace_demo_item(
+        self, row: int, demo: DescribedItem, item: StagedItem
+    ) -> None:
+        """Record a new item that happens to have the id of a demo item."""
+        changes = changed_fields(None, item)
+        if "stock" not in changes:
+            changes["stock"] = self._initial_stock(row, item)
+        self._record(row, item.item, demo, changes)
+
+    def _initial_stock(self, row: int, item: StagedItem) -> int:
+        """Return the stock of a new item for which the file gives none."""
+        if self._stock is None and item.track_stock is not False:
+            self._unstocked.add(row, row)
+        return self._stock or 0
 
     def _reject_incomplete(self, row: int, item: StagedItem) -> None:
         parsed = self._parsed
@@ -289,10 +313,6 @@ class Comparison:
         for picture in changes.get("pictures") or (changes.get("picture", ""),):
             if "//" in picture and len(self._picture_hosts) < IMPORT_SHOWN_ITEMS_MAX:
                 self._picture_hosts.add(_URL_SEPARATOR.split(picture, 3)[2])
-
-    @property
-    def _is_first(self) -> bool:
-        return self._is_demo and not self._changed and not self._unchanged
 
     @property
     def _sends_unchanged(self) -> bool:
@@ -399,4 +419,5 @@ def _outcome(
         None if old is None or old.stock == stock else old.stock,
         format_amount(old.price, decimals) if old and old.price != new.price else None,
         format_amount(former, decimals) if former > new.price else None,
+        new.category or None,
     )

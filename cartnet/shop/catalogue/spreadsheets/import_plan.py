@@ -197,6 +197,8 @@ class ImportPlan:
         elif self._options.skip_bad_rows:
             errors, skipped = skipped, errors
         elif bad_rows.count:
+            if self._lacks_columns():
+                notices.append(self._request_for_columns())
             text = "You can skip the rows with errors, and import the others."
             notices.append(Notice(text, {"skip_bad_rows": "true"}))
         if parsed.has_repeated_ids:
@@ -242,19 +244,29 @@ class ImportPlan:
     def _missing_columns(self) -> tuple[Remark, Notice] | None:
         """Explain a file that can only update items, although all of them are new."""
         parsed = self.parsed
-        if not self._has_compared or self._comparison.valid_rows:
+        if not self._lacks_columns() or self._comparison.valid_rows:
             return None
         header = parsed.header
-        if header.platform.structure == "locations":
-            return None  # The file has no such columns to choose.
-        if not (header.missing_fields and self._comparison.errors.count):
-            return None
         reason = (
             f"no {' or '.join(header.missing_fields)} column was found, and the shop"
             " does not have these items yet"
         )
-        columns = ",".join(f"{name}=TITLE" for name in header.missing_fields)
-        return parsed.remark(header.row or 1, None, reason), Notice(
+        return parsed.remark(header.row or 1, None, reason), self._request_for_columns()
+
+    def _lacks_columns(self) -> bool:
+        """Return whether most rows are new items, without a name or a price column."""
+        header = self.parsed.header
+        return (
+            self._has_compared
+            and bool(header.missing_fields)
+            and header.platform.structure != "locations"  # It has none to choose.
+            and self._comparison.errors.count > self._comparison.valid_rows
+        )
+
+    def _request_for_columns(self) -> Notice:
+        missing = self.parsed.header.missing_fields
+        columns = ",".join(f"{name}=TITLE" for name in missing)
+        return Notice(
             "New items need a name and a price, so choose the columns that hold them.",
             {"columns": columns},
         )

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX
+from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX, LABEL_CHARACTERS_MAX
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.spreadsheets.products.completion import derive_id
 from cartnet.shop.catalogue.spreadsheets.text import short_hash, shorten_uniquely
@@ -21,9 +21,9 @@ if TYPE_CHECKING:
 
 _COLUMNS: Final = (
     "item BLOB, source TEXT, token TEXT, former_id TEXT, inherited_fields TEXT,"
-    " ignored_hash INTEGER, ignored_words TEXT"
+    " ignored_hash INTEGER, ignored_words TEXT, product TEXT, label TEXT, brand TEXT"
 )
-_VALUES: Final = "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
+_VALUES: Final = "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
 _INSERT: Final = f"INSERT OR IGNORE INTO items {_VALUES}"
 _BY_SIGNS: Final = "UPDATE repeats SET id = id_with_token(source, lower(source))"
 """Separates names such as "S24" and "S24+", which differ in signs that an id lacks."""
@@ -35,6 +35,10 @@ _RENAMINGS: Final = (
     ("UPDATE repeats SET id = id_with_token(source, token || ignored_words)", True),
 )
 """The new ids to try in turn, and whether each may well differ in the next file."""
+
+_VARIANTS: Final = "FROM items WHERE product != '' AND item IS NOT NULL"
+_HAS_REPEATED_OPTION: Final = "count(DISTINCT label) < count(*)"
+_HAS_SEVERAL_BRANDS: Final = "count(DISTINCT nullif(brand, '')) > 1"
 
 _encode = msgspec.msgpack.Encoder().encode
 _decode = msgspec.msgpack.Decoder(StagedItem).decode
@@ -63,6 +67,9 @@ class ItemTable:
             *(row.row.row, row.id, encoded, row.id_source, row.token, row.former_id),
             " ".join(row.row.inherited_fields),
             *(row.row.ignored_hash, row.row.ignored_words),
+            *(row.group if row.label else "", row.label.casefold()),
+            # A group that the file itself names may well have several brands.
+            "" if row.row.text("group") else row.row.text("brand").casefold(),
         )
         if self._execute(_INSERT, values).rowcount:
             return None
@@ -123,6 +130,35 @@ class ItemTable:
                     pass
                 yield row, True
 
+    def separate_products(self) -> Iterator[int]:
+        """Split the groups that hold several products, and yield their rows.
+
+        Brands and categories tell the products apart. If an option is still repeated,
+        it is unknown which rows belong together, so each becomes a product.
+        """
+        is_mixed = f"{_HAS_REPEATED_OPTION} OR {_HAS_SEVERAL_BRANDS}"
+        for row, item in self._variants(is_mixed):
+            if origin := ", ".join(filter(None, (item.brand, item.category))):
+                key = shorten_uniquely(f"{item.group} ({origin})", LABEL_CHARACTERS_MAX)
+                self._regroup(row, item, key, item.title or item.group)
+            yield row
+        for row, item in self._variants(_HAS_REPEATED_OPTION):
+            self._regroup(row, item, "", "")
+
+    def _variants(self, condition: str) -> Iterator[tuple[int, StagedItem]]:
+        """Yield the rows and items of the groups that meet an SQL condition."""
+        groups = f"SELECT product {_VARIANTS} GROUP BY product HAVING {condition}"
+        # Sorting reads all rows first, so the caller may change them.
+        query = f"SELECT row, item {_VARIANTS} AND product IN ({groups}) ORDER BY label"
+        return ((row, _decode(data)) for row, data in self._execute(query))
+
+    def _regroup(
+        self, row: int, item: StagedItem, group: str, title: str | None
+    ) -> None:
+        data = _encode(msgspec.structs.replace(item, group=group, title=title))
+        query = "UPDATE items SET item = ?, product = ? WHERE row = ?"
+        self._execute(query, (data, group, row))
+
     def adopt_former_ids(self, names: Mapping[str, str]) -> bool:
         """Switch to the ids that an earlier release gave, if the shop uses them.
 
@@ -159,6 +195,12 @@ class ItemTable:
     def id_of(self, row: int) -> str | None:
         found = self._execute("SELECT id FROM items WHERE row = ?", (row,)).fetchone()
         return None if found is None else str(found[0])
+
+    def find(self, item_id: str) -> StagedItem | None:
+        """Return the item with an id, unless there is none or its row is invalid."""
+        query = "SELECT item FROM items WHERE id = ? AND item IS NOT NULL"
+        found = self._execute(query, (item_id,)).fetchone()
+        return None if found is None else _decode(found[0])
 
     def name_behind_id(self, row: int) -> str | None:
         """Return the name of a row's item, if its id was derived from that name."""

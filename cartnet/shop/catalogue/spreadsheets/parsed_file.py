@@ -95,12 +95,18 @@ class ParsedFile:
     def label(self, position: int, name: str = "") -> str:
         """Name a row's item for a notice: by its SKU, or else by its name and its row.
 
+        On the import page, a SKU from a price list is followed by its name.
+
         :param name: the name of a row that has no item.
         """
         derived_from = (
             None if self.header.source else self.table.name_behind_id(position)
         )
         if not derived_from and (item_id := self.table.id_of(position)):
+            is_for_page = self.tables[0].options.preview
+            item = self.table.find(item_id) if is_for_page else None
+            if item and item.name and not self.header.source:
+                return f"{item_id} ({shorten(item.name, ITEM_ID_CHARACTERS_MAX)})"
             return item_id
         name = shorten(derived_from or name, ITEM_ID_CHARACTERS_MAX)
         return f"{name} ({self.place(position)})" if name else self.place(position)

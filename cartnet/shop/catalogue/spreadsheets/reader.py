@@ -49,6 +49,11 @@ _SAME_NAME_WITHOUT_SKU: Final = _SAME_NAME._replace(
     text=f"{_SAME_NAME.text}. Without SKUs of their own, their ids may change with the"
     " next list"
 )
+_SEPARATED: Final = Note(
+    "These rows are not all variants of one product, because their brands differ or a"
+    " size or colour occurs twice. They are imported as separate products",
+    is_warning=True,
+)
 
 
 class FileReader:
@@ -108,6 +113,9 @@ class FileReader:
         if not parsed.item_rows and not parsed.errors.count:
             raise UnreadableFile(self._explain_missing_items())
         self._rename_repeats()
+        if not (parsed.header.is_platform_export or parsed.header.is_own_export):
+            for position in parsed.table.separate_products():
+                parsed.add_note(_SEPARATED, position)
         parsed.item_count = len(parsed.table)
 
     def _rename_repeats(self) -> None:

@@ -92,6 +92,7 @@ class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
     stock_before: int | None = None
     price_before: str | None = None
     compare_at_price: str | None = None
+    category: str | None = None
 
 
 class Report(msgspec.Struct, frozen=True):

@@ -362,6 +362,6 @@ def test_missing_name_suffix_column_is_refused():
     ],
 )
 def test_rows_of_one_name_get_one_warning_that_suggests_a_suffix(text):
-    (notice,) = parse(text).notices
+    (notice,) = (each for each in parse(text).notices if each.options)
     assert notice.warning
     assert notice.options == {"columns": "name_suffix=TITLE"}
