@@ -311,7 +311,7 @@ class MainTests(SynchronousTestCase):
                     "--columns",
                     "name=A,price=B",
                 ),
-                ['row 1, column B: "cheap" is not a number'],
+                ['row 1, column B: "cheap" is not a number; write only the amount.*'],
             ),
             ("id,price\nA,1\n", ("--columns", "name=X"), ['there is no column "X".*']),
         ):

@@ -14,6 +14,9 @@ from cartnet.shop.catalogue.spreadsheets.columns.titles import (
     read_titles,
     title_role,
 )
+from cartnet.shop.catalogue.spreadsheets.columns.unknown_columns import MONEY_TITLE
+from cartnet.shop.catalogue.spreadsheets.fields.legends import legend_warning
+from cartnet.shop.catalogue.spreadsheets.fields.price_remarks import is_on_request
 from cartnet.shop.catalogue.spreadsheets.formats.csv_rows import MalformedRow
 from cartnet.shop.catalogue.spreadsheets.products.rows import Note, parse_rows
 from cartnet.shop.catalogue.spreadsheets.text import one_line, quoted
@@ -24,6 +27,7 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.spreadsheets.columns.headers import Header
     from cartnet.shop.catalogue.spreadsheets.formats.file_types import Cell, Row
     from cartnet.shop.catalogue.spreadsheets.products.rows import ProductRow
+    from cartnet.shop.catalogue.spreadsheets.report import Notice
     from cartnet.shop.catalogue.spreadsheets.sheets import Table
 
 _TOTAL_WORD: Final = (
@@ -62,6 +66,12 @@ _BULK_UNIT: Final = re.compile(
     r"|п\. ?м|mb)\.?",
     re.IGNORECASE,
 )
+_PERCENT_UNIT: Final = re.compile(
+    r"(?<![\d\s])\s*%(?!\w)|\A(percent|prozent|проц(\.|ент\w*))\Z", re.IGNORECASE
+)
+"""Matches a percent sign that follows no number, unlike that in "100% wool"."""
+
+_PLAIN_HEADING: Final = re.compile(r"(?!.*(прайс|list|tarif|[ck]atalog))[^\d:@]{3,60}")
 _REMARK_CHARACTERS_MAX: Final = 60
 _ONLY_NUMBERS: Final = re.compile(r"\d[\d\Wxх]*")
 _ZERO: Final = re.compile(r"0([.,]0+)?")
@@ -101,6 +111,11 @@ _MARKED_UNAVAILABLE: Final = Note(
     "Imported like the others, although the list says that they are not available",
     is_warning=True,
 )
+_PERCENTAGE: Final = Note(
+    "Their unit is %, but their number was imported as a price. If they are surcharges"
+    " or discounts, delete their rows, or hide them after the import",
+    is_warning=True,
+)
 _NAMED_BY_NEIGHBOUR: Final = Note(
     "Their name cell is empty, so the text beside it was taken as the name. Check that"
     " they are products",
@@ -117,7 +132,7 @@ _MERGED_PRICE: Final = Note(
     is_warning=True,
 )
 _HEADING: Final = "Left out as headings or notes, or as products without a price"
-_CATEGORY: Final = Note("Read as headings, and not as products without a price")
+_CATEGORY: Final = Note("These rows have no price, and were read as headings")
 
 
 class ListRows:
@@ -125,12 +140,19 @@ class ListRows:
 
     :param default_category: the category of the rows above the first heading, if
         headings become categories.
+    :ivar legend: a warning about the first remark that gives colours a meaning.
     """
 
     def __init__(self, table: Table, default_category: str) -> None:
         self._table = table
         self._header = header = table.header
-        self._heading = default_category
+        self._heading = _heading_above_header(table) or default_category
+        above = (each for each in table.top if each[0] <= header.row)
+        self.legend: Notice | None = next(
+            filter(None, (legend_warning(*each) for each in above)), None
+        )
+        self._merged = table.sheet.merged_cells()
+        self._heading_before_span = "", 0  # With the last row of that merged cell.
         self._has_headings = False
         self._above: ProductRow | None = None
         self._named_cells: Row = ()  # The last product that had a name.
@@ -157,7 +179,19 @@ class ListRows:
                     row.notes += [_NAMED_BY_NEIGHBOUR] if moved else []
                     if cells is not own_cells and self._has_only_name(own_cells):
                         row.notes += [_MERGED_PRICE] if row.text("price") else []
+                self._find_legend(row, own_cells)
                 yield row
+
+    def _find_legend(self, row: ProductRow, cells: Row) -> None:
+        """Look for a legend in a row that is no product, or beside the table."""
+        titles = self._header.titles
+        if self.legend is None and (row.skip_reason or not all(titles)):
+            remarks = (
+                cell
+                for at, cell in enumerate(cells)
+                if row.skip_reason or not any(titles[at : at + 1])
+            )
+            self.legend = legend_warning(row.row, remarks)
 
     def _move_name(self, cells: Row) -> Row | None:
         """Return a row with its name moved in from an untitled neighbouring column."""
@@ -192,7 +226,7 @@ class ListRows:
 
         Yield each row's number, its own cells, and its cells with those values.
         """
-        positions, merged = self._header.positions, self._table.sheet.merged_cells()
+        positions, merged = self._header.positions, self._merged
         # A row with none of these is only a further line of the product above it.
         names = ("id", "sku") if self._has_ids else ("name",)
         roles = ("price", "option", "name_suffix", *names)
@@ -238,16 +272,42 @@ class ListRows:
         is_update = bool(label) and not row.skip_reason and price not in texts
         if self._is_header(row, cells):
             return
+        if not label and (last := self._last_row_spanned(row, filled)):
+            self._heading_before_span = self._heading, last
         if len(texts) == 1 and not (is_number(*texts) or is_update) and has_no_amount:
             self._skip_heading(row, *texts)
+        elif has_no_amount and (heading := self._heading_beside_names(row, filled)):
+            self._skip_heading(row, heading)
         elif not (texts and any(row.texts.values())):
             row.skip_reason = "none of the imported columns is filled in"
         elif label and row.skip_reason and "price" in row.texts:
             _leave_out(row, _NO_PRICE)
         elif price and not self._is_identified(row) and not self._continues(row):
+            if not _has_price(row):
+                row.skip_reason = "it has no name and no price"
+                return
             _leave_out(row, _NO_NAME)
             if self._above is not None and not self._used.issuperset(filled):
                 row.notes = [_MAY_CONTINUE]
+
+    def _last_row_spanned(self, row: ProductRow, filled: dict[int, str]) -> int:
+        """Return the last row of a merged cell in an ignored column with a title."""
+        ends = (
+            last
+            for at, last in self._merged.get(row.row, ())
+            if at in filled.keys() - self._used
+            and any(self._header.titles[at : at + 1])
+        )
+        return max(ends, default=0)
+
+    def _heading_beside_names(self, row: ProductRow, filled: dict[int, str]) -> str:
+        """Return the heading to the left of an empty name, in a row with more cells."""
+        if self._is_identified(row) or _has_price(row):
+            return ""
+        name = self._header.positions.get("name", [0])[0]
+        words = [text for at, text in filled.items() if at < name and has_word(text)]
+        is_heading = len(words) == 1 and not _POSSIBLE_TOTAL.match(words[0].casefold())
+        return words[0] if is_heading else ""
 
     def _is_header(self, row: ProductRow, cells: Row) -> bool:
         """Skip a row that repeats or continues the header, or heads a new table."""
@@ -288,8 +348,11 @@ class ListRows:
 
     def _skip_heading(self, row: ProductRow, text: str) -> None:
         row.skip_reason, row.texts["name"] = "it is a heading or a note", text
-        row.notes, self._has_headings = [self._heading_note], True
-        self._heading, self._above = text.rstrip(": "), None
+        # A long text right below a heading only explains it.
+        is_below_heading = self._has_headings and self._above is None
+        if not (is_below_heading and len(text) > _REMARK_CHARACTERS_MAX):
+            self._heading = text.rstrip(": ")
+        row.notes, self._has_headings, self._above = [self._heading_note], True, None
 
     def _is_identified(self, row: ProductRow) -> bool:
         return any(map(row.text, (*IDENTIFYING_ROLES, "group")))
@@ -298,13 +361,17 @@ class ListRows:
         """Return whether a row is a further size or colour of the product above it."""
         return (
             self._above is not None
-            and bool((row.text("option") or row.name_suffix) and row.text("price"))
+            and bool((row.text("option") or row.name_suffix) and _has_price(row))
             and not any(map(row.text, ("name", "handle", "group")))
         )
 
     def _complete(self, row: ProductRow, cells: Row) -> None:
         """Add what a product takes from the rows above it."""
         self._replace_ditto_marks(row)
+        heading, last = self._heading_before_span
+        if row.row <= last:
+            # A cell that reaches into a product, such as its supplier, is no heading.
+            self._heading = heading
         if row.text("name"):
             self._above, self._named_cells = row, cells
         elif self._above is not None and self._continues(row):
@@ -345,10 +412,14 @@ class ListRows:
         """Warn of remarks in a product's name or in its ignored cells."""
         if name.endswith(")") and _UNAVAILABLE.search(name):
             yield _MARKED_UNAVAILABLE
+        if "%" in name and _PERCENT_UNIT.search(name):
+            yield _PERCENTAGE
         for at, cell in enumerate(cells):
-            if at in self._used or not isinstance(cell, str):
+            if not (isinstance(cell, str) and 0 < len(cell) <= _REMARK_CHARACTERS_MAX):
                 continue
-            if not 0 < len(cell) <= _REMARK_CHARACTERS_MAX:
+            if _PERCENT_UNIT.match(cell):
+                yield _PERCENTAGE
+            if at in self._used:
                 continue
             if _UNAVAILABLE.search(cell):
                 yield _MARKED_UNAVAILABLE
@@ -362,6 +433,32 @@ class ListRows:
                     is_warning=True,
                     option=("columns", "name_suffix=TITLE"),
                 )
+
+
+def _has_price(row: ProductRow) -> bool:
+    """Return whether a row's price cell is meant as one, unlike "(each)"."""
+    price = row.text("price")
+    return any(map(str.isdigit, price)) or is_on_request(price)
+
+
+def _heading_above_header(table: Table) -> str:
+    """Return the line right above the header, if later headings stand like it."""
+    lines = {
+        number: next(iter(filled.items()))
+        for number, cells in table.top
+        if len(filled := filled_cells(cells)) == 1
+    }
+    header = table.header.row
+    if not table.options.heading_categories or header - 1 not in lines:
+        return ""
+    at, cell = lines[header - 1]
+    text = one_line(str(cell)).rstrip(": ")
+    is_heading = (
+        _PLAIN_HEADING.fullmatch(text.lower())
+        and not MONEY_TITLE.search(text.lower())
+        and any(number > header and lines[number][0] == at for number in lines)
+    )
+    return text if is_heading else ""
 
 
 def _columns_of_other_tables(header: Header) -> set[int]:

@@ -85,6 +85,11 @@ _GROUP_WITHOUT_OPTION: Final = Note(
 _HIDDEN: Final = Note(
     "Imported, although their rows are hidden in the workbook", is_warning=True
 )
+_STRUCK: Final = Note(
+    "Imported, although their name or price is struck out in the workbook. If they are"
+    " not for sale, delete their rows, or hide them after the import",
+    is_warning=True,
+)
 _ABOVE_HEADER: Final = Note(
     "Left out, because they are above the header row; if they are products, choose"
     " another header row",
@@ -119,6 +124,13 @@ class TableReader:
         self._unknown_columns = UnknownColumns(header, table.options.columns)
         self._contents = ColumnContents(header, table.options.columns)
         self._hidden_rows = table.sheet.hidden_rows()
+        self._struck_rows = table.sheet.struck_rows(
+            [at for role in ("name", "price") for at in header.positions.get(role, ())]
+        )
+        self._list_rows: ListRows | None = None
+        if header.platform is PRICE_LIST:
+            sheet = parsed.remark(self._offset, None, "").sheet
+            self._list_rows = ListRows(table, sheet or "")
         # Without SKUs, two rows of one name need not be the same product.
         self._renames_repeats = (
             header.is_platform_export
@@ -158,6 +170,8 @@ class TableReader:
     def _notices(self) -> Iterator[Notice]:
         if self._header.source is None and (text := explain_matrix(self._table.top)):
             yield Notice(f"The sheet {text}.", warning=True)
+        if self._list_rows and self._list_rows.legend:
+            yield self._list_rows.legend
         explained: set[int] = set()
         for notice, columns in self._contents.warnings():
             explained |= columns
@@ -184,10 +198,9 @@ class TableReader:
                 self._parsed.add_note(_ABOVE_HEADER, position, _label(row))
 
     def _parse_rows(self) -> Iterator[ProductRow]:
-        if self._header.platform is not PRICE_LIST:
+        if self._list_rows is None:
             return parse_rows(self._header, self._watched_cells())
-        sheet = self._parsed.remark(self._offset, None, "").sheet
-        return ListRows(self._table, sheet or "").parse(self._watched_cells())
+        return self._list_rows.parse(self._watched_cells())
 
     def _watched_cells(self) -> Iterator[tuple[int, Row]]:
         for number, cells in self._table.rows():
@@ -240,6 +253,8 @@ class TableReader:
             return
         if row.row in (self._hidden_rows or ()):
             row.notes.append(_HIDDEN)
+        if row.row in self._struck_rows:
+            row.notes.append(_STRUCK)
         # The table of items knows a row by its position in the whole file.
         row.row = position = self._offset + row.row
         first = parsed.table.add(item_row, item)

@@ -79,7 +79,8 @@ def test_ids_are_unique_across_sheets_and_errors_name_the_sheet():
 
     assert [format_remark(each) for each in report.errors] == [
         'row 3 of sheet "New", SKU: j is already used in row 3 of sheet "All"',
-        'row 4 of sheet "New", Price: "x1y" is not a number',
+        'row 4 of sheet "New", Price: "x1y" is not a number; write only the amount in'
+        " this cell, or skip the row",
         'row 2 of sheet "Late", Price: p is a new item, so it needs a price',
     ]
     assert "Listed more than once, and imported once: m" in list(format_report(report))

@@ -85,7 +85,9 @@ _TITLES_BY_ROLE: Final = {
     "|nazwa|nazwa produktu|namn|produktnamn|benamning|navn|varenavn|nazev|nazov"
     "|наименование|название|имя|товар|megnevezes|nev|urun adi|urun|ad|ονομα|商品名"
     "|名前|商品名称|名称|名稱|상품명|ชื่อ|ชื่อสินค้า|наименование товара"
-    "|номенклатура|найменування|назва|nazwa towaru|название товара|назва товару",
+    "|номенклатура|найменування|назва|nazwa towaru|название товара|назва товару"
+    "|products|produits|productos|prodotti|produtos|produkte|produkty|articulos"
+    "|service|leistung|prestation|servicio|servizio|usługa|sluzba|услуга|послуга",
     "price": "variant price|regular price|price|price tax incl|price incl tax"
     "|price incl vat|gross price|retail price|selling price|sales price|sale price"
     "|unit price|start price|startprice|current price|list price|price tax excl"
@@ -102,7 +104,8 @@ _TITLES_BY_ROLE: Final = {
     "|розничная цена|цена розничная|розница|цена розница|роздрібна ціна|роздріб"
     "|ceny brutto|cena detaliczna|cena s dph|prix unitaire ttc|precio publico"
     "|precio al publico|prezzo al pubblico|preco unitario|ceny|cena netto|ceny netto"
-    "|prix public ht|prix unitaire ht|liste fiyatı|liste fiyati|fiyatı|birim fiyat",
+    "|prix public ht|prix unitaire ht|liste fiyatı|liste fiyati|fiyatı|birim fiyat"
+    "|рекомендованная цена|рекомендована ціна|mrp|m r p|отпускная цена|відпускна ціна",
     "stock": "variant inventory qty|stock|stock quantity|quantity on hand"
     "|inventory quantity|available quantity|current quantity|quantity|qty|inventory"
     "|on hand|in stock quantity|units in stock|available|lagerbestand|bestand|lager"
@@ -206,6 +209,10 @@ _TITLE_CHARACTERS_MAX: Final = 200
 """Only this much of a title is compared, since no known title is longer."""
 
 _BRACKETS: Final = re.compile(r"[(\[][^()\[\]]*[)\]]")
+_HYPHENATION: Final = re.compile(r"(?<=\w)-\s+(?=\w)")
+_NAME_OF: Final = re.compile(r"(наименование|наименування) \w+( (и |та )?услуг)?")
+"""Matches a normalised title such as "Наименование работ"."""
+
 _PUNCTUATION: Final = re.compile(r"[\W_]+")
 _CURRENCY: Final = re.compile(r" (in )?(eur|euro|chf|usd|gbp|pln|sek|dkk|nok|czk|huf)$")
 _ANY_CURRENCY: Final = re.compile(rf" (in )?({'|'.join(sorted(CODES)).lower()})$")
@@ -240,7 +247,8 @@ def role_of(title: str) -> tuple[str, int] | None:
     Return None if the title is unknown.
     """
     whole, bare = normalise_title(title), _normalise_without_brackets(title)
-    for name in (whole, bare, _CURRENCY.sub("", whole), _CURRENCY.sub("", bare)):
+    joined = normalise_title(_HYPHENATION.sub("", title))
+    for name in (whole, bare, joined, *(_CURRENCY.sub("", n) for n in (whole, bare))):
         if name in _ROLES:
             return _ROLES[name]
     for name in (_ANY_CURRENCY.sub("", whole), _ANY_CURRENCY.sub("", bare)):
@@ -249,6 +257,8 @@ def role_of(title: str) -> tuple[str, int] | None:
     found = _ROLES.get(_PRICE_UNIT.sub("", bare))
     if found and found[0] == "price":
         return "price", len(_ROLES) + found[1]  # Any plain title is better.
+    if _NAME_OF.fullmatch(bare):
+        return "name", len(_ROLES)
     # Lists that were cut out of Square's export have a stock column for each location.
     return ("stock", 99) if whole.startswith("current quantity ") else None
 

@@ -34,13 +34,15 @@ class HeaderFinder:
     ) -> None:
         self._sheet = sheet
         self._top = top
+        filled = [each for each in top if filled_cells(each[1])]
+        self._candidates = filled[:IMPORT_HEADER_ROWS_MAX]
         self._column_map = column_map
         self._currency = currency
 
     def recognise(self) -> int | None:
         """Return the number of the row with the most known titles, if it has enough."""
         best: Header | None = None
-        for number, row in self._top[:IMPORT_HEADER_ROWS_MAX]:
+        for number, row in self._candidates:
             if best is not None and (best.source is not None or _is_product(best, row)):
                 break
             # A letter fits every row, so it says nothing about where the header is.
@@ -54,7 +56,7 @@ class HeaderFinder:
         """Return the fullest row of words above the first row of data, or else 0."""
         rows = [
             (number, cells, {at for at, cell in cells.items() if is_number(cell)})
-            for number, row in self._top[:IMPORT_HEADER_ROWS_MAX]
+            for number, row in self._candidates
             if len(cells := filled_cells(row)) > 1
         ]
         lengths = Counter(len(cells) for _, cells, numbers in rows if numbers)

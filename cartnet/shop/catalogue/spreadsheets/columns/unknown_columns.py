@@ -34,8 +34,9 @@ _STOCK: Final = re.compile(r"\bstock\b|inventory|bestand|giacenz|voorraad|ост
 _HARMLESS: Final = re.compile(
     r"cost|wholesale|suppl|purchase|einkauf|achat|compra|acquisto|inkoop|msrp|\bmap\b"
     r"|\bek(\b|preis)|\brrp\b|\bmeta\b|\bseo\b|description|tax status|\bid\b|\bdate\b"
+    r"|\blink\b|\burl\b"
 )
-"""Matches the titles of what the shop pays, and of texts, ids and dates."""
+"""Matches the titles of what the shop pays, and of texts, ids, dates and links."""
 
 _RETAIL: Final = re.compile(
     r"\b(m?srp|rrp|uvp|evp|pvp|pvc|ppc|vk\w*|retail|ррц|мрц|розн\w*|роздр\w*)\b"

@@ -6,6 +6,8 @@ import re
 from functools import lru_cache
 from typing import Final, NamedTuple
 
+from cartnet.shop.catalogue.spreadsheets.fields.money import parse_number
+
 _CELL_CHARACTERS_MAX: Final = 100
 
 _NO_PRICE: Final = re.compile(
@@ -29,7 +31,7 @@ _REMARKS: Final = tuple(
     for pattern, warning in (
         (
             r"\*+\Z",
-            "Their prices have a footnote, which was left out",
+            "These prices have a footnote, which was left out",
         ),
         (
             rf"\(?(?:\b(?:in[ck]l\.?|inc\.?|con|с|з) ?{_TAX}"
@@ -39,19 +41,19 @@ _REMARKS: Final = tuple(
         (
             rf"\(?(?:(?:\+|\b(?:zzgl|ex[ck]l|ex|plus|sin|bez|без)\.?) ?{_TAX}"
             r"|\b(?:netto|net|ht))\)?\Z",
-            "Their prices are without tax, and no tax was added",
+            "These prices are without tax, and no tax was added",
         ),
         (rf"(?:{_PER}{_PIECE}|\b(?:each|ea\.?|c/u|(?-i:cad)\.))\Z", ""),
         (
             rf"{_PER}(?:п\. ?|пог\. ?|кв\. ?)?[^\W\d_]{{1,12}}[23²³]?\.?\Z",
-            "Their prices are for a unit such as a kilogram or a box, which is now sold"
+            "These prices are for a unit such as a kilogram or a box, which is now sold"
             " as one item",
         ),
         (
             # DA and CA$ are currencies.
-            r"\A(?:ab|from|[aà] partir de|d[eè]s|desde|d(?-i:a)|vanaf|od|от|ca\."
+            r"\A(?:ab|from|[aà] partir de|d[eè]s|desde|d(?-i:a)|vanaf|od|от|від|ca\."
             r"|approx\.?)(?![^\W\d])",
-            'Their prices are minimums or estimates, such as "from 5", but are now'
+            'These prices are minimums or estimates, such as "from 5", but are now'
             " what customers pay",
         ),
     )
@@ -62,6 +64,23 @@ _SIGN_AS_POINT: Final = re.compile(
     r"\A(\d[\d ]*?) ?(€|:|руб\.?|р\.|грн\.?) ?(\d\d)(?: ?коп\.?| ?kr\.?)?\Z"
 )
 """Matches the French 12€50, the Swedish 12:50, and the Russian 12 руб. 50 коп."""
+
+_UNKNOWN_TEXTS: Final = (
+    re.compile(r"(?P<amount>\D*\d(?:[\d.,' \xa0]*\d)?)(?P<text>\D{1,25})"),
+    re.compile(r"(?P<text>[^\d.,−-]\D{0,24}?)(?P<amount>[−-]?[.,]?\d.*)"),
+)
+"""Match a short text after an amount, and one before it."""
+
+_CHANGES_AMOUNT: Final = re.compile(
+    r"[%‰¢万萬千億]|(?<![^\W\d])(?:k|к|m|м|mn|bn|tsd|mio|mrd|mln|tys|tis|bin|rb|jt|cr|pct"
+    r"|c|cts?|gr|off|у\.? ?[ео]|yen|yuan|rmb|mil|mila|mille|тис"
+    r"|mm|cm|kg|g|ml|l|pcs|pieces|units|мм|см|кг|г|мл|л)\b"
+    r"|(?<![^\W\d])(?:thousand|tausend|mill?i[oóa]|millon|lakh|lac|crore|ribu|juta|тыс"
+    r"|тисяч|млн|млрд|per ?cent|pro[cz]ent|проц|cent|pence|коп|dollar|d[oó]lar|долл?ар"
+    r"|pound|евро|євро)|\d ?p\Z",
+    re.IGNORECASE,
+)
+"""Matches a percentage, a multiplier, a measure, a coin or a currency's name."""
 
 
 class RemarkedPrice(NamedTuple):
@@ -78,7 +97,7 @@ def is_on_request(cell: str) -> bool:
 
 @lru_cache(maxsize=256)
 def split_remarks(cell: str) -> RemarkedPrice:
-    """Remove the known remarks from a price. Unknown ones make it invalid later."""
+    """Remove the known remarks from a price. Unknown ones stay in its amount."""
     if len(cell) > _CELL_CHARACTERS_MAX or not any(map(str.isdigit, cell)):
         return RemarkedPrice(cell)
     warnings = []
@@ -89,3 +108,26 @@ def split_remarks(cell: str) -> RemarkedPrice:
     if parts := _SIGN_AS_POINT.match(cell.strip()):
         cell = f"{parts[1]},{parts[3]} {parts[2].strip(':')}"
     return RemarkedPrice(cell.strip(), tuple(warnings))
+
+
+@lru_cache(maxsize=256)
+def without_unknown_text(amount: str) -> str:
+    """Remove a short text from one side of a number, as in "48.21 DPCO" or "P5800".
+
+    An amount stays as it is if it is valid, or if the text may change its value.
+    """
+    if len(amount) > _CELL_CHARACTERS_MAX or _is_valid(amount):
+        return amount
+    for pattern in _UNKNOWN_TEXTS:
+        parts = pattern.fullmatch(amount)
+        if parts and _is_valid(parts["amount"]) and not _CHANGES_AMOUNT.search(amount):
+            return parts["amount"]
+    return amount
+
+
+def _is_valid(amount: str) -> bool:
+    try:
+        parse_number(amount)
+    except ValueError:
+        return False
+    return True

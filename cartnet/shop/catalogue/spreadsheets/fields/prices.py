@@ -19,10 +19,16 @@ from cartnet.shop.catalogue.spreadsheets.fields.money import (
 from cartnet.shop.catalogue.spreadsheets.fields.price_remarks import (
     is_on_request,
     split_remarks,
+    without_unknown_text,
 )
 from cartnet.shop.catalogue.spreadsheets.fields.sales import is_sale_running
 from cartnet.shop.catalogue.spreadsheets.products.rows import StoredNumber, as_number
-from cartnet.shop.catalogue.spreadsheets.report import Notice, Remark
+from cartnet.shop.catalogue.spreadsheets.report import (
+    Notice,
+    Remark,
+    Sample,
+    abbreviate,
+)
 from cartnet.shop.catalogue.spreadsheets.text import quoted
 
 if TYPE_CHECKING:
@@ -54,6 +60,9 @@ _PLUS_TAX: Final = re.compile(r"\+ ?(?=vat|tax|mwst|ust|tva|iva|btw)", re.IGNORE
 _UNIT_CODE: Final = re.compile(r"\d ?[A-Z]{3}\Z")
 _FEW_THOUSANDS: Final = 50
 """The number up to which a price such as 1.2 may stand for thousands, as in 1.200."""
+
+_PRICE_SPREAD_MAX: Final = 25
+"""The factor by which those thousands may exceed the highest of the other prices."""
 
 _DECLARED_CURRENCY: Final = re.compile(r"\bCurrency=([A-Z]{3})\b", re.IGNORECASE)
 """The way in which eBay names the currency, within the title of its first column."""
@@ -100,7 +109,9 @@ class PriceReader:
         self._doubtful: Notice | None = None
         self._tax_remark = ""
         self._sizes = Counter[str]()
-        self._small_fraction: tuple[str, int] | None = None
+        self._highest = Decimal(0)
+        self._small_fraction: tuple[Decimal, str, int] | None = None
+        self._with_unknown_text = Sample[str]()
         self._stored_fraction: tuple[Decimal, int] | None = None
         self._possible_rate: tuple[str, int] | None = None
         self._is_dash_a_point = False
@@ -137,9 +148,13 @@ class PriceReader:
         """Return a price cell without the words around its amount."""
         cell = row.number(role)
         if isinstance(cell, str) and cell.strip(_DIGITS_AND_SEPARATORS):
-            cell = split_remarks(cell).amount
-            return _DASHED.sub(r"\1,\2", cell) if self._is_dash_a_point else cell
+            cell = self._without_remarks(cell)
+            return without_unknown_text(cell) if self._header.source is None else cell
         return cell
+
+    def _without_remarks(self, cell: str) -> str:
+        amount = split_remarks(cell).amount
+        return _DASHED.sub(r"\1,\2", amount) if self._is_dash_a_point else amount
 
     def _survey_size(self, row: ProductRow, value: Decimal) -> None:
         is_whole = value == value.to_integral_value()
@@ -150,14 +165,16 @@ class PriceReader:
                 self._possible_rate = self._possible_rate or (text, row.row)
             elif value < 1000:
                 self._stored_fraction = self._stored_fraction or (value, row.row)
+        self._highest = max(self._highest, value)
         if value >= _FEW_THOUSANDS:
             self._sizes["large" if is_whole else "large with cents"] += 1
         elif value:
             self._sizes["small"] += 1
             # A spreadsheet stores 1.200 as 1.2, whereas people write 1.20.
             is_short = is_stored or text[-2:-1] in (".", ",")
-            if is_short and value > 1 and not (is_whole or self._small_fraction):
-                self._small_fraction = text, row.row
+            if is_short and value > 1 and not is_whole:
+                found = value, text, row.row
+                self._small_fraction = min(self._small_fraction or found, found)
 
     def _lost_thousands(self) -> Notice | None:
         """Warn of a price such as 1.2 that is shown as 1.200, or among large ones."""
@@ -181,7 +198,9 @@ class PriceReader:
             or sizes["large"] < max(2, sizes["small"] / 10)
         ):
             return None
-        text, row = self._small_fraction
+        value, text, row = self._small_fraction
+        if value * 1000 > self._highest * _PRICE_SPREAD_MAX:
+            return None
         return Notice(
             f"{quoted(text)} in row {row} is far below the whole prices in this list."
             " If it means thousands, a spreadsheet has taken the thousands separator"
@@ -359,15 +378,22 @@ class PriceReader:
             )
         except ValueError as error:
             reason = str(error).replace(quoted(figure), quoted(cell))
+            # Programs have always had the short message for the column "price".
+            is_by_hand = self._header.source is None and self._title != "price"
+            if is_by_hand and reason.endswith("is not a number"):
+                reason += "; write only the amount in this cell, or skip the row"
             raise InvalidCell(role, reason) from None
         if figure != cell:
+            if figure != self._without_remarks(str(cell)):
+                example = f"{quoted(cell)} in row {row.row}"
+                self._with_unknown_text.add(row.row, example)
             for warning in split_remarks(str(cell)).warnings:
                 row.note(warning, is_warning=True)
             if self._is_dash_a_point and _DASHED.match(str(cell)):
                 text = 'Prices such as "11-90" were read as 11.90, and not as ranges'
                 row.note(text, is_warning=True)
         if _UNIT_CODE.search(str(figure)) and not currency_in(str(figure)):
-            text = "Their prices end in a word that was left out, and may be a unit"
+            text = "These prices end in a word that was left out, and may be a unit"
             row.note(text, is_warning=True)
         if is_rounded and self._rounded is None:
             text = f"Some prices were rounded, for example {quoted(cell)}"
@@ -393,7 +419,7 @@ class PriceReader:
             self._are_unambiguous
             or self._options.prices
             or not self._header.platform.may_use_cents
-            or (self._header.is_workbook and self._title.lower() != "price")
+            or (self._header.is_workbook and not self._may_be_for_cartnet())
         )
         if self._currency.decimals and self._first is not None and not is_unit_known:
             yield self._unit_notice(self._first, self._dearest)
@@ -410,6 +436,13 @@ class PriceReader:
         ):
             text = "check that this is what customers pay for one item."
             yield Notice(f"{self._title}: {text}", warning=True)
+        if (cells := self._with_unknown_text).count:
+            yield Notice(
+                "Only the number was read from these prices. Check that the text beside"
+                " it does not change what customers pay:"
+                f" {abbreviate(cells.first, cells.count)}",
+                warning=True,
+            )
         yield from filter(None, (self._rounded, self._doubtful))
         yield from filter(None, (self._lost_thousands(), self._percentages()))
         code, title = self._currency.code, quoted(self._title)
@@ -429,6 +462,11 @@ class PriceReader:
                 yield Notice(
                     text, {"columns": self._confirming_columns()}, warning=True
                 )
+
+    def _may_be_for_cartnet(self) -> bool:
+        """Return whether the titles are cartnet's own, under which prices are cents."""
+        titles = {self._title.lower(), self._header.title_of("id").lower()}
+        return self._title == "price" or titles == {"id", "price"}
 
     def currency_error(self) -> Remark | None:
         """Reject prices in another currency, unless the user has named their column."""

@@ -114,7 +114,11 @@ def read_fields(item: ItemRow, context: Context) -> dict[str, Any]:
         row.note(text, is_warning=True)
     for name, plural, limit in () if header.is_own_export else _TEXT_LIMITS:
         if len(fields[name]) > limit:
-            fields[name] = shorten(fields[name], limit)
+            # The end of a name may be all that tells it from the next one.
+            end = f" {one_line(row.name_suffix)}"
+            if not (name == "name" and item.name.endswith(end)) or 2 * len(end) > limit:
+                end = ""
+            fields[name] = shorten(fields[name], limit - len(end)) + end
             row.note(f"{plural} were shortened to {limit} characters")
     clearable = _CLEARABLE_FIELDS & row.texts.keys() if header.is_own_export else ()
     values = {

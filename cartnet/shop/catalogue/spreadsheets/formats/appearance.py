@@ -1,4 +1,4 @@
-"""Finds hidden rows and number formats in workbooks. Calamine reports neither."""
+"""Finds hidden rows, struck-out cells and number formats, which Calamine ignores."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import html
 import io
 import re
 import zipfile
+from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any, Final
 
@@ -14,6 +15,7 @@ from cartnet.shop.catalogue.spreadsheets.columns.letters import column_letters
 _ATTRIBUTE: Final = re.compile(r'(?<![\w:-])(?:\w+:)?([\w-]+)="([^"]*)"')
 _HIDDEN_ROW: Final = re.compile(rb'<row (?=[^<>]*\bhidden="[1t])[^<>]*?\br="(\d{1,7})"')
 _THREE_DECIMALS: Final = re.compile(r"0\.000(?![0#%])")
+_STRIKE: Final = re.compile(rb'<strike(?! val="[0f])')
 _ODS_TAG: Final = re.compile(rb"<table:table(-row)?(?=[\s/>])[^<]*")
 
 
@@ -87,15 +89,48 @@ def xlsx_shows_three_decimals(data: bytes, sheet: str, column: int) -> bool:
             for each in _elements(xml, "numFmt")
             if _THREE_DECIMALS.search(each["formatCode"])
         }
-        styles = {
-            str(index)
-            for index, each in enumerate(_elements(xml.partition(b"cellXfs")[2], "xf"))
-            if each.get("numFmtId") in formats
-        }
+        styles = _styles_with(xml, "numFmtId", formats)
         cell = rf'<c r="{column_letters(column)}\d+" s="(\d+)"(?: t="n")?>'.encode()
         cells = re.finditer(cell, _sheet_xml(parts, sheet) if styles else b"")
         return any(each[1].decode() in styles for each in cells)
     return False
+
+
+def struck_xls_rows(data: bytes, sheet: str, columns: Sequence[int]) -> frozenset[int]:
+    """Return the numbers of the rows that are struck out in one of some columns."""
+    with suppress(Exception), _open_xls(data) as book:
+        fonts = [book.font_list[each.font_index] for each in book.xf_list]
+        if any(font.struck_out for font in fonts):
+            return frozenset(
+                number
+                for number, row in enumerate(book.sheet_by_name(sheet).get_rows(), 1)
+                for at in columns
+                if at < len(row) and fonts[row[at].xf_index].struck_out
+            )
+    return frozenset()
+
+
+def struck_xlsx_rows(data: bytes, sheet: str, columns: Sequence[int]) -> frozenset[int]:
+    """Return the numbers of the rows that are struck out in one of some columns."""
+    with (
+        suppress(KeyError, zipfile.BadZipFile),
+        zipfile.ZipFile(io.BytesIO(data)) as parts,
+    ):
+        xml = parts.read("xl/styles.xml")
+        fonts = re.split(rb"<font\b", xml.partition(b"</fonts>")[0])[1:]
+        struck = {str(at) for at, font in enumerate(fonts) if _STRIKE.search(font)}
+        styles = _styles_with(xml, "fontId", struck)
+        letters = "|".join(map(column_letters, columns))
+        cell = rf'<c r="(?:{letters})(\d{{1,7}})" s="(\d+)"'.encode()
+        cells = re.finditer(cell, _sheet_xml(parts, sheet) if styles else b"")
+        return frozenset(int(each[1]) for each in cells if each[2].decode() in styles)
+    return frozenset()
+
+
+def _styles_with(xml: bytes, attribute: str, values: set[str]) -> set[str]:
+    """Return the indexes of the cell styles whose attribute has one of some values."""
+    styles = _elements(xml.partition(b"cellXfs")[2], "xf")
+    return {str(at) for at, each in enumerate(styles) if each.get(attribute) in values}
 
 
 def _open_xls(data: bytes) -> Any:

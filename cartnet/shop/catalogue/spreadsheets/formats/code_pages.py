@@ -64,6 +64,7 @@ _RIVALS: Final = (
 _WORD: Final = re.compile(r"[^\W\d_]+")
 _ACCENTED: Final = re.compile("[a-z][à-ÿ]")
 _ACCENTED_MIN: Final = 10
+_OTHER_SCRIPT: Final = re.compile(r"[^\x00-\x7f]{4}")
 _VOWEL: Final = re.compile("[aeiouyáéíóú]")
 _NOT_WESTERN: Final = re.compile(r"\bè\w|ì\w|è[aiouyáí]|ù\w\w")
 """Matches what č, ě and ů become in Windows-1252."""
@@ -73,8 +74,15 @@ _ODD_WORDS_MAX: Final = 0.05
 
 _MISPLACED: Final = re.compile(
     r"[\x80-\x9f]|[^\W\d_][^\w\x00-\x7f\xa0’–—´×]+[^\W\d_]|[^\W\d_\x00-\x7f]{5}"
+    r"|[ńŃ][aeiouAEIOU]|[ŕŔ]\b"
 )
-"""Matches a control character, a symbol inside a word, or a word in another script."""
+"""Matches a control character, a symbol inside a word, a word in another script, or
+what the Spanish ñ and the final à become in Windows-1250.
+"""
+
+_CERTAINLY_WESTERN: Final = re.compile(
+    r"[a-z][aeiou]ñ[aeiou]|[a-z]{3}à\b", re.IGNORECASE
+)
 
 
 class Guess(NamedTuple):
@@ -117,6 +125,8 @@ def guess_code_page(sample: bytes) -> Guess:
     if rival:
         return Guess(rival, rival=common)
     western = sample.decode("cp1252", errors="replace")
+    if _CERTAINLY_WESTERN.search(western) and not _OTHER_SCRIPT.search(western):
+        return Guess("cp1252")
     if len(_ACCENTED.findall(western)) >= _ACCENTED_MIN and _is_western(western):
         return Guess("cp1252")  # Only a few odd signs made it look implausible.
     best = from_bytes(sample, cp_isolation=_OTHER_ENCODINGS).best()

@@ -62,6 +62,7 @@ class Sheet:
     :ivar encoding: the name of the text encoding, or None for a workbook.
     :ivar name: the name of a workbook's sheet, and otherwise None.
     :ivar hidden_rows: returns the numbers of the hidden rows, or None if unknown.
+    :ivar struck_rows: returns the rows that are struck out in one of some columns.
     :ivar shows_three_decimals: tells whether a column shows 1.25 as 1.250.
     :ivar fraction_read: tells how far the rows have been read.
     """
@@ -75,6 +76,9 @@ class Sheet:
     encoding_doubt: EncodingDoubt | None = None
     merged_cells: Callable[[], MergedCells] = dict
     hidden_rows: Callable[[], frozenset[int] | None] = frozenset
+    struck_rows: Callable[[Sequence[int]], frozenset[int]] = field(
+        default=lambda _: frozenset()
+    )
     shows_three_decimals: Callable[[int], bool] = field(default=lambda _: False)
     fraction_read: Callable[[], float] = float
 
@@ -111,6 +115,7 @@ def read_sheets(file: IO[bytes], encoding: str | None = None) -> Iterator[Sheet]
             is_hidden=is_hidden,
             shows_three_decimals=partial(workbook.shows_three_decimals, name),
             merged_cells=partial(workbook.merged_cells, name),
+            struck_rows=partial(workbook.struck_rows, name),
             hidden_rows=partial(workbook.hidden_rows, name),
         )
 

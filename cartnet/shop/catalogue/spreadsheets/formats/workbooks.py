@@ -9,7 +9,7 @@ import struct
 import zipfile
 import zlib
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from decimal import Decimal
 from functools import cached_property
@@ -23,6 +23,8 @@ from cartnet.shop.catalogue.spreadsheets.formats.appearance import (
     hidden_ods_rows,
     hidden_xls_rows,
     hidden_xlsx_rows,
+    struck_xls_rows,
+    struck_xlsx_rows,
     xls_shows_three_decimals,
     xlsx_shows_three_decimals,
 )
@@ -135,6 +137,12 @@ class Workbook:
                 for rows in self._hidden_ods_rows.get(name, ())
             )
         )
+
+    def struck_rows(self, name: str, columns: Sequence[int]) -> frozenset[int]:
+        """Return an Excel sheet's rows that are struck out in one of some columns."""
+        if self._data.startswith(_OLE):
+            return struck_xls_rows(self._data, name, columns)
+        return struck_xlsx_rows(self._data, name, columns)
 
     def shows_three_decimals(self, name: str, column: int) -> bool:
         """Return whether a column of an Excel sheet shows 1.25 as 1.250."""
