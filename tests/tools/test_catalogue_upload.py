@@ -228,8 +228,7 @@ class AtomicImportTests(UploadTests):
         demo = {"A": ("Item A", 100), "B": ("Item B", 250), "C": ("Item C", 999)}
         for text, left in (
             (APPLES.replace("A,", "K,"), ["K"]),
-            (APPLES, ["A"]),
-            (APPLES.replace("Apples", "Item A"), ["A", "B", "C"]),
+            (APPLES, ["A", "B", "C"]),
             ("id,price\nA,2.00\n", ["A", "B", "C"]),
         ):
             shop = FakeShop()

@@ -124,7 +124,7 @@ class Comparison:
         self._items = items
         self._ahead: list[tuple[int, StagedItem]] = []
         self._after = ""
-        self._is_first = self._has_large_values = False
+        self._is_demo = self._has_large_values = False
         self._changed_fields: set[str] = set()
         self._compared = self._listed = self._lookups_left = 0
         self._added = self._changed = self._unchanged = 0
@@ -134,6 +134,7 @@ class Comparison:
         self._outdated_markdown = Sample[int]()
         self._not_variants = Sample[int]()
         self._repriced_by_name = Sample[int]()
+        self._renamed_demo_items = Sample[int]()
         # Another table of the same file may have supplied a product of the same name.
         self._matches_chosen_names = any(
             "name" in table.options.columns
@@ -151,7 +152,7 @@ class Comparison:
         existing = {item.id: item for item in page.items}
         if not self._after and page.next is None:
             found = {(item.id, item.name, item.price) for item in page.items}
-            self._is_first = found == _DEMO_ITEMS and not self._edits_demo_items()
+            self._is_demo = found == _DEMO_ITEMS
         if not self._after and self._parsed.header.may_have_former_ids:
             self._adopt_former_ids(page)
         self._listed += len(existing)
@@ -166,14 +167,6 @@ class Comparison:
         cost = len(existing) // _LOOKUP_COST
         self._lookups_left = cost if self._compared - before < cost else 0
         return self._next_query()
-
-    def _edits_demo_items(self) -> bool:
-        """Return whether a row means a demo item, and does not just share its id."""
-        return any(
-            item.price is None or not item.name or item.name == demo.name
-            for demo in INITIAL_ITEMS
-            if (item := self._parsed.table.find(demo.id))
-        )
 
     def _adopt_former_ids(self, first_page: DescribedItems) -> None:
         names = {item.id: item.name for item in first_page.items}
@@ -232,9 +225,6 @@ class Comparison:
                 self._reject_incomplete(row, item)
                 continue
             self.valid_rows += 1
-            if old is not None and self._is_first:
-                self._replace_demo_item(row, old, item)
-                continue
             if old is not None and self._has_options:
                 item = self._keep_identity(row, old, item)
             if is_stock_ignored(old, item):
@@ -244,24 +234,13 @@ class Comparison:
             changes = changed_fields(old, self._keep_tracking(row, old, item))
             if old is not None and "price" in changes and self._matches_chosen_names:
                 self._repriced_by_name.add(row, row)
+            if old is not None and "name" in changes and self._is_demo:
+                self._renamed_demo_items.add(row, row)
             if old is None and "stock" not in changes:
-                changes["stock"] = self._initial_stock(row, item)
+                changes["stock"] = self._stock or 0
+                if self._stock is None and item.track_stock is not False:
+                    self._unstocked.add(row, row)
             self._record(row, item.item, old, changes)
-
-    def _replace_demo_item(
-        self, row: int, demo: DescribedItem, item: StagedItem
-    ) -> None:
-        """Record a new item that happens to have the id of a demo item."""
-        changes = changed_fields(None, item)
-        if "stock" not in changes:
-            changes["stock"] = self._initial_stock(row, item)
-        self._record(row, item.item, demo, changes)
-
-    def _initial_stock(self, row: int, item: StagedItem) -> int:
-        """Return the stock of a new item for which the file gives none."""
-        if self._stock is None and item.track_stock is not False:
-            self._unstocked.add(row, row)
-        return self._stock or 0
 
     def _reject_incomplete(self, row: int, item: StagedItem) -> None:
         parsed = self._parsed
@@ -315,6 +294,10 @@ class Comparison:
                 self._picture_hosts.add(_URL_SEPARATOR.split(picture, 3)[2])
 
     @property
+    def _is_first(self) -> bool:
+        return self._is_demo and not self._changed and not self._unchanged
+
+    @property
     def _sends_unchanged(self) -> bool:
         """Whether unchanged items must be listed, so that they are not removed."""
         return self.replaces or self._is_first
@@ -366,6 +349,13 @@ class Comparison:
                 "These rows have no SKU, and change the price of the shop's product of"
                 f" the same name: {self._list(self._repriced_by_name)}. If they are"
                 " other products, give them SKUs or other names.",
+                warning=True,
+            )
+        if self._renamed_demo_items.count:
+            yield Notice(
+                "These rows have the SKU of a demo product, and would take over its"
+                f" stock: {self._list(self._renamed_demo_items)}. The other demo"
+                " products may stay too. Delete all three before you import.",
                 warning=True,
             )
         if self._not_variants.count:

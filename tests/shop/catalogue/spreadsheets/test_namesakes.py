@@ -7,7 +7,13 @@ import pytest
 from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
 from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
-from tests.shop.catalogue.spreadsheets.files import changes, items, parse, workbook
+from tests.shop.catalogue.spreadsheets.files import (
+    compare,
+    items,
+    parse,
+    read,
+    workbook,
+)
 
 TITLES = "Name,Brand,Size,Price\n"
 BY_COLUMNS = ImportOptions({"option": "Size"})
@@ -48,9 +54,12 @@ def test_option_is_not_repeated_across_sheets():
     assert [each.group for each in items(data, BY_COLUMNS)] == ["", ""]
 
 
-def test_product_with_a_demo_items_id_does_not_get_its_stock():
+def test_product_with_a_demo_items_id_gets_a_warning():
     demo = [DescribedItem(i.id, i.name, i.price, i.stock) for i in INITIAL_ITEMS]
 
-    (wine,) = changes("sku,name,price\nA,Rioja,9.50\n", demo)
+    def warnings(name):
+        plan = compare(read(f"sku,name,price\nA,{name},9.50\n"), demo)
+        return [each.text for each in plan.report("").notices if each.warning]
 
-    assert (wine.name, wine.price, wine.stock) == ("Rioja", 950, 0)
+    assert "SKU of a demo product" in warnings("Rioja")[0]
+    assert warnings("Item A") == []
