@@ -1,4 +1,4 @@
-"""Applies the example in ``docs/extending.md`` to a copy of the source, and runs it."""
+"""Applies the feature in ``docs/guide-developer.md`` to a source copy, and runs it."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.system.conditions import eventually
 from tests.system.probes import request
 
 ROOT = Path(__file__).parents[2]
-PAGE = (ROOT / "docs/extending.md").read_text("utf-8")
+PAGE = (ROOT / "docs/guide-developer.md").read_text("utf-8")
 PATCH = "".join(re.findall(r"(?ms)^```diff\n(.*?)^```$", PAGE))
 
 
