@@ -16,6 +16,7 @@ from msgspec.structs import FieldInfo, fields
 
 from cartnet.base.resources import resource
 from cartnet.replication.rpc.field_types import LogLines
+from cartnet.shop.addresses.calls import AddressArgs
 from cartnet.shop.api import field_types, responses
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS, REPLICA_CONTROLS
 from cartnet.shop.api.arguments import describe_type
@@ -23,8 +24,18 @@ from cartnet.shop.api.call import Call
 from cartnet.shop.api.marks import Logged
 from cartnet.shop.assembly import definitions
 from cartnet.shop.carts.results import PricedCart
-from cartnet.shop.catalogue.results import DescribedItem, Item
+from cartnet.shop.catalogue.calls import SharedChangeArgs, StagedItemArgs
+from cartnet.shop.catalogue.results import DescribedItem, ImportStatus, Item
+from cartnet.shop.discounts.results import Discount
+from cartnet.shop.notifications.results import ReceiverState, UndeliveredMail
 from cartnet.shop.orders.results import Order
+from cartnet.shop.settings.model import (
+    PaymentMethod,
+    Settings,
+    ShippingMethod,
+    ShippingMethodArgs,
+)
+from cartnet.shop.withdrawals.results import Withdrawal
 from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.http.routes import ROUTES, HttpRoute
 from cartnet.web.monitoring.report import ClusterReport, EventKind
@@ -38,8 +49,25 @@ EXPLAINED: Final = {
     Item: "item",
     responses.OwnStatus: "[state](#a-replicas-state)",
     ClusterReport: "the cluster",
+    Settings: "settings",
+    SharedChangeArgs: "change",
+    StagedItemArgs: "change",
 }
-"""Response types that the text around the tables explains, and their names there."""
+"""Types that the text in or around the tables explains, and their names there."""
+
+SHARED: Final = {
+    AddressArgs: "address",
+    ShippingMethod: "shipping method",
+    PaymentMethod: "payment method",
+    ImportStatus: "import status",
+    Withdrawal: "withdrawal",
+    Discount: "discount",
+    ReceiverState: "receiver",
+    UndeliveredMail: "mail",
+}
+"""Types that several calls use, whose fields are listed once in a table of types."""
+
+NAMES: Final = EXPLAINED | SHARED | {ShippingMethodArgs: SHARED[ShippingMethod]}
 
 SPELT_OUT: Final = (
     field_types.OrdersLimit,
@@ -56,7 +84,7 @@ def quoted(names: Iterable[str]) -> str:
 def shape(form: Any) -> str:
     """Summarise the fields of a struct or list type. Return "" for a scalar type."""
     if isinstance(form, type) and issubclass(form, Struct):
-        for kind, word in EXPLAINED.items():
+        for kind, word in NAMES.items():
             if issubclass(form, kind):
                 return word
         return "{" + ", ".join(form.__struct_encode_fields__) + "}"
@@ -81,16 +109,18 @@ def argument(field: FieldInfo) -> str:
 def ok(response: type[Struct] | None) -> str:
     if response is None:
         return "`{}`"
-    if issubclass(response, tuple(EXPLAINED)):
-        return shape(response)
-    return ", ".join(named(each) for each in fields(response) if each.name != "stale")
+    return shape(response) if issubclass(response, tuple(NAMES)) else listed(response)
+
+
+def listed(form: type[Struct]) -> str:
+    return ", ".join(named(each) for each in fields(form) if each.name != "stale")
 
 
 def who(call: Call) -> str:
     if call.right is None:
         return call.access
-    staff = f"staff with `{call.right}`"
-    return staff if call.access == "staff" else f"{call.access}; {staff}"
+    right = f"`{call.right}`"
+    return right if call.access == "staff" else f"{call.access}; {right}"
 
 
 def call_row(call: Call) -> list[str]:
@@ -111,7 +141,7 @@ def call_row(call: Call) -> list[str]:
 def route_row(route: HttpRoute) -> list[str]:
     status = "" if route.status == 200 else f" ({route.status})"
     where = f"`{route.method} {route.path}`{status}"
-    return [where, f"`{route.call.name}`", quoted(route.query), who(route.call)]
+    return [where, f"`{route.call.name}`"]
 
 
 def compare(page: str, head: str, *tables: Iterable[list[str]]) -> None:
@@ -146,9 +176,24 @@ def test_calls() -> None:
     assert definitions.CALLS.keys() <= set(definitions.INTERNAL).union(*sections)
 
 
+def test_types() -> None:
+    """``protocol.md`` lists the fields of the types that several calls use."""
+    rows = ([name, listed(form)] for form, name in SHARED.items())
+    compare("protocol.md", "| type | fields |", rows)
+    assert listed(ShippingMethodArgs) == listed(ShippingMethod)
+
+
+def test_settings() -> None:
+    """The settings are their version and the arguments of ``change_settings``."""
+    call = definitions.CALLS["change_settings"]
+    arguments = set(call.arguments.__struct_encode_fields__) - set(call.trusted_fields)
+    differing = arguments ^ set(Settings.__struct_encode_fields__)
+    assert differing == {"version", "expected_version"}
+
+
 def test_routes() -> None:
     """``api.md`` lists every route."""
-    compare("api.md", "| route | call | query | who |", map(route_row, ROUTES))
+    compare("api.md", "| route | call |", map(route_row, ROUTES))
 
 
 def test_verbs() -> None:
