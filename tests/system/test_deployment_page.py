@@ -1,4 +1,4 @@
-"""The commands of docs/deployment.md and docs/certificates.md work as printed.
+"""The commands of the operator's guide, deployment.md and certificates.md work.
 
 Each test unpacks all blocks of its sections, so a block that is added to a page has to
 be added here. ``test_lost_server.py`` follows the main path, with Caddy and a bucket.
@@ -7,6 +7,7 @@ be added here. ``test_lost_server.py`` follows the main path, with Caddy and a b
 from __future__ import annotations
 
 import json
+import re
 import shutil
 from pathlib import Path
 
@@ -16,7 +17,7 @@ from tests.replication.rpc.tls.authorities import root
 from tests.system.conditions import eventually
 from tests.system.customers import PASSWORD, RetryingClient
 from tests.system.deployment.internet import ORIGIN, internet_of, needs_servers
-from tests.system.deployment.servers import Server, blocks
+from tests.system.deployment.servers import GUIDE, Server, blocks
 from tests.system.deployment.shop import CARTNET, INI, operator_password, set_keys
 from tests.system.deployment.workstation import Workstation, printed_commands
 from tests.system.https import NGINX
@@ -47,7 +48,8 @@ def first_backup(*servers: Server) -> Path:
 
 def test_the_printed_commands(tmp_path: Path) -> None:
     """Without --start, they open the shop. Root can restore its local backup."""
-    start, _doctor = blocks("On one server")
+    (start,) = blocks("Opening the shop", page=GUIDE)
+    move_aside, _, restore = blocks("Restoring on the same server", page=GUIDE)
     with internet_of(tmp_path, 1) as internet:
         server = internet.server()
         output = server.run(start.replace(" --start", ""))
@@ -60,11 +62,10 @@ def test_the_printed_commands(tmp_path: Path) -> None:
         # Debian's own site still works.
         assert "Caddy" in server.run("curl -fsS http://10.0.0.1/")
 
-        shutil.copy(first_backup(server), server.path("/root/shop.backup"))
-        server.run(
-            "systemctl stop cartnet; rm /var/lib/cartnet/*.db* /var/log/cartnet/*"
-        )
-        server.run(f"{CARTNET} restore /root/shop.backup")
+        name = first_backup(server).name
+        server.run(move_aside)
+        server.run("rm /var/log/cartnet/*")
+        server.run(re.sub(r"cartnet-[\d-]+\.backup", name, restore))
         assert server.run("find /var/{lib,log}/cartnet ! -user cartnet") == ""
         server.run(start)
         server.wait_until_serving()
@@ -75,10 +76,10 @@ def test_the_printed_commands(tmp_path: Path) -> None:
 @pytest.mark.skipif(NGINX is None, reason="nginx is not installed")
 def test_without_caddy(tmp_path: Path) -> None:
     """A new shop serves HTTPS through nginx, and by itself."""
-    start, _doctor = blocks("On one server")
+    (start,) = blocks("Opening the shop", page=GUIDE)
     (proxy,) = blocks("HTTPS")
     (own_port,) = blocks("HTTPS", "ini")
-    (upgrade,) = blocks("Upgrades")
+    (upgrade,) = blocks("Upgrading", page=GUIDE)
     with internet_of(tmp_path, 1) as internet:
         server = internet.server(caddy=False)
         assert "nothing provides HTTPS" in server.run(start)
@@ -144,7 +145,7 @@ def test_three_hosts(tmp_path: Path) -> None:
     (init,) = blocks("On three hosts")
     renew, distribute = blocks("Renewing", page="certificates.md")
     prepare, *rounds = blocks("Replacing the authority", page="certificates.md")
-    (upgrade,) = blocks("Upgrades")
+    (upgrade,) = blocks("Upgrading", page=GUIDE)
     (restore,) = blocks("Restoring three hosts")
     with internet_of(tmp_path, 3) as internet:
         servers = [internet.server(number) for number in range(3)]

@@ -114,7 +114,7 @@ def require_server(folder: Path) -> None:
     if not PROGRAM.exists():
         raise ToolError(
             f"The service runs cartnet from {PROGRAM.parents[1]}, but it is not there."
-            " Install it as docs/deployment.md describes."
+            " Install it as docs/guide-operator.md describes."
         )
 
 

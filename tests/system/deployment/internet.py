@@ -15,7 +15,13 @@ import pytest
 
 from tests.replication.rpc.tls.authorities import root
 from tests.system.conditions import eventually
-from tests.system.deployment.servers import Server, blocks, booted, can_make_servers
+from tests.system.deployment.servers import (
+    GUIDE,
+    Server,
+    blocks,
+    booted,
+    can_make_servers,
+)
 from tests.system.machines import Machine, connected
 from tests.system.minio import Minio, running_minio
 
@@ -114,7 +120,7 @@ class Internet:
         resolver = server.path("/etc/resolv.conf")
         resolver.unlink(missing_ok=True)
         resolver.write_text(f"nameserver {self.outside.address}\n")
-        (install,) = blocks("Installing")
+        (install,) = blocks("Installing", page=GUIDE)
         if caddy:
             shutil.copy(
                 self._pebble_authority.certificate, server.path("/etc/acme.pem")

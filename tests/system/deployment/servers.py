@@ -23,6 +23,7 @@ RELEASED = (
     *("cartnet", "deploy", "twisted", "web_console"),
     *("cartnet.ini", "LICENSE", "pyproject.toml", "README.md", "setup.py"),
 )
+GUIDE = "guide-operator.md"
 ENVIRONMENT = {
     "PATH": "/commands:/usr/sbin:/usr/bin:/sbin:/bin",
     "HOME": "/root",
