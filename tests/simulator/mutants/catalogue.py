@@ -14,9 +14,9 @@ from tests.simulator.mutants.mutant import Replace, mutant
 
 @mutant("M150", "a write during a merge leaves no marker, so the merge undoes it")
 def _(replace: Replace) -> None:
-    def write(tables: Any, item: ItemRow, *, only_stock: bool = True) -> None:
+    def write(tables: Any, old: Any, item: ItemRow, *, only_stock: bool = True) -> None:
         tables.put(item)
-        view.note_change(tables, item, only_stock=only_stock)
+        view.note_change(tables, old, item, only_stock=only_stock)
 
     replace(rules, "_write", write)
 
@@ -30,7 +30,9 @@ def _(replace: Replace) -> None:
                 original(tables, index, [(item, quantity)])
             else:
                 left = stored.stock - quantity
-                rules._write(tables, changed(stored, stock=left, revision=index))
+                rules._write(
+                    tables, stored, changed(stored, stock=left, revision=index)
+                )
 
     original = replace(rules, "sell", sell)
 
@@ -65,7 +67,7 @@ def _(replace: Replace) -> None:
         for item, quantity in lines:
             old = rules._existing_row(tables, item)
             left = old.stock - quantity
-            rules._write(tables, changed(old, stock=left, revision=index))
+            rules._write(tables, old, changed(old, stock=left, revision=index))
 
     replace(rules, "sell", sell)
 

@@ -245,10 +245,17 @@ def split_vote(run: ScriptedRun) -> None:
     run.open_shop()
     leader = _leader(run)
     one, other = _others(run, leader)
+    rafts = {name: _raft(run, name) for name in (one, other)}
+    run.wait(
+        "neither follower lags",
+        lambda: all(
+            each.log.last_index == _raft(run, leader).log.last_index
+            for each in rafts.values()
+        ),
+    )
     for source, target in ((one, other), (other, one)):
         run.cluster.world.network.link(source, target).delay_min = 0.15
     run.cluster.kill(leader)
-    rafts = {name: _raft(run, name) for name in (one, other)}
     term = max(raft.term for raft in rafts.values())
     run.wait(
         "each has voted for itself",

@@ -59,7 +59,7 @@ def _(replace: Replace) -> None:
         old = tables.get(ItemRow, item.id)
         put_in = old.operator_changes + stock - old.stock
         new = changed(old, stock=stock, operator_changes=put_in, revision=index)
-        catalogue._write(tables, new)
+        catalogue._write(tables, old, new)
 
     replace(catalogue, "set_stock", set_stock)
 
@@ -92,7 +92,7 @@ def _(replace: Replace) -> None:
 def _(replace: Replace) -> None:
     def remove(tables: Any, index: int, item: str) -> None:
         old = tables.get(ItemRow, item)
-        catalogue._write(tables, changed(old, removed=1, revision=index, stock=0))
+        catalogue._write(tables, old, changed(old, removed=1, revision=index, stock=0))
 
     replace(catalogue, "remove", remove)
 
