@@ -66,6 +66,8 @@ class SocketOwner(RequestService, Protocol):
 
     def on_socket_closed(self, socket: WebSocketConnection) -> None: ...
 
+    def on_session_changed(self, socket: WebSocketConnection) -> None: ...
+
     def new_id(self) -> str: ...
 
     def log_rejection(self, address: str, reason: str) -> None: ...
@@ -92,7 +94,7 @@ class WebSocketConnection(WebSocketServerProtocol):
     :class:`cartnet.replication.replica.request_dispatcher.RequestConnection`.
 
     :ivar address: the client's host.
-    :ivar cookie: the session that the handshake's cookie named.
+    :ivar counted_session: the session towards whose limit the server counts it.
     :ivar unread_bytes: the bytes written since the client stopped reading.
     """
 
@@ -108,7 +110,7 @@ class WebSocketConnection(WebSocketServerProtocol):
     ) -> None:
         super().__init__()
         self.address = address
-        self.cookie = cookie
+        self.counted_session = cookie
         self._is_secure = is_secure
         self.unread_bytes = 0
         self._server = server
@@ -151,6 +153,8 @@ class WebSocketConnection(WebSocketServerProtocol):
 
     def write(self, line: bytes) -> None:
         """Send a message. A client that falls too far behind is disconnected."""
+        if self.session != self.counted_session:  # This answers a login or a logout.
+            self._server.on_session_changed(self)
         if self.is_connected:
             self._write_frames(line)
         if self._queued:

@@ -100,7 +100,7 @@ class WebSocketServer:
         # A dict serves as an insertion-ordered set.
         self._sockets: dict[WebSocketConnection, None] = {}
         self._by_address: Counter[str] = Counter()
-        self._by_cookie: Counter[str | None] = Counter()
+        self._by_session: Counter[str | None] = Counter()
         self._in_flight = 0
         self._stopping = False
         self._drain_waiters: list[Deferred[None]] = []
@@ -165,7 +165,7 @@ class WebSocketServer:
         """Register a connection that is starting its WebSocket handshake."""
         self._sockets[socket] = None
         self._by_address[socket.address] += 1
-        self._by_cookie[socket.cookie] += 1
+        self._by_session[socket.counted_session] += 1
         self._load.socket_opened()
         if self._sweep_timer is None:
             self._sweep()
@@ -176,7 +176,7 @@ class WebSocketServer:
             return ApiError("unavailable", "this console is stopping")
         if len(self._sockets) >= WEBSOCKETS_MAX or self._is_low_on_descriptors():
             return ApiError("overloaded", "too many open WebSockets")
-        if session and self._by_cookie[session] >= WEBSOCKETS_PER_SESSION_MAX:
+        if session and self._by_session[session] >= WEBSOCKETS_PER_SESSION_MAX:
             message = (
                 f"a session may have at most {WEBSOCKETS_PER_SESSION_MAX} WebSockets"
             )
@@ -192,11 +192,18 @@ class WebSocketServer:
         """Generate a request id for an HTTP error response."""
         return new_request_id(self._token_bytes)
 
+    def on_session_changed(self, socket: WebSocketConnection) -> None:
+        """Count a connection towards its new session, after a login or a logout."""
+        if socket in self._sockets:
+            decrement(self._by_session, socket.counted_session)
+            self._by_session[socket.session] += 1
+            socket.counted_session = socket.session
+
     def on_socket_closed(self, socket: WebSocketConnection) -> None:
         """Unregister a closed connection."""
         del self._sockets[socket]
         decrement(self._by_address, socket.address)
-        decrement(self._by_cookie, socket.cookie)
+        decrement(self._by_session, socket.counted_session)
         self._load.socket_closed()
         if not self._sockets:
             if self._sweep_timer is not None:

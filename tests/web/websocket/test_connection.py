@@ -133,6 +133,19 @@ class HandshakeTests(SocketTestCase):
 
         self.harness.open(Cookie=COOKIE)
 
+    def test_socket_counts_towards_the_session_of_its_login(self) -> None:
+        self.calls.answers["login"] = lambda _: {"session": COOKIE.partition("=")[2]}
+        client = self.harness.open()
+        client.request(1, "login", username="ann", password="a password")
+        for _ in range(WEBSOCKETS_PER_SESSION_MAX - 1):
+            self.harness.open(Cookie=COOKIE)
+
+        refused = self.harness.start_handshake(Cookie=COOKIE)
+
+        self.assertEqual(refused.status_and_code(), (429, "rate_limited"))
+        client.disconnect()
+        self.harness.open(Cookie=COOKIE)
+
     def test_sockets_of_an_address(self) -> None:
         """WebSockets are limited per address, except for loopback, and in total."""
         for _ in range(WEBSOCKETS_PER_ADDRESS_MAX):
