@@ -136,7 +136,7 @@ class HandshakeTests(SocketTestCase):
     def test_socket_counts_towards_the_session_of_its_login(self) -> None:
         self.calls.answers["login"] = lambda _: {"session": COOKIE.partition("=")[2]}
         client = self.harness.open()
-        client.request(1, "login", username="ann", password="a password")
+        client.request(1, "login")
         for _ in range(WEBSOCKETS_PER_SESSION_MAX - 1):
             self.harness.open(Cookie=COOKIE)
 
