@@ -30,6 +30,7 @@ from cartnet.config.backups import (
 )
 from cartnet.config.bind_addresses import Binding, parse_binding
 from cartnet.config.demo_defaults import (
+    DEMO_NAME,
     FILE_NAME,
     add_demo_defaults,
     needs_demo_defaults,
@@ -401,7 +402,7 @@ def parse(
         fields |= parse_fields(Configuration, section)
     timing = _timing(sections["timing"])
     groups = (parse_postgres_groups if fields.get("engine") else parse_groups)(sections)
-    fields["topology"] = Topology(fields.get("topology", "demo"), groups)
+    fields["topology"] = Topology(fields.get("topology", DEMO_NAME), groups)
     configuration = Configuration(
         **fields,
         timing=timing,

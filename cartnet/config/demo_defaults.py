@@ -19,6 +19,9 @@ if TYPE_CHECKING:
 FILE_NAME: Final = "cartnet.ini"
 """The name of the default configuration file, and of the packaged demo."""
 
+DEMO_NAME: Final = "demo"
+"""The name of the demo's cluster, and of any cluster whose file gives no name."""
+
 
 def needs_demo_defaults(values: Mapping[str, Mapping[str, str]]) -> bool:
     """Return whether a file's sections name neither a group nor an ``engine``."""

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 from twisted.internet.defer import Deferred, gatherResults, maybeDeferred
 
 from cartnet.base.resources import resource
+from cartnet.config.demo_defaults import DEMO_NAME
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
@@ -149,6 +150,7 @@ class Console:
             TrustedProxies(configuration.proxies),
             self._pdfs,
             PageCaching(lease, self._router.rate_limits, self._catalogue),
+            is_demo=configuration.topology.cluster == DEMO_NAME,
         )
         self._port: IListeningPort | None = None
 

@@ -254,6 +254,7 @@ class ConsoleHarness:
         settings: Settings | None = None,
         *,
         caches_pages: bool = False,
+        is_demo: bool = False,
     ) -> None:
         self.crowded = False
         self.shop = ShopFixture(OPERATOR_PASSWORD).open()
@@ -324,6 +325,7 @@ class ConsoleHarness:
             proxies=proxies,
             pdfs=PdfRenderer(environment, log),
             caching=caching,
+            is_demo=is_demo,
         )
         self.refresh_catalogue()
 

@@ -131,6 +131,8 @@ class HttpApp:
         pictures: PictureLibrary | None,
         pdfs: PdfRenderer | None,
         caching: PageCaching | None,
+        *,
+        is_demo: bool,
     ) -> None:
         self._in_flight: set[Deferred[bytes]] = set()
         self._idle_waiters: list[Deferred[None]] = []
@@ -175,7 +177,7 @@ class HttpApp:
         self._add_route("GET", f"{PREFIX}/openapi.json", self._openapi_document)
         self._add_route("POST", STRIPE_WEBHOOK, self._stripe_webhook)
         storefront = Storefront(
-            calls, Templates(pages), settings, environment.clock, caching
+            calls, Templates(pages, is_demo), settings, environment.clock, caching
         )
         self._storefront = storefront
         self.send_cached = storefront.send_cached

@@ -176,6 +176,8 @@ class ConsoleSite(WrappingFactory):
         proxies: TrustedProxies | None = None,
         pdfs: PdfRenderer | None = None,
         caching: PageCaching | None = None,
+        *,
+        is_demo: bool = False,
     ) -> None:
         """:param sockets: the resource that serves ``/ws``.
         :param reporter: the source of cluster reports.
@@ -186,6 +188,7 @@ class ConsoleSite(WrappingFactory):
         :param proxies: the proxies whose ``X-Forwarded-*`` headers are trusted.
         :param pdfs: makes PDF files of invoices. Without it, their routes are absent.
         :param caching: without it, every request for a page reads the catalogue.
+        :param is_demo: whether the home page may suggest the sample catalogue.
         """
         self._proxies = proxies = proxies or TrustedProxies()
         self._clock = environment.clock
@@ -202,6 +205,7 @@ class ConsoleSite(WrappingFactory):
             pictures,
             pdfs,
             caching,
+            is_demo=is_demo,
         )
         self._by_address: Counter[str] = Counter()
         self._all_closed: Deferred[None] | None = None

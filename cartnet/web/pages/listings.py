@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _
+from cartnet.shop.catalogue.rules import INITIAL_ITEMS
 from cartnet.shop.search.calls import SEARCH_CHARACTERS_MAX
 from cartnet.shop.search.results import Categories
 from cartnet.shop.search.text import CATEGORY_SEPARATOR, category_levels
@@ -99,6 +100,7 @@ async def category_page(
             **_listing_values(visit, path, filters, found),
             "heading": levels[-1] if levels else heading,
             "has_hero": has_hero,
+            "is_new_shop": is_first and not (levels or filters) and _is_initial(found),
             "trail": trail,
             "categories": await _category_links(visit, levels, filters, is_home),
         },
@@ -125,6 +127,7 @@ async def search_page(visit: Visit) -> Page:
             **_listing_values(visit, "/search", filters, found, text),
             "heading": _("Search results"),
             "has_hero": False,
+            "is_new_shop": False,
             "trail": [],
             "categories": [link._replace(is_current=False) for link in links],
         },
@@ -159,6 +162,12 @@ async def category_index(visit: Visit) -> Page:
         _("Browse %(shop)s by category.") % {"shop": visit.shop.name},
         with_query("/categories", parent=parent, after=after),
     )
+
+
+def _is_initial(found: _Found | None) -> bool:
+    """Return whether a list consists of the demo items of a new shop."""
+    listed = [(item.id, item.name) for item in found.items] if found else []
+    return listed == [(item.id, item.name) for item in INITIAL_ITEMS]
 
 
 def _preview_picture(visit: Visit) -> dict[str, str]:

@@ -75,9 +75,12 @@ class _Environment(jinja2.Environment):
 
 
 class Templates:
-    """The templates, each compiled at its first use."""
+    """The templates, each compiled at its first use.
 
-    def __init__(self, files: StaticFiles) -> None:
+    :param is_demo: whether the pages belong to the demo cluster.
+    """
+
+    def __init__(self, files: StaticFiles, is_demo: bool = False) -> None:
         sources = {
             path.name: path.read_text("utf-8")
             for path in files.templates.glob("*.html")
@@ -95,6 +98,7 @@ class Templates:
         environment.globals["_"] = environment.globals["gettext"]
         environment.policies["json.dumps_kwargs"] = {"separators": (",", ":")}
         environment.globals |= {**CONSTANTS, "static": f"{STATIC}{files.version}"}
+        environment.globals["is_demo"] = is_demo
         environment.filters |= {
             "content_text": content_text,
             "integer": i18n.format_number,

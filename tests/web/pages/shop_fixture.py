@@ -22,6 +22,7 @@ class PagesTestCase(SynchronousTestCase):
 
     config = ShopConfig(name="Lumen", currency="EUR")
     caches_pages = False
+    is_demo = False
 
     def setUp(self) -> None:
         self.console = ConsoleHarness(
@@ -29,6 +30,7 @@ class PagesTestCase(SynchronousTestCase):
             proxies=TrustedProxies([PROXY]),
             settings=self.config,
             caches_pages=self.caches_pages,
+            is_demo=self.is_demo,
         )
         self.addCleanup(self.console.stop)
         self._session = self.console.operator()

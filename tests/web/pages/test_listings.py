@@ -198,3 +198,25 @@ class ListingTests(PagesTestCase):
 
         self.assertEqual((unchanged.status, changed.status), (304, 200))
         self.assertEqual(changed.headers["cache-control"], "no-cache")
+
+
+class NewShopTests(PagesTestCase):
+    """A shop with only the demo items, in a cluster that is not the demo."""
+
+    def suggests_sample(self, url: str = "/") -> bool:
+        return self.page(url).values("a[@id='load-sample']", "href") == ["/operator"]
+
+    def test_suggestion(self) -> None:
+        """Only the demo suggests the sample, and only until it has another product."""
+        self.call("reset_inventory")
+        self.assertEqual(self.suggests_sample(), self.is_demo)
+        self.assertFalse(self.suggests_sample("/search?q=item"))
+        self.put("mug", stock=0)
+        self.assertFalse(self.suggests_sample())
+        self.assertFalse(self.suggests_sample("/?in_stock=1"))
+
+
+class DemoTests(NewShopTests):
+    """The same shop in the demo cluster."""
+
+    is_demo = True
