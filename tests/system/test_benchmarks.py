@@ -41,4 +41,4 @@ def test_sale_sells_exactly_its_units(layout):
 def test_targets_measures_every_row():
     output = run_benchmark("targets", "--items 20 --seconds 0.5 --repeats 1")
     assert output.count("| a second |") == 5
-    assert "| MiB after a restart |" in output
+    assert "| MiB |" in output
