@@ -21,6 +21,12 @@ def fenced(text: str, language: str) -> list[str]:
     return [line for block in blocks for line in block.splitlines()]
 
 
+def anchors(page: Path) -> set[str]:
+    """Return the anchors that GitHub gives a page's headings."""
+    headings = re.findall(r"(?m)^#+ (.+)$", page.read_text("utf-8"))
+    return {re.sub(r"[^\w -]", "", each).lower().replace(" ", "-") for each in headings}
+
+
 def resolve(named: str) -> Path:
     """Resolve a path from the text. The package may be installed elsewhere."""
     top, _, rest = named.partition("/")
@@ -60,3 +66,19 @@ class ReadmeTests(SynchronousTestCase):
                 self.assertTrue(resolve(from_top.as_posix()).exists(), (path, target))
             for named in re.findall(r"`((?:cartnet|tests|examples)/[\w/.]+)`", text):
                 self.assertTrue(resolve(named).exists(), (path, named))
+
+    def test_anchors(self) -> None:
+        """Every link to a section names a heading that exists."""
+        for path in self.documents():
+            text = path.read_text("utf-8")
+            for page, anchor in re.findall(r"\]\(([\w./-]*)#([^)]+)\)", text):
+                target = path.parent / page if page else path
+                self.assertIn(anchor, anchors(target), (path, page))
+
+    def test_index(self) -> None:
+        """The manual's index links to every page that is not a list of moved topics."""
+        index = (TOP / "docs" / "README.md").read_text("utf-8")
+        pages = {path.name for path in self.documents()}
+
+        unlisted = pages - set(re.findall(r"\]\(([\w.-]+)\)", index))
+        self.assertEqual(unlisted, {"README.md", "operations.md"})
