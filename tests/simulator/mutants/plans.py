@@ -283,7 +283,7 @@ PLANS = {
     "M130": Plan("owner", "P1"),
     "M131": Plan("owner", "P2"),
     "M132": Plan("owner", "P2"),
-    "M133": Plan("owner", "S7 S8 P4"),
+    "M133": Plan("owner", "S7 S8 P4 B3"),
     "M134": Plan("owner", "S7 F3"),
     "M135": Plan("owner", "P5"),
     "M136": Plan("owner", "O3"),
