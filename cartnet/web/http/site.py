@@ -142,7 +142,7 @@ class _TrackedConnection(ProtocolWrapper):
 
     @property
     def is_http(self) -> bool:
-        """Whether the connection has not been upgraded to a WebSocket."""
+        """True until the connection is upgraded to a WebSocket."""
         return isinstance(self.wrappedProtocol, HttpChannel)
 
     @override

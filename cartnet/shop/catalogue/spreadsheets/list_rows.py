@@ -442,7 +442,11 @@ def _has_price(row: ProductRow) -> bool:
 
 
 def _heading_above_header(table: Table) -> str:
-    """Return the line right above the header, if later headings stand like it."""
+    """Return the heading right above the header row, or an empty string.
+
+    That line could also be the list's title. It counts as a heading only if a later
+    line has a lone cell in the same column.
+    """
     lines = {
         number: next(iter(filled.items()))
         for number, cells in table.top

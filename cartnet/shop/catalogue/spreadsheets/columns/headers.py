@@ -114,12 +114,12 @@ class Header:
 
     @cached_property
     def had_id_column(self) -> bool:
-        """Whether earlier releases knew the title of the ``id`` column."""
+        """False if release 0.6.0 ignored the ``id`` column because of its title."""
         return not is_newer_id_title(self.title_of("id"))
 
     @cached_property
     def may_have_former_ids(self) -> bool:
-        """Whether an earlier release may have read this file without its SKU column."""
+        """True if an earlier release may have ignored this file's column of SKUs."""
         if not self.is_platform_export:
             return is_newer_id_title(self.title_of("sku") or self.title_of("id"))
         role, _ = role_of(self.title_of("sku")) or ("", 0)

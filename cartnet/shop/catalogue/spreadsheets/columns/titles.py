@@ -19,7 +19,7 @@ IDENTIFYING_ROLES: Final = ("id", "sku", "handle", "name")
 
 _NUMBER_CHARACTERS_MAX: Final = 40
 _NUMBERED_WORD: Final = re.compile(r"[A-Z]{3} ?\d+")
-"""Matches both a title such as REF1 and an amount such as EUR 1."""
+"""Matches three capitals and a number: either a title (REF1) or an amount (EUR 1)."""
 
 _WORD: Final = re.compile(r"[^\W\d_]{3}|[^\W\d\x00-\u2e7f]")
 

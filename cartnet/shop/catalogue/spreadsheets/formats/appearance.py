@@ -55,7 +55,7 @@ def hidden_xls_rows(data: bytes) -> dict[str, frozenset[int]]:
 
 
 def hidden_xlsx_rows(data: bytes, sheet: str) -> frozenset[int]:
-    """Return the numbers of a sheet's hidden rows, or none for another format."""
+    """Return the numbers of an .xlsx sheet's hidden rows. Other files have none."""
     try:
         with zipfile.ZipFile(io.BytesIO(data)) as parts:
             xml = _sheet_xml(parts, sheet)

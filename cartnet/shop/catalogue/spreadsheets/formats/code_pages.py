@@ -76,8 +76,9 @@ _MISPLACED: Final = re.compile(
     r"[\x80-\x9f]|[^\W\d_][^\w\x00-\x7f\xa0’–—´×]+[^\W\d_]|[^\W\d_\x00-\x7f]{5}"
     r"|[ńŃ][aeiouAEIOU]|[ŕŔ]\b"
 )
-"""Matches a control character, a symbol inside a word, a word in another script, or
-what the Spanish ñ and the final à become in Windows-1250.
+"""Matches signs that a text was decoded with the wrong code page: a control character,
+a symbol inside a word, five letters in a row that are not ASCII, or the ń and ŕ that
+Windows-1250 makes of ñ and à.
 """
 
 _CERTAINLY_WESTERN: Final = re.compile(
