@@ -272,7 +272,10 @@ class BackupReader:
             raise self._damaged(group.name)
 
     def load(self, group: GroupPart, tables: Tables) -> None:
-        """Replace the rows of tables that have the group's format version."""
+        """Replace all rows in ``tables`` with a group's rows from the backup.
+
+        The tables must have the group's format version.
+        """
         names = schema.machine_tables(tables.cursor)
         for name in names:
             tables.cursor.execute(f"DELETE FROM {name}")  # noqa: S608 (a name from the schema)

@@ -32,7 +32,7 @@ def needed_shards(rows: Collection[ShardRow], in_use: Iterable[str] = ()) -> set
 def shards_to_copy(
     configuration: Configuration, rows: Collection[ShardRow]
 ) -> set[str]:
-    """Return the shards to start with. The copied rows may show that more are needed.
+    """Return the shards to copy first. Their rows may show that more are needed.
 
     :param rows: the shard map.
     :raises ToolError: if a shard with files is neither configured nor in the map.
@@ -122,7 +122,7 @@ class Coverage:
         return needed - self._group_ids.keys()
 
     def check_against(self, configuration: Configuration) -> list[str]:
-        """Like :meth:`check`, but say if the cause is a missing shard's section."""
+        """Like :meth:`check`, but name any needed shard that ``cartnet.ini`` lacks."""
         require_configured(self.missing - self.shard_map.keys(), configuration)
         return self.check()
 

@@ -74,7 +74,9 @@ echo "The files of cartnet {newer} are in $aside. You can now start $installed."
 def prepare(
     configuration: Configuration, draft: Path, copy: Path, release: str, version: int
 ) -> str:
-    """Write the script, and return the step that follows installing the older release.
+    """Write ``go-back.sh``, and return the instruction that tells how to go back.
+
+    The operator follows that instruction after installing the older release.
 
     :param draft: the folder to write to, which will be renamed to ``copy``.
     :param release: the release that wrote the copied files.

@@ -45,7 +45,7 @@ def highest_epoch(folder: Path) -> int:
 
 
 def inherit(database: Path) -> None:
-    """Mark a new database if another of its group in the same folder is marked.
+    """Give a new database a join marker if its folder has one for the same group.
 
     It may be the same replica under another name, because omitting a ``-`` from
     ``replicas =`` shifts the names.

@@ -20,7 +20,7 @@ class FileLostError(Exception):
 
 
 class OpenFiles:
-    """Remembers which files a database and its WAL are, once SQLite has opened them."""
+    """Remembers the inodes of an open database and its WAL, to notice a replacement."""
 
     def __init__(self, database: Path, disk: Disk) -> None:
         self._disk = disk

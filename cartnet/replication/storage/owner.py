@@ -39,7 +39,7 @@ class StartError(Exception):
 
 
 class UnformedError(StartError):
-    """The database was made for other members, whose group it never joined.
+    """The database was created for another list of members, and never joined a group.
 
     It therefore holds no data and no votes.
     """

@@ -49,7 +49,7 @@ def latest_configuration(cursor: Cursor) -> ClusterConfiguration:
 
 
 def index_after_gap(last: int, now: int) -> int:
-    """Return an index beyond any that a lost continuation of the log has used.
+    """Return a log index that is higher than any the lost replicas may have used.
 
     The lost log may itself have skipped indexes in a recovery, so the result also
     depends on the clock.

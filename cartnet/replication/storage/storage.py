@@ -301,7 +301,10 @@ class Storage:
             self._perform(Write(sync=False, flush=True), flush).chainDeferred(written)
 
     def write_join_marker(self, epoch: int) -> Deferred[None]:
-        """Write the join marker before all later writes, unless it has this epoch."""
+        """Write the join marker, unless it already records this epoch or a later one.
+
+        The marker is written before any write that is requested after this call.
+        """
         if self._marker_epoch is not None and self._marker_epoch >= epoch:
             return succeed(None)
         self._marker_epoch = epoch

@@ -359,8 +359,9 @@ def perform(
 ) -> WriteResult:
     """Perform a :class:`Write` in the current transaction.
 
-    :param flush: changes that the reactor thread has detached. Without them, a write
-        that applies or flushes owns the cache for the whole transaction.
+    :param flush: changed rows that the reactor thread has already taken from the cache.
+        If it is None, a write that applies entries or flushes needs exclusive use of
+        the cache for the whole transaction.
     :raises cartnet.replication.storage.journal.Damaged: if an entry to apply fails its
         checksum.
     """

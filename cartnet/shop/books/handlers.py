@@ -24,7 +24,9 @@ if TYPE_CHECKING:
 
 
 class LedgerHandlers:
-    """Adds the date to the documents, because time zones do not belong in ``apply``.
+    """Handles the call that numbers documents.
+
+    The handler works out their date, because ``apply`` must not depend on time zones.
 
     :param shop: Has the settings that apply until they are first saved.
     """

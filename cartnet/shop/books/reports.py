@@ -86,7 +86,7 @@ def list_documents(tables: Tables, args: ListDocumentsArgs) -> LedgerPage:
 
 
 def sum_page(tables: Tables, args: SumLedgerArgs) -> PartialReport:
-    """Sum the next rows of a period."""
+    """Sum the next page of a period's ledger rows, for the tax report."""
     rows = _select(tables, args, args.after, ROWS_SUMMED_AT_ONCE_MAX, oldest_first=True)
     is_last = len(rows) < ROWS_SUMMED_AT_ONCE_MAX
     real = [row for row in rows if not row.test]

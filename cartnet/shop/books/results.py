@@ -116,7 +116,7 @@ class SeriesList(msgspec.Struct, frozen=True):
 
 
 class DocumentTasks(msgspec.Struct, frozen=True):
-    """A shard's work for the job.
+    """The work that one shard has for the job that numbers documents.
 
     :ivar entries: The oldest unnumbered documents.
     :ivar legacy_times: For those of the series ``legacy``, the times that date them.
@@ -153,7 +153,7 @@ class AssignedNumbers(msgspec.Struct, frozen=True):
 
 
 class Letterhead(msgspec.Struct, frozen=True):
-    """The settings that an invoice takes when it is numbered."""
+    """The settings that are copied into an invoice when it is numbered."""
 
     seller: Issuer
     language: str
@@ -163,14 +163,14 @@ class Letterhead(msgspec.Struct, frozen=True):
 
 
 class Numbered(msgspec.Struct, frozen=True):
-    """The inventory's response for some documents, which their shard then stores."""
+    """The numbers and the letterhead that a shard must store in its new documents."""
 
     numbers: tuple[AssignedNumber, ...]
     letterhead: Letterhead
 
 
 class DocumentCounts(msgspec.Struct, frozen=True):
-    """The numbers of a shard's documents."""
+    """A shard's counts of its numbered and unnumbered documents."""
 
     group_id: str | None = None
     numbered: int = 0

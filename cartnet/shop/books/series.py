@@ -1,4 +1,7 @@
-"""Starts series of numbers, and draws from them, in the inventory's state machine."""
+"""Starts series of invoice numbers, and picks the series for each new document.
+
+These rules run in the inventory's state machine.
+"""
 
 from __future__ import annotations
 
@@ -148,7 +151,7 @@ def _prefix_at(chosen_prefix: str, seconds: int) -> str:
 
 
 def record_rebuilt(tables: Tables, now: int, series: str, count: int, day: int) -> None:
-    """Count a number that the ledger had lost.
+    """Update a series to include a document number that the ledger had lost.
 
     If the series is still in use, further numbers may be lost, so it is interrupted.
     """

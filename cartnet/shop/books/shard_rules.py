@@ -111,7 +111,7 @@ def legacy_orders(tables: Tables) -> list[str]:
 
 
 def list_entries(tables: Tables, after: str | None) -> ShardEntries:
-    """Return a page of all documents, whose keys follow that of the id ``after``."""
+    """Return a page of the shard's documents, starting after the id ``after``."""
     rows = tables.select(
         DocumentRow,
         "(log_index, part) > (?, ?) ORDER BY log_index, part LIMIT ?",
@@ -133,7 +133,10 @@ def count(tables: Tables) -> DocumentCounts:
 
 
 def finish(tables: Tables, command: FinishDocuments) -> None:
-    """Store numbers and dates. A document that has them never changes again (B2)."""
+    """Store the numbers and dates that the ledger has assigned to documents.
+
+    A document that has a number never changes again (guarantee B2).
+    """
     if command.group_id != group.group_id(tables):
         return  # The shard has started again empty.
     for assigned in command.numbers:

@@ -93,7 +93,10 @@ class ItemIdsArgs(Arguments, frozen=True):
 
 
 class WatchInventoryArgs(Arguments, frozen=True):
-    """Balancers set ``reloads``, to follow a large catalogue too."""
+    """The arguments of ``watch_inventory``.
+
+    Balancers set ``reloads``, which lets them follow a large catalogue too.
+    """
 
     from_revision: Revision | None = None
     all: Annotated[Flag, Omittable(versions.V5)] = False

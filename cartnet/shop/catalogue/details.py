@@ -69,7 +69,7 @@ class ItemDetails(Arguments, frozen=True, kw_only=True):
 
 
 class ItemChange(ItemDetails, frozen=True):
-    """A change to one item. The details follow these fields.
+    """A change to one item: the fields below, and those of :class:`ItemDetails`.
 
     A field that is null keeps its value. An empty string, list or object clears an
     optional field, and so does 0.

@@ -167,7 +167,7 @@ def check(
 
 
 def stored(tables: Tables) -> CatalogueRow:
-    """Return the catalogue's row, or the row that would record its current size."""
+    """Return the row with the catalogue's size, or build one if none is stored yet."""
     return tables.get(CatalogueRow, 1) or CatalogueRow(1, *current(tables))
 
 
@@ -192,7 +192,10 @@ def record_change(tables: Tables, old: ItemRow | None, new: ItemRow) -> None:
 def counted(
     job: ImportJobRow, old: ItemRow | None, change: StagedItem, sign: int = 1
 ) -> ImportJobRow:
-    """Add the effect of one of its items to a job's totals, or subtract it."""
+    """Return an import job whose totals include one more staged item.
+
+    With a ``sign`` of -1, the item is taken out of the totals instead.
+    """
     present = fields.if_present(old)
     return replace(
         job,

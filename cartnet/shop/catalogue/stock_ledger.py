@@ -4,8 +4,9 @@ For every item that has ever existed, ``initial_stock + operator_changes - stock
 equal its allocated units minus its restocked units. To need no memory for each item,
 the check multiplies both sides by a hash of the item's id, and compares the sums.
 
-A sweep reads the items in pages. A small catalogue is one page, so each check covers
-all of it. Stored rows balance by themselves, so a merging import makes no difference.
+A pass over all items, called a sweep, reads them one page per check. A small catalogue
+is one page, so each check covers all of it. The equation holds for an item's stored row
+both before and after an import is merged into it, so the check can ignore imports.
 """
 
 from __future__ import annotations
@@ -128,7 +129,11 @@ class StockAuditor:
 
 
 def advance(tables: Tables, ledger: StockLedger) -> StockLedger:
-    """Read the next sales. If that leaves none unread, also read the next items."""
+    """Take one step of the stock check.
+
+    The step reads the next sales. Once it has read all sales, it also reads the next
+    page of items.
+    """
     ledger = _read_sales(tables.cursor, ledger)
     if ledger.is_behind:
         return ledger

@@ -156,7 +156,7 @@ def stored_page(tables: Tables, after: str, limit: int) -> list[ItemRow]:
 def next_ids(
     tables: Tables, catalogue: CatalogueRow, after: str, limit: int, *, stored: bool
 ) -> list[str]:
-    """Return the next ids among the latest job's rows, in ascending order.
+    """Return the latest import job's item ids that follow ``after``, sorted.
 
     :param stored: Whether to include the ids of the stored items.
     """
@@ -169,7 +169,7 @@ def next_ids(
 
 
 def merge_pending(tables: Tables, item: str) -> CatalogueRow | None:
-    """Return the catalogue's row if a running merge has not reached an item yet."""
+    """Return the catalogue's row if an import has yet to be merged into ``item``."""
     catalogue = tables.get(CatalogueRow, 1)
     if catalogue is None or catalogue.merged_until is None:
         return None
@@ -198,7 +198,10 @@ def revision(tables: Tables) -> int:
 
 
 def reloaded_at(tables: Tables) -> int:
-    """Return the revision from which on the catalogue's changes can be listed."""
+    """Return the last revision at which subscribers had to reload the catalogue.
+
+    Only the changes after that revision can be listed.
+    """
     reload = tables.get(ReloadRow, 1)
     return 0 if reload is None else reload.revision
 

@@ -72,7 +72,7 @@ def delete(tables: Tables, now: int, username: str) -> AccountDeleted | CommandR
 def open_orders(
     tables: Tables, now: int, column: Literal["username", "log_index"], value: str | int
 ) -> list[OrderRow]:
-    """Return the first few open orders that have a value in a column."""
+    """Return the first few open orders whose ``column`` equals ``value``."""
     reasons = [_IS_OPEN]
     if versions.DELAYED_PAYMENTS.is_available(group.version(tables)):
         reasons.append(_IS_CLEARING)

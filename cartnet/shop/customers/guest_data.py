@@ -27,7 +27,7 @@ _MENTIONS: Final = "found_by LIKE ? ESCAPE '~'"
 
 
 def is_guest_with(user: str | None, contact: Contact | None, email: str) -> bool:
-    """Return whether an order's user is a guest, and its contact has an address.
+    """Return whether an order belongs to a guest with the address ``email``.
 
     No state machine may call this, because Unicode differs between Python versions.
     """
@@ -52,7 +52,7 @@ def find(tables: Tables, email: str) -> list[OrderRow]:
 
 
 def find_open(tables: Tables, now: int, email: str) -> list[str]:
-    """Return the ids of those orders that still need the guest's details."""
+    """Return the ids of a guest's open orders, which cannot be anonymised yet."""
     return [
         order.order_id for order in find(tables, email) if _is_open(tables, now, order)
     ]

@@ -43,13 +43,20 @@ def epoch(tables: Tables) -> int:
 
 
 def raise_epoch(tables: Tables, new_epoch: int) -> None:
-    """Refuse to create accounts on the strength of an earlier epoch's assignments."""
+    """Record the shard's new epoch.
+
+    From then on, the shard refuses to create an account whose username was assigned to
+    it in an earlier epoch.
+    """
     if new_epoch > epoch(tables):
         tables.put(EpochRow(1, new_epoch))
 
 
 def release(tables: Tables, command: ReleaseName) -> AccountDeleted:
-    """Apply one step of a release. The caller repeats it until ``done`` is set."""
+    """Take one step of erasing an account whose username has moved to another shard.
+
+    The caller repeats the command until ``done`` is set.
+    """
     username = command.username
     account = accounts.find(tables, username)
     if account is not None and account.created_at == command.created_at:

@@ -43,7 +43,7 @@ def make_id(log_index: int, part: int) -> str:
 
 
 def parse_id(document_id: str) -> tuple[int, int]:
-    """Return the log index and the part in a valid id."""
+    """Split a valid document id into its log index and its number within that entry."""
     log_index, _, part = document_id.partition("-")
     return int(log_index), int(part)
 
@@ -60,7 +60,11 @@ def cache(tables: Tables, order_index: int, rows: list[DocumentRow]) -> None:
 
 
 def add(tables: Tables, order_index: int, document: Document, change: int) -> None:
-    """Store a new document, which the order shows from its change ``change`` on."""
+    """Store a new document.
+
+    :param change: The position in the order's history from which the order lists the
+        document.
+    """
     buyer = None if document.buyer is None else _encode(document.buyer).decode()
     row = DocumentRow(
         *parse_id(document.id), order_index, encode_content(document), buyer, change

@@ -42,7 +42,10 @@ def remove(tables: Tables, command: RemoveDocumentMail) -> NoResult:
 
 
 def retry(tables: Tables, order: str | None) -> None:
-    """Make the deferred mails due, or else all undelivered mails of one order."""
+    """Make one order's undelivered mails due again, including the failed ones.
+
+    Without ``order``, make the deferred mails of all orders due.
+    """
     condition = "failed = 0" if order is None else "order_id = ?"
     values = () if order is None else (order,)
     for mail in _undelivered(

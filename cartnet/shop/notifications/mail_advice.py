@@ -91,7 +91,10 @@ _NO_ANSWER: Final = (
 
 
 def advise(settings: Mail, reason: str) -> str:
-    """Return whole sentences about the text of ``Undelivered`` or ``MailRejected``."""
+    """Tell the owner what to do about a mail that was not sent.
+
+    :param reason: The message of the ``Undelivered`` or ``MailRejected`` error.
+    """
     # The reply to RCPT may quote the sender's address, whatever the cause.
     reason = reason.replace("[sender]", "")
     matches = (text for pattern, text in _ADVICE if re.search(pattern, reason, re.I))

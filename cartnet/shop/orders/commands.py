@@ -14,14 +14,15 @@ from cartnet.shop.machines.locks import Lock
 
 
 class CommandWithNotes(KeyedCommand, frozen=True):
-    """A change to an order that can carry an ``internal_note`` (since version 7).
+    """A change to an order that can carry an ``internal_note``.
 
-    The customer sees ``note``. Only staff see ``internal_note``.
+    That field needs format version 7. The customer sees ``note``, and only staff see
+    ``internal_note``.
     """
 
     @override
     def key_arguments(self) -> list[Any]:
-        # Keys from before version 7 were stored without this argument.
+        # Idempotency keys from before format version 7 lack this argument.
         internal_note = getattr(self, "internal_note", None)
         arguments = super().key_arguments()
         return arguments if internal_note is None else [*arguments, internal_note]

@@ -64,7 +64,9 @@ def merge(
 
 
 def correct(stored: StoredContact, args: CorrectOrderArgs) -> StoredContact:
-    """Return a contact with a correction, in which name and address still agree.
+    """Return an order's contact with a correction applied.
+
+    The contact's name and its postal address are kept consistent with each other.
 
     :raises ApiError: ``bad_request`` with the detail ``field``.
     """

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 class OffsetHandlers(Listener):
-    """Gives the events that shards report their order feed offsets, and lists those.
+    """Assigns order feed offsets to the shards' new events, and lists the offsets.
 
     :param register_subscribers: Takes a deadline, and records where new subscribers
         start. It is called before offsets are assigned.

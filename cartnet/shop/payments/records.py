@@ -101,7 +101,7 @@ class PaymentRecords:
     async def list_tasks(
         self, shard: Client, *, with_disputed: bool = False
     ) -> list[StripeTask]:
-        """Return all of a shard's sessions to end and refunds to send or follow.
+        """Return a shard's tasks for Stripe: sessions to end, refunds to send or check.
 
         :param with_disputed: Whether to add the refunds that a dispute holds up.
         """

@@ -49,7 +49,7 @@ _KEY_CHECK_SECONDS_MAX: Final = 3.0
 
 
 class PaymentRoutes:
-    """Serves the payment calls, and adds to the order calls that involve money.
+    """Serves the payment calls, and adds steps to the order calls that involve money.
 
     :param stripe: None if the shop has no Stripe account.
     """

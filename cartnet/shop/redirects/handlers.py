@@ -14,7 +14,10 @@ if TYPE_CHECKING:
 
 
 class RedirectHandlers:
-    """Puts the digests of sources into commands. A balancer has checked the right."""
+    """Handles changes to redirects, and hashes each old address for the command.
+
+    A balancer has already checked the caller's permission.
+    """
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher

@@ -58,7 +58,10 @@ def find_target(tables: Tables, address: str) -> RedirectTarget:
 
 
 def fingerprints(tables: Tables, known_revision: int) -> RedirectFingerprints:
-    """Return all fingerprints in one text, unless they are those of a revision."""
+    """Return short hashes of all redirects' old addresses, joined into one string.
+
+    The string is None if the redirects are still at ``known_revision``.
+    """
     _require_data(tables)
     revision = summary(tables).revision
     if revision == known_revision:

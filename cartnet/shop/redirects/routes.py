@@ -32,7 +32,11 @@ _decode_fingerprints = msgspec.json.Decoder(RedirectFingerprints).decode
 
 
 class RedirectRoutes:
-    """Forwards the lookups that may succeed, and answers the others itself."""
+    """Routes the lookups of redirects.
+
+    It keeps a short hash of every old address, so that it can answer most lookups of
+    unknown addresses without asking the inventory.
+    """
 
     def __init__(self, routes: Routes, clock: IReactorTime) -> None:
         self._routes = routes

@@ -65,7 +65,9 @@ def apply(
 
 
 def hold_due_refunds(tables: Tables, order: OrderRow) -> bool:
-    """Hold the due refunds that a dispute may pay, and return whether there were any.
+    """Put due refunds on hold if the bank may pay them through a dispute.
+
+    Return whether any refund was put on hold.
 
     The caller records the event.
     """

@@ -93,7 +93,7 @@ def is_unpaid(refund: Refund | RefundRow) -> bool:
 
 
 def add_to(tables: Tables, order_index: int, order: Order) -> Order:
-    """Add the disputes that an order's history includes, and mark the held refunds."""
+    """Add an order's disputes to its response, and mark the refunds that they hold."""
     statuses = _statuses_after(order.changes or ())
     if not statuses:
         return order

@@ -70,7 +70,7 @@ def find(rows: Sequence[RefundRow], refund_id: str | None) -> RefundRow | None:
 
 
 def reduce(tables: Tables, order: OrderRow, row: RefundRow, rest: Credit) -> None:
-    """Store the rest of a refund that the order's next change splits in two."""
+    """Reduce a refund to the amount ``rest``, because it is being split in two."""
     if versions.REFUND_SPLITS.is_available(group.version(tables)):
         earlier = [*_earlier_credits(row), (order.changes, credit_of(row))]
         row = replace(row, earlier_credits=msgspec.json.encode(earlier).decode())
@@ -98,7 +98,10 @@ def refundable(order: OrderRow, rows: Sequence[RefundRow]) -> Refundable:
 
 
 def with_status(row: RefundRow, status: str, change: int) -> RefundRow:
-    """Return a refund with the status that the order's change ``change`` gives it."""
+    """Return a refund with a new status.
+
+    :param change: The position in the order's history at which the status takes effect.
+    """
     history = [*_decode_history(row.history), (change, status)]
     return replace(row, status=status, history=msgspec.json.encode(history).decode())
 

@@ -144,7 +144,7 @@ def add(
     reference: str | None = None,
     failure: str | None = None,
 ) -> OrderRow:
-    """Store a new refund, and return the order that the caller's event must record."""
+    """Store a new refund and return the updated order. The caller records the event."""
     row = RefundRow(
         order.log_index,
         index,

@@ -38,7 +38,7 @@ _CREATE_OUTDATED: Final = "CREATE TABLE outdated (id TEXT PRIMARY KEY) WITHOUT R
 def read_changes(
     tables: Tables, before: State, limit: int
 ) -> tuple[State, list[ItemRow] | None]:
-    """Return a state at the catalogue's revision, and the items changed since before.
+    """Return the catalogue's current state, and the items changed since ``before``.
 
     The items are None if they cannot be listed, or if there are more than ``limit``.
     """

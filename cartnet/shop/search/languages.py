@@ -69,7 +69,7 @@ class Language:
         return word
 
     def other_forms(self, word: str) -> list[str]:
-        """Return what a word may be in another number or case, the closest first.
+        """Return a word's possible inflections, such as its singular, closest first.
 
         The index has no stems, so this shortens the word letter by letter: "vasen" may
         be "vase" or "vas".

@@ -62,7 +62,10 @@ def stock_summary(sql: Sql, threshold: int) -> tuple[StockSummary, list[str]]:
 
 
 def item_ids(sql: Sql, args: ListItemIdsArgs) -> ItemIdPage:
-    """Return a page of the ids whose hashes fall into one part of all hashes."""
+    """Return a page of the item ids that belong to one sitemap file.
+
+    Ids are assigned to files by hash.
+    """
     state = read_state(sql)
     parts = max(1, -((state.hidden - state.items) // IDS_PER_PART))
     start = (_HASHES * args.part // parts, "")

@@ -46,7 +46,9 @@ class Pattern(NamedTuple):
         return f"{text[:_HINT_LETTERS]} {text[-_HINT_LETTERS:]}"
 
     def expressions(self) -> list[str]:
-        """Return expressions, of which one must match the text with a space each side.
+        """Return regular expressions for this pattern, of which one must match.
+
+        They expect a text that is padded with a space on each side.
 
         There are none if it is enough that the text contains the only part.
         """

@@ -77,7 +77,10 @@ class Word:
         self._forms = [] if self._has_digits else list(dict.fromkeys(forms))
 
     def plain(self) -> list[Reading]:
-        """Return the word itself, with other umlauts, and in its other forms."""
+        """Return the word's readings without typing errors.
+
+        They are the word itself, other spellings of its umlauts, and its inflections.
+        """
         is_initial = len(self.folded) < _SHORT and self.folded.isascii()
         position = Position.WHOLE if is_initial else Position.ANYWHERE
         readings = [_reading(_SAME, self.folded, position)]
@@ -91,7 +94,10 @@ class Word:
         return readings
 
     def in_names(self) -> list[Reading]:
-        """Return the plain readings as words of a name, and not as chance letters."""
+        """Return the :meth:`plain` readings, restricted to the words of a name.
+
+        They do not match letters in the middle of a longer word.
+        """
         readings = []
         for cost, (pattern,) in self.plain():
             (letters,), position, _ = pattern

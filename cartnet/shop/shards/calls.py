@@ -37,7 +37,7 @@ class ShardArgs(Arguments, frozen=True):
 
 
 class AddShardArgs(ShardArgs, frozen=True):
-    """Names a shard's replicas in the order of its own setting ``replicas``."""
+    """A new shard's name, and its addresses in the order of its ``replicas`` line."""
 
     addresses: Logged[Addresses]
 

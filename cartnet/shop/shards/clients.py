@@ -88,7 +88,7 @@ class ShardClients(Mapping[str, Client]):
         return name in self._names and not (self._map and self._map.is_suspended(name))
 
     def is_current(self, name: str, epoch: int) -> bool:
-        """Return whether an assignment from a shard's ``epoch`` is known to hold."""
+        """Return whether a username assigned to a shard in ``epoch`` is still there."""
         row = self._map.rows.get(name) if self._map else None
         return row is None or (row.state != "lost" and row.epoch <= epoch)
 

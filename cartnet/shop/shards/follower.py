@@ -163,7 +163,7 @@ class ShardMap:
         self.update([*rows, *self.rows.values()] if stale else rows)
 
     async def load(self, deadline: float) -> None:
-        """Give the first read of the map a moment, unless it has been tried before.
+        """Wait briefly for the shard map, unless this process has tried that before.
 
         If no balancer responds, the configured shards count as open until one does.
         """

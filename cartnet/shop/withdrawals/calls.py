@@ -137,7 +137,10 @@ class StoreWithdrawalArgs(WithdrawArgs, frozen=True, kw_only=True):
 
 
 class MatchOrderArgs(Arguments, frozen=True):
-    """Asks for the ``order``, or without one for the orders that ``contract`` names."""
+    """Selects the orders that a withdrawal may be about.
+
+    That is ``order`` if it is given, or else the orders that ``contract`` names.
+    """
 
     email: Email
     contract: SingleLine

@@ -30,7 +30,7 @@ class StoreWithdrawal(Command, frozen=True, tag="store_withdrawal"):
 
 
 class ResolveWithdrawal(Command, frozen=True, tag="resolve_withdrawal"):
-    """Record that staff have dealt with a statement, unless they have before."""
+    """Record that staff have dealt with a withdrawal. Repeating this has no effect."""
 
     since = versions.V8
     locks = (Lock.WITHDRAWALS,)

@@ -78,7 +78,10 @@ def local_server(configuration: Configuration) -> WebServer | None:
 
 
 def identify(server: WebServer) -> Identity | None:
-    """Return None unless a cartnet web server of this release answers."""
+    """Return the ids of a web server and its shop.
+
+    Return None if the server does not answer, or does not run this release of cartnet.
+    """
     with suppress(OSError):
         if info := server.get(CONNECTION).decode(ConnectionInfo):
             shop = server.get(f"{PREFIX}/shop/id").decode(ShopId)

@@ -30,7 +30,10 @@ def folder_checks(configuration: Configuration) -> list[Check]:
 
 
 def check_folder(use: str, folder: Path) -> Iterator[Finding]:
-    """Write and sync a nameless file in a folder, or where it will be created."""
+    """Check a folder by writing and syncing a temporary file in it.
+
+    If the folder does not exist yet, its nearest existing parent is checked.
+    """
     folder = folder.absolute()
     name = f"The {use} folder {folder}"
     existing = next(each for each in (folder, *folder.parents) if os.path.lexists(each))

@@ -183,7 +183,10 @@ class CatalogueReader:
         self._started_at = clock.seconds()
 
     def use_cache(self, caching: PageCaching, generation: Generation | None) -> None:
-        """Leave out hidden items, and share calls with the pages of any generation."""
+        """Read for a page that will be cached, and so leave out hidden items.
+
+        If there is a ``generation``, its pages share the responses to their calls.
+        """
         self._caching, self._generation = caching, generation
         self.is_current = generation is not None
 

@@ -65,7 +65,7 @@ class StaticFile:
 
     @classmethod
     def rendered(cls, body: bytes, name: str = "page.html") -> StaticFile:
-        """Wrap a body that a request is waiting for, and so compress it lightly."""
+        """Wrap a rendered body. Compress it only lightly, because a request waits."""
         return cls.build(name, body, _REVALIDATE, compression=1)
 
     @classmethod

@@ -147,7 +147,9 @@ class Chain:
         await self._add_pictures(await self._source.picture_names())
 
     async def complete(self) -> None:
-        """Catch up and write the contents. No other chain may grow meanwhile.
+        """Upload the entries since the base, and then the base's table of contents.
+
+        The chain can then be restored. No other chain may grow meanwhile.
 
         :raises ApiError: if a later attempt may succeed.
         """
@@ -175,7 +177,7 @@ class Chain:
             self.uploaded_at = started_at
 
     def has_whole_base(self, names: Iterable[str]) -> bool:
-        """Return whether the names of some objects include all of the base's."""
+        """Return whether ``names`` includes every object of this chain's base."""
         parts = (layout.part_name(self.path, 1 + each) for each in range(self._parts))
         return {layout.contents_name(self.path), *parts} <= set(names)
 

@@ -89,7 +89,10 @@ def next_chain(existing: Iterable[str], suffix: bytes) -> str:
 
 
 def contents_name(chain: str) -> str:
-    """Return the name of the contents. Here and below, ``chain`` is ``SHOP/CHAIN``."""
+    """Return the object name of a base's table of contents.
+
+    In this module, ``chain`` is a path of the form ``SHOP/CHAIN``.
+    """
     return f"{chain}/base/contents"
 
 

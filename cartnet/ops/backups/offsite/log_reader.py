@@ -53,7 +53,9 @@ class LeaderChanged(Exception):
 async def read_log(
     client: GroupClient, clock: IReactorTime, after: int | None = None
 ) -> LogPart:
-    """Return a group's entries after an index, or by default only its log's end.
+    """Return a group's log entries that follow the index ``after``.
+
+    Without ``after``, return only the position at which the log ends.
 
     :raises ApiError: if the group does not answer.
     :raises ChainBroken: if the log lacks the entries.
@@ -141,7 +143,10 @@ class LogReader:
     def start_after(
         self, base: Iterable[GroupPart], shard_map: Collection[ShardRow]
     ) -> None:
-        """:raises ChainBroken: if a shard in the base has been declared lost."""
+        """Continue reading each group's log from the index at which the base ends.
+
+        :raises ChainBroken: if a shard in the base has been declared lost.
+        """
         if any(row.state == "lost" and row.name in self._tails for row in shard_map):
             raise ChainBroken("A shard was declared lost while the base was made.")
         for group in base:

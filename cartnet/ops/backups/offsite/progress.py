@@ -6,7 +6,7 @@ import msgspec
 
 
 class UploadProgress(msgspec.Struct, frozen=True):
-    """The fields of an ``OffsiteStatus`` that change, with the same meanings."""
+    """The uploader's progress. Each field means the same as in ``OffsiteStatus``."""
 
     uploaded_at: float | None
     chain: str | None

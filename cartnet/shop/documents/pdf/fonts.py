@@ -92,7 +92,7 @@ class FontSet:
         return REPLACEMENT in self._substitutes.values()
 
     def printable(self, text: str) -> str:
-        """Return one of the texts with only such characters as the fonts have."""
+        """Return a text in which the characters that the fonts lack are replaced."""
         return _normalise(text).translate(self._substitutes)
 
     def add_to(self, pdf: FPDF, folder: Path) -> None:
