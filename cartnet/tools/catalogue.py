@@ -120,7 +120,7 @@ def _raise_errors(report: Report) -> None:
     for notice in report.notices:
         columns = notice.options.get("columns")
         if notice.options.keys() & {"skip_bad_rows", "keep_repeats", "encoding"} or (
-            columns and not (notice.warning and columns.endswith("=TITLE"))
+            columns and not (notice.warning and columns.endswith("TITLE"))
         ):
             lines += format_notice(notice)
     lines.append("nothing was imported")
@@ -193,14 +193,22 @@ def _parse_options(parsed: Namespace) -> ImportOptions:
         weights=parsed.weights,
         skip_bad_rows=parsed.skip_bad_rows,
         keep_repeats=parsed.keep_repeats,
+        merge_repeats=parsed.merge_repeats,
+        omit_hidden_rows=parsed.omit_hidden_rows,
         omit_zero_prices=parsed.omit_zero_prices,
         heading_categories=parsed.heading_categories,
+        heading_names=parsed.heading_names,
     )
     # As with any other option, the last value counts, unless each sheet has its own.
     columns = parsed.columns if len(parsed.sheet) > 1 else parsed.columns[-1:]
     try:
         return with_layout(
-            options, parsed.sheet, parsed.header_row, columns, parsed.encoding
+            options,
+            parsed.sheet,
+            parsed.header_row,
+            columns,
+            parsed.encoding,
+            parsed.omit_rows,
         )
     except UnreadableFile as error:
         name, _, reason = str(error).partition(":")

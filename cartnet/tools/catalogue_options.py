@@ -49,8 +49,21 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
         metavar="NAMES",
         help="the title or the letter of the column that holds each item field, such "
         "as name=Titel,price=C; leave the column empty, as in stock=, to skip that "
-        "field; name_suffix=B+C appends columns to the name; give the option "
-        "once, or once for each --sheet",
+        "field; name_suffix=B+C appends columns to the name, and price=C+D makes a "
+        "variant of each price; give the option once, or once for each --sheet",
+    )
+    parser.add_argument(
+        "--omit-rows",
+        action="append",
+        default=[],
+        metavar="ROWS",
+        help="the rows to leave out, such as 14,20-30,500-; give it once, or once for "
+        "each --sheet",
+    )
+    parser.add_argument(
+        "--omit-hidden-rows",
+        action="store_true",
+        help="leave out the rows that are hidden in the workbook",
     )
     parser.add_argument(
         "--encoding",
@@ -61,6 +74,11 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
         "--heading-categories",
         action="store_true",
         help="use each heading between the rows as the category of the rows below it",
+    )
+    parser.add_argument(
+        "--heading-names",
+        action="store_true",
+        help="put each heading before the names in the rows below it",
     )
     parser.add_argument(
         "--stock",
@@ -89,6 +107,12 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
         "--keep-repeats",
         action="store_true",
         help="import different rows with the same SKU, with ids made from their names",
+    )
+    parser.add_argument(
+        "--merge-repeats",
+        action="store_true",
+        help="import rows with the same name and price once, even if their heading or "
+        "an ignored column differs",
     )
     parser.add_argument(
         "--omit-zero-prices",

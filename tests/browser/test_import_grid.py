@@ -183,3 +183,34 @@ def test_tables_side_by_side_are_imported_in_turn(browsers, shop):
         page.get_by_role("button", name="Import 1 item").click()
         page.get_by_role("button", name="Import more from this file").click()
     assert (shop.price("s-l"), shop.price("s-r")) == (150, 250)
+
+
+@pytest.mark.parametrize("width", [1280, 375])
+def test_prices_become_variants_and_rows_are_left_out(browsers, shop, width):
+    page = open_page(browsers, shop, "import", width)
+    products = page.get_by_role("table", name="Products in the file")
+    content = (
+        b"Name,26 cm,30 cm,36 cm\nPizza,,,\nBianca,7.50,9.50,12.00\n"
+        b"Funghi,8.00,,13.00\nDelivery,2.00,2.00,2.00\n"
+    )
+
+    choose_file(page, "menu.csv", content)
+    field(page, "B").select_option(label="Price")
+    expect(page.get_by_text("similar amounts were ignored")).to_be_visible()
+    field(page, "C").select_option(label="Price of a variant")
+    page.get_by_role("button", name="Add the prices in D as variants").click()
+    expect(products).to_contain_text("Delivery - 36 cm")
+    page.get_by_label("Rows to leave out").fill("5-")
+    page.get_by_label("Rows to leave out").press("Enter")
+    expect(products).not_to_contain_text("Delivery")
+    page.get_by_label("Put headings before the names").check()
+    expect(products).to_contain_text("Pizza Funghi - 36 cm")
+    expect(page.get_by_role("button", name="Import 5 items")).to_be_visible()
+    assert violations(page) == []
+
+    page.reload()
+    choose_file(page, "menu-2.csv", content)
+    expect(products).to_contain_text("Pizza Delivery - 30 cm")
+    field(page, "C").select_option("")
+    expect(products).not_to_contain_text("30 cm")
+    expect(field(page, "D")).to_have_value("variant_price")

@@ -56,11 +56,15 @@ PARAMETERS: Final = (
     "header_row",
     "encoding",
     "heading_categories",
+    "heading_names",
     "keep_repeats",
+    "merge_repeats",
+    "omit_rows",
+    "omit_hidden_rows",
     "omit_zero_prices",
     "preview",
 )
-_REPEATABLE: Final = frozenset(("sheet", "header_row", "columns"))
+_REPEATABLE: Final = frozenset(("sheet", "header_row", "columns", "omit_rows"))
 
 PROGRESS_TYPE: Final = "application/x-ndjson"
 """The media type of a response with lines of progress."""
@@ -347,7 +351,10 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
         weights=weights,
         skip_bad_rows=_parse_flag(query, "skip_bad_rows"),
         heading_categories=_parse_flag(query, "heading_categories"),
+        heading_names=_parse_flag(query, "heading_names"),
         keep_repeats=_parse_flag(query, "keep_repeats"),
+        merge_repeats=_parse_flag(query, "merge_repeats"),
+        omit_hidden_rows=_parse_flag(query, "omit_hidden_rows"),
         omit_zero_prices=_parse_flag(query, "omit_zero_prices"),
         preview=_parse_flag(query, "preview"),
     )
@@ -358,6 +365,7 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
             query.get("header_row", ()),
             query.get("columns", ()),
             query.get("encoding"),
+            query.get("omit_rows", ()),
         )
     except UnreadableFile as error:
         raise ApiError("bad_request", str(error)) from None

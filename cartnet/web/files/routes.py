@@ -111,6 +111,10 @@ FILE_ROUTES: Final = (
                 **_FLAG,
                 "description": "use each heading as the category of the rows below it",
             },
+            "heading_names": {
+                **_FLAG,
+                "description": "put each heading before the names in the rows below it",
+            },
             "columns": {
                 "type": "string",
                 "description": "the title or letter of each field's column, as in"
@@ -137,6 +141,20 @@ FILE_ROUTES: Final = (
             "keep_repeats": {
                 **_FLAG,
                 "description": "give rows that share a SKU ids made from their names",
+            },
+            "merge_repeats": {
+                **_FLAG,
+                "description": "import rows with the same name and price once",
+            },
+            "omit_rows": {
+                "type": "string",
+                "description": "the rows to leave out, as in 14,20-30,500-; given once,"
+                " or once for each `sheet`",
+                "pattern": "^[0-9,-]*$",
+            },
+            "omit_hidden_rows": {
+                **_FLAG,
+                "description": "leave out the rows that are hidden in the workbook",
             },
             "omit_zero_prices": {
                 **_FLAG,

@@ -40,9 +40,16 @@ const REMEMBERED_OPTIONS = [
   "prices",
   "weights",
   "heading_categories",
+  "heading_names",
   "keep_repeats",
+  "merge_repeats",
+  "omit_hidden_rows",
   "omit_zero_prices",
 ];
+const HEADING_OPTIONS = {
+  heading_categories: ["Use headings as categories", null],
+  heading_names: ["Put headings before the names", "A sheet's name counts as its first heading."],
+};
 
 /** The import view. */
 export class ImportPage {
@@ -293,7 +300,7 @@ export class ImportPage {
             ),
           ),
           this.#stockField(report),
-          this.#headingsField(report),
+          this.#headingFields(report),
           this.#keepStockField(report),
           this.#replaceField(removed),
           errorCount > 0
@@ -328,12 +335,21 @@ export class ImportPage {
     return field.element;
   }
 
-  /** Create the checkbox that makes categories of headings, if the file has some. */
-  #headingsField({ notices }) {
-    const isOn = this.#layout.answers.heading_categories === "true";
-    if (!isOn && !notices.some(({ options = {} }) => options.heading_categories)) return null;
-    return optionField("import-headings", "Use headings as categories", isOn, (checked) =>
-      this.#choose({ heading_categories: String(checked) }),
+  /** Create the checkboxes for using the file's headings, or the names of its sheets. */
+  #headingFields({ notices, source }) {
+    const { answers, chosenSheets } = this.#layout;
+    const isOffered = (name) =>
+      answers[name] === "true" || notices.some(({ options = {} }) => options[name]);
+    const hasSheets = !source && chosenSheets.length > 1;
+    if (!(hasSheets || Object.keys(HEADING_OPTIONS).some(isOffered))) return null;
+    return Object.entries(HEADING_OPTIONS).map(([name, [label, hint]]) =>
+      optionField(
+        `import-${name}`,
+        label,
+        answers[name] === "true",
+        (checked) => this.#choose({ [name]: String(checked) }),
+        hasSheets && hint,
+      ),
     );
   }
 

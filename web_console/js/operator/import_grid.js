@@ -2,7 +2,7 @@
 
 import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { encodingLabel } from "./import_encodings.js";
-import { columnLetters } from "./import_layout.js";
+import { columnLetters, VARIANT_PRICE } from "./import_layout.js";
 import { shorten } from "./import_report.js";
 
 /** The labels of the fields that a column can hold, in the order in which they are offered. */
@@ -14,6 +14,7 @@ const FIELD_LABELS = {
   category: "Category",
   description: "Description",
   option: "Size or colour",
+  [VARIANT_PRICE]: "Price of a variant",
   name_suffix: "Add to name",
   sale_price: "Sale price",
   compare_at_price: "Compare-at price",
@@ -34,6 +35,12 @@ const FIELD_LABELS = {
   weight_grams: "Weight in grams",
   requires_shipping: "Needs shipping",
   track_stock: "Track stock",
+};
+
+const HINT = "Choose above each column what it holds.";
+const HINTS = {
+  name_suffix: "Columns are added to the name in the order in which you choose them.",
+  [VARIANT_PRICE]: "Choose this for each column of prices. Its title names the variant.",
 };
 
 const ROWS_ABOVE_START = 2; // The number of rows in view above the header or the first product.
@@ -77,6 +84,24 @@ export class ImportGrid {
       },
     });
     this.rowNumberField = labelled("Row number", this.rowNumber);
+    this.omittedRows = h("input", {
+      class: "input",
+      id: "import-omitted-rows",
+      placeholder: "such as 14, 20-30, 500-",
+      autocomplete: "off",
+      onchange: () => {
+        this.#layout.setOmittedRows(this.#sheet, this.omittedRows.value.trim());
+        this.#onChange();
+      },
+    });
+    this.morePrices = smallButton("", () => {
+      const sheet = this.#sheet;
+      for (const position of this.#layout.furtherPriceColumns(sheet)) {
+        this.#layout.setField(sheet, position, VARIANT_PRICE);
+      }
+      this.scroller.focus({ preventScroll: true });
+      this.#onChange();
+    });
     this.encoding = h("select", {
       class: "select",
       id: "import-encoding",
@@ -113,12 +138,13 @@ export class ImportGrid {
           h("div", {}, h("h2", { id: "import-table-title" }, "Your file"), this.hint),
           this.headerRowField,
           this.rowNumberField,
+          labelled("Rows to leave out", this.omittedRows),
           this.encodingField,
         ),
         this.sheets,
       ),
       this.scroller,
-      h("div", { class: "import-extent" }, this.extent, this.expander),
+      h("div", { class: "import-extent" }, this.extent, this.morePrices, this.expander),
       this.result,
     );
   }
@@ -155,7 +181,7 @@ export class ImportGrid {
 
   #view(sheet) {
     this.#sheetName = sheet.name;
-    setText(this.hint, "Choose above each column what it holds.");
+    setText(this.hint, HINT);
   }
 
   #draw() {
@@ -164,6 +190,8 @@ export class ImportGrid {
     if (this.#isNew("sheets", sheets.length)) this.#buildSheets(sheets);
     this.#updateSheets(sheets);
     this.headerRowField.hidden = sheet.first_row === 0; // A feed's titles are not among its rows.
+    const omitted = this.#layout.omittedRows(sheet);
+    if (this.#isNew("omitted", [sheet.name, omitted])) this.omittedRows.value = omitted;
     this.encodingField.hidden = !encoding;
     const names = [...new Set([...encodings, encoding])].filter(Boolean);
     if (this.#isNew("encodings", names))
@@ -244,7 +272,7 @@ export class ImportGrid {
   }
 
   #buildTable(sheet) {
-    const offered = this.#layout.preview.fields;
+    const offered = [...this.#layout.preview.fields, VARIANT_PRICE];
     const fields = [...new Set([...Object.keys(FIELD_LABELS), ...offered])].filter((field) =>
       offered.includes(field),
     );
@@ -281,9 +309,8 @@ export class ImportGrid {
   #fieldSelect(position, fields) {
     const onchange = ({ target }) => {
       const others = this.#layout.setField(this.#sheet, position, target.value || null);
-      if (others.length) setText(this.hint, `Also applied to ${others.join(", ")}.`);
-      else if (target.value === "name_suffix")
-        setText(this.hint, "Columns are added to the name in the order in which you choose them.");
+      const applied = others.length > 0 && `Also applied to ${others.join(", ")}.`;
+      setText(this.hint, applied || HINTS[target.value] || HINT);
       this.#onChange();
     };
     return h(
@@ -318,6 +345,7 @@ export class ImportGrid {
   #updateTable(sheet) {
     const { header_row: headerRow, fields, titles } = sheet;
     const isChosen = this.#layout.isChosen(sheet);
+    const variantColumns = this.#layout.variantColumns(sheet);
     const isListed = headerRow === 0 || this.#rows.has(headerRow);
     this.headerRow.value = isListed ? headerRow : OTHER_ROW;
     this.rowNumber.value = headerRow || "";
@@ -325,7 +353,7 @@ export class ImportGrid {
     for (const [position, select] of this.#selects.entries()) {
       const label = [`Column ${columnLetters(position)}`, titles[position]].filter(Boolean);
       setAttribute(select, "aria-label", label.join(", "));
-      select.value = fields[position] ?? "";
+      select.value = variantColumns.includes(position) ? VARIANT_PRICE : (fields[position] ?? "");
       select.disabled = fields[position] === "currency";
       select.parentElement.classList.toggle("used", isChosen && fields[position] !== null);
     }
@@ -361,6 +389,10 @@ export class ImportGrid {
       used.length > 0 && `${used.join(" · ")}. `,
       scrollWidth > clientWidth && `Scroll sideways for the columns up to ${last}.`,
     );
+    const further = this.#layout.furtherPriceColumns(sheet).map(columnLetters);
+    const range = further.length > 3 ? `${further[0]} to ${further.at(-1)}` : further.join(", ");
+    setText(this.morePrices, `Add the prices in ${range} as variants`);
+    this.morePrices.hidden = !further.length;
     const isExpanded = classList.contains("expanded");
     setText(this.expander, isExpanded ? "Show fewer rows" : "Show more rows");
     this.expander.hidden = !isExpanded && scrollHeight <= clientHeight;

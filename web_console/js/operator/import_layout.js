@@ -1,5 +1,10 @@
 // The owner's choices of what a file means: its sheets, header rows, columns and encoding.
 
+/** The choice for each of several price columns. The server gets them all as `price`. */
+export const VARIANT_PRICE = "variant_price";
+
+const AMOUNT = /^\D{0,4}\d[\d.,' ]*\D{0,5}$/;
+
 /** Return the letters of a column: A for position 0, and AA for 26. */
 export function columnLetters(position) {
   const rest = Math.floor(position / 26);
@@ -16,8 +21,9 @@ export class ImportLayout {
   /** Import options that are worth remembering, such as `encoding` and `prices`. */
   answers = {};
   /**
-   * By sheet name: `{ chosen, headerRow, columns }`. `columns` has the position of each field's
-   * column, or null if the field is not imported. `name_suffix` has a list of positions.
+   * By sheet name: `{ chosen, headerRow, omitRows, columns }`. `columns` has the position of each
+   * field's column, or null if the field is not imported. `name_suffix` has a list of positions,
+   * and so has `price` if the prices are those of variants.
    * `ownColumns` lists the columns that were chosen on this sheet, and not on a similar one.
    * `headerFrom` names the sheet on which the header row was chosen.
    * The map is empty until the first choice.
@@ -62,6 +68,33 @@ export class ImportLayout {
         Object.assign(choice, { headerRow: other.first_row + index, headerFrom: sheet.name });
       }
     }
+  }
+
+  /** Choose the rows of a sheet that are left out, with a text such as "14, 20-30". */
+  setOmittedRows(sheet, text) {
+    this.#edit(sheet).omitRows = text;
+  }
+
+  omittedRows(sheet) {
+    return this.sheets.get(sheet.name)?.omitRows ?? "";
+  }
+
+  /** Return the positions of the columns that were chosen as the prices of variants. */
+  variantColumns(sheet) {
+    const price = this.sheets.get(sheet.name)?.columns.price;
+    return Array.isArray(price) ? price : [];
+  }
+
+  /** Return the ignored columns with amounts that follow a sheet's first price of a variant. */
+  furtherPriceColumns(sheet) {
+    const chosen = this.variantColumns(sheet);
+    const rows = sheet.rows.filter((_, index) => sheet.first_row + index > sheet.header_row);
+    return [...sheet.fields.keys()].filter(
+      (at) =>
+        at > Math.min(...chosen) &&
+        !(chosen.includes(at) || sheet.fields[at]) &&
+        rows.some((cells) => AMOUNT.test(cells[at])),
+    );
   }
 
   /**
@@ -136,7 +169,7 @@ export class ImportLayout {
   confirmPrices() {
     for (const sheet of this.chosenSheets) {
       const position = sheet.fields.indexOf("price");
-      if (position >= 0) this.#edit(sheet).columns.price = position;
+      if (position >= 0) this.#edit(sheet).columns.price ??= position;
     }
   }
 
@@ -165,6 +198,7 @@ export class ImportLayout {
       ...answers,
       ...names.filter((name) => name !== null).map((name) => ["sheet", name]),
       ...perSheet("header_row", ({ headerRow }) => String(headerRow ?? "")),
+      ...perSheet("omit_rows", ({ omitRows }) => omitRows ?? ""),
       ...perSheet("columns", ({ columns }) => formatColumns(columns)),
     ];
   }
@@ -184,6 +218,9 @@ function matchingColumn(source, position, other) {
 
 /** Record in `columns` that the column at `position` holds `field`, or nothing if that is null. */
 function assign(columns, fields, position, field) {
+  const price = columns.price === undefined ? fields.indexOf("price") : columns.price;
+  const prices = [price].flat().filter((at) => at !== null && at >= 0 && at !== position);
+  if (Array.isArray(price)) columns.price = prices.length ? prices : null;
   const chosen = Object.keys(columns).find((name) => columns[name] === position);
   const former = chosen ?? fields[position];
   if (chosen) delete columns[chosen];
@@ -192,7 +229,9 @@ function assign(columns, fields, position, field) {
   if (suffixes.length) columns.name_suffix = suffixes;
   else delete columns.name_suffix;
   if (field === "name_suffix") return;
-  if (field) {
+  if (field === VARIANT_PRICE) {
+    columns.price = [...prices, position].sort((a, b) => a - b);
+  } else if (field) {
     columns[field] = position;
   } else if (former && former !== "name_suffix") {
     // Several columns can form one field, such as a size and a colour.

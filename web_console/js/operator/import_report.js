@@ -15,6 +15,8 @@ const CHANGES = { added: ["New", "accent"], changed: ["Changed", "warn"] };
 
 /** Button labels for alternative interpretations of the file, by option name and value. */
 const ALTERNATIVES = {
+  merge_repeats: { true: "Import rows with the same name and price once" },
+  omit_hidden_rows: { true: "Leave out the hidden rows" },
   omit_zero_prices: { true: "Leave out the rows with a price of 0" },
   weights: { kg: "The weights are in kilograms", lb: "The weights are in pounds" },
 };
@@ -25,7 +27,7 @@ function optionLabel(name, value) {
   if (name === "prices")
     return `Yes, ${value === "whole" ? "multiply" : "divide"} the prices by ${10 ** decimals}`;
   // TITLE stands for a column that the owner has to choose in the grid.
-  if (name === "columns") return value.endsWith("=TITLE") ? null : "Use these amounts unconverted";
+  if (name === "columns") return value.endsWith("TITLE") ? null : "Use these amounts unconverted";
   return ALTERNATIVES[name]?.[value];
 }
 

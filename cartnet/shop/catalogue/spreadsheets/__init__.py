@@ -6,7 +6,7 @@ Read in this order::
 
     importer.py     the course of an import: reading, comparing and uploading
     import_plan.py  the steps of an import that need no network
-    options.py      parses the options for sheets, header rows, columns and encoding
+    options.py      parses the options for sheets, rows, columns and encoding
     reader.py       reads the chosen sheets of a file into one table of items
     sheets.py       finds the header of each sheet, and chooses the sheets to import
     table_reader.py reads one sheet in two passes, with the next four packages

@@ -251,7 +251,8 @@ class ImportPlan:
             f"no {' or '.join(header.missing_fields)} column was found, and the shop"
             " does not have these items yet"
         )
-        return parsed.remark(header.row or 1, None, reason), self._request_for_columns()
+        position = parsed.position(0, header.row or 1)
+        return parsed.remark(position, None, reason), self._request_for_columns()
 
     def _lacks_columns(self) -> bool:
         """Return whether most rows are new items, without a name or a price column."""

@@ -36,6 +36,14 @@ _RENAMINGS: Final = (
 )
 """The new ids to try in turn, and whether each may well differ in the next file."""
 
+_COPY: Final = (
+    "SELECT b.row FROM repeats a, repeats b"
+    " WHERE a.row = ? AND b.row != a.row AND b.item = a.item"
+)
+_EXACT_COPY: Final = (
+    f"{_COPY} AND b.token = a.token AND b.ignored_hash = a.ignored_hash"
+)
+
 _VARIANTS: Final = "FROM items WHERE product != '' AND item IS NOT NULL"
 _HAS_REPEATED_OPTION: Final = "count(DISTINCT label) < count(*)"
 _HAS_SEVERAL_BRANDS: Final = "count(DISTINCT nullif(brand, '')) > 1"
@@ -57,6 +65,7 @@ class ItemTable:
             f"CREATE TABLE items (row INTEGER PRIMARY KEY, id TEXT UNIQUE, {_COLUMNS})"
         )
         execute(f"CREATE TABLE repeats (row INTEGER PRIMARY KEY, id TEXT, {_COLUMNS})")
+        execute("CREATE INDEX copies ON repeats (item, token, ignored_hash)")
         scratch.create_function("derived_id", 1, derive_id)
         scratch.create_function("id_with_token", 2, _id_with_token)
 
@@ -186,6 +195,15 @@ class ItemTable:
         query = "SELECT item, token, ignored_hash FROM items WHERE row = ?"
         data, token, ignored_hash = self._execute(query, (row,)).fetchone()
         return None if data is None else _decode(data), token, ignored_hash
+
+    def earlier_copy(self, row: int, *, is_exact: bool) -> int | None:
+        """Return another repeating row that gives the same item as this one.
+
+        :param is_exact: whether their headings and ignored cells must agree too.
+        """
+        query = _EXACT_COPY if is_exact else _COPY
+        found = self._execute(query, (row,)).fetchone()
+        return None if found is None else int(found[0])
 
     def inherited_fields(self, row: int) -> list[str]:
         """Return the fields that a row with an id takes from the row above it."""

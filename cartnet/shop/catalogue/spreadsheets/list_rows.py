@@ -19,6 +19,7 @@ from cartnet.shop.catalogue.spreadsheets.fields.legends import legend_warning
 from cartnet.shop.catalogue.spreadsheets.fields.price_remarks import is_on_request
 from cartnet.shop.catalogue.spreadsheets.formats.csv_rows import MalformedRow
 from cartnet.shop.catalogue.spreadsheets.products.rows import Note, parse_rows
+from cartnet.shop.catalogue.spreadsheets.products.variant_prices import split_variants
 from cartnet.shop.catalogue.spreadsheets.text import one_line, quoted
 
 if TYPE_CHECKING:
@@ -62,7 +63,7 @@ _UNAVAILABLE: Final = re.compile(
     re.IGNORECASE,
 )
 _BULK_UNIT: Final = re.compile(
-    r"(per |por |pro |je |x ?|/ ?)?(kg|kilo|lb|m[2²]|dozen|doz|docena|кг|м[2²]"
+    r"(per |por |pro |je |x ?|/ ?)?(kg|kilo|lb|m[2²]|mt|lfm|dozen|doz|docena|кг|м[2²]"
     r"|п\. ?м|mb)\.?",
     re.IGNORECASE,
 )
@@ -113,8 +114,9 @@ _MARKED_UNAVAILABLE: Final = Note(
 )
 _PERCENTAGE: Final = Note(
     "Their unit is %, but their number was imported as a price. If they are surcharges"
-    " or discounts, delete their rows, or hide them after the import",
+    " or discounts, leave out their rows",
     is_warning=True,
+    option=("omit_rows", "N"),
 )
 _NAMED_BY_NEIGHBOUR: Final = Note(
     "Their name cell is empty, so the text beside it was taken as the name. Check that"
@@ -122,9 +124,9 @@ _NAMED_BY_NEIGHBOUR: Final = Note(
     is_warning=True,
 )
 _NAME_WITHOUT_LETTERS: Final = Note(
-    "Their names are only numbers, which may make sense only under their heading."
-    " Complete the names in the file, or rename the products after the import",
+    "Their names are only numbers, which may make sense only under their heading",
     is_warning=True,
+    option=("heading_names", "true"),
 )
 _MERGED_PRICE: Final = Note(
     "Imported as products, although they have only a name, and a price that is merged"
@@ -138,15 +140,14 @@ _CATEGORY: Final = Note("These rows have no price, and were read as headings")
 class ListRows:
     """Parses the rows of a price list, and skips those that are no products.
 
-    :param default_category: the category of the rows above the first heading, if
-        headings become categories.
+    :param first_heading: the heading of the rows that have none above them.
     :ivar legend: a warning about the first remark that gives colours a meaning.
     """
 
-    def __init__(self, table: Table, default_category: str) -> None:
+    def __init__(self, table: Table, first_heading: str) -> None:
         self._table = table
         self._header = header = table.header
-        self._heading = _heading_above_header(table) or default_category
+        self._heading = _heading_above_header(table) or first_heading
         above = (each for each in table.top if each[0] <= header.row)
         self.legend: Notice | None = next(
             filter(None, (legend_warning(*each) for each in above)), None
@@ -161,10 +162,10 @@ class ListRows:
         self._subtitles = tuple(_without(header.subtitles, self._other_tables))
         self._has_ids = not header.positions.keys().isdisjoint(("id", "sku", "handle"))
         self._heading_note = _CATEGORY
-        if not table.options.heading_categories:
-            can_be_category = "category" not in header.positions
-            option = ("heading_categories", "true") if can_be_category else None
-            self._heading_note = Note(_HEADING, is_warning=True, option=option)
+        if not table.options.uses_headings:
+            has_categories = "category" in header.positions
+            name = "heading_names" if has_categories else "heading_categories"
+            self._heading_note = Note(_HEADING, is_warning=True, option=(name, "true"))
 
     def parse(self, rows: Iterable[tuple[int, Row]]) -> Iterator[ProductRow]:
         if others := self._other_tables:
@@ -180,7 +181,10 @@ class ListRows:
                     if cells is not own_cells and self._has_only_name(own_cells):
                         row.notes += [_MERGED_PRICE] if row.text("price") else []
                 self._find_legend(row, own_cells)
-                yield row
+                if self._header.variants and not (row.error or row.skip_reason):
+                    yield from split_variants(row, moved or cells, self._header)
+                else:
+                    yield row
 
     def _find_legend(self, row: ProductRow, cells: Row) -> None:
         """Look for a legend in a row that is no product, or beside the table."""
@@ -382,13 +386,17 @@ class ListRows:
             row.notes.append(_CONTINUED)
         if self._table.options.heading_categories and not row.text("category"):
             row.texts["category"] = self._heading
+        name = row.text("name")
+        if self._table.options.heading_names and name:
+            is_included = self._heading.casefold() in name.casefold()
+            row.texts["name"] = name if is_included else f"{self._heading} {name}"
         if self._has_headings and _ONLY_NUMBERS.fullmatch(row.full_name):
             row.notes.append(_NAME_WITHOUT_LETTERS)
         ignored = tuple(
             cell for at, cell in enumerate(cells) if cell != "" and at not in self._used
         )
         row.ignored_hash = hash(ignored)
-        row.notes += self._remark_notes(row.text("name"), cells)
+        row.notes += self._remark_notes(name, cells)
         if not self._has_ids:
             # Products of one name may differ in their heading, or in an ignored cell.
             row.texts["token"] = f"{self._heading} {row.text('category')}"
@@ -453,7 +461,7 @@ def _heading_above_header(table: Table) -> str:
         if len(filled := filled_cells(cells)) == 1
     }
     header = table.header.row
-    if not table.options.heading_categories or header - 1 not in lines:
+    if not table.options.uses_headings or header - 1 not in lines:
         return ""
     at, cell = lines[header - 1]
     text = one_line(str(cell)).rstrip(": ")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
@@ -9,9 +10,11 @@ from cartnet.shop.catalogue.spreadsheets.columns.headers import parse_column_map
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.fields.context import (
     ImportOptions,
+    RowRanges,
     SheetChoice,
 )
 from cartnet.shop.catalogue.spreadsheets.formats.encodings import parse_encoding
+from cartnet.shop.catalogue.spreadsheets.formats.file_types import IMPORT_ROWS_MAX
 from cartnet.shop.catalogue.spreadsheets.text import quoted
 
 if TYPE_CHECKING:
@@ -20,6 +23,12 @@ if TYPE_CHECKING:
 IMPORT_HEADER_ROW_MAX: Final = 1_000
 """The lowest row that a user can choose as the header row."""
 
+IMPORT_ROW_RANGES_MAX: Final = 100
+"""The most rows, or ranges of rows, that a user can name to leave them out."""
+
+_ROW_RANGE: Final = re.compile(r"([0-9]{1,9})(-([0-9]{0,9}))?")
+_DASH: Final = re.compile(r" ?[-–] ?")
+
 
 def with_layout(
     options: ImportOptions,
@@ -27,10 +36,12 @@ def with_layout(
     header_rows: Sequence[str],
     columns: Sequence[str],
     encoding: str | None,
+    omit_rows: Sequence[str] = (),
 ) -> ImportOptions:
     """Add the options of these names. An empty value leaves the choice to the import.
 
-    ``header_rows`` and ``columns`` each have one value for all sheets, or one for each.
+    ``header_rows``, ``columns`` and ``omit_rows`` each have one value for all sheets,
+    or one for each.
 
     :raises UnreadableFile: if one is invalid. The message starts with its name.
     """
@@ -39,10 +50,13 @@ def with_layout(
         parse_column_map(each) if each else {}
         for each in _per_sheet("columns", columns, sheets)
     ]
+    omitted = list(map(_parse_ranges, _per_sheet("omit_rows", omit_rows, sheets)))
     options = replace(options, encoding=parse_encoding(encoding) if encoding else None)
     if not sheets:
-        return replace(options, header_row=rows[0], columns=maps[0])
-    return replace(options, sheets=tuple(map(SheetChoice, sheets, rows, maps)))
+        return replace(
+            options, header_row=rows[0], columns=maps[0], omit_rows=omitted[0]
+        )
+    return replace(options, sheets=tuple(map(SheetChoice, sheets, rows, maps, omitted)))
 
 
 def _per_sheet(name: str, values: Sequence[str], sheets: Sequence[str]) -> list[str]:
@@ -68,3 +82,26 @@ def _parse_row(text: str) -> int | None:
             f" none, not {quoted(text)}"
         )
     return int(text[:9])
+
+
+def _parse_ranges(text: str) -> RowRanges:
+    """Parse rows such as ``14,20-30,500-``, of which the last reaches to the end."""
+    parts = re.findall("[^ ,;]+", _DASH.sub("-", text))
+    if len(parts) > IMPORT_ROW_RANGES_MAX:
+        raise UnreadableFile(
+            f"omit_rows: expected at most {IMPORT_ROW_RANGES_MAX} rows or ranges, not"
+            f" {len(parts)}"
+        )
+    return tuple(map(_parse_range, parts))
+
+
+def _parse_range(text: str) -> tuple[int, int]:
+    if found := _ROW_RANGE.fullmatch(text):
+        first = int(found[1])
+        last = int(found[3] or IMPORT_ROWS_MAX) if found[2] else first
+        if 1 <= first <= last:
+            return first, last
+    raise UnreadableFile(
+        "omit_rows: expected row numbers and ranges such as 14,20-30,500-, not"
+        f" {quoted(text)}"
+    )

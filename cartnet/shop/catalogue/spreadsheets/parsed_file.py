@@ -38,7 +38,7 @@ IMPORT_BAD_ROWS_SHOWN_MAX: Final = 1_000
 _NOTES_MAX: Final = 100
 """The most different notes. Only those that quote a cell can be that many."""
 
-_SHEET_POSITIONS: Final = IMPORT_ROWS_MAX + 1
+_ROWS_PER_SHEET: Final = IMPORT_ROWS_MAX + 1
 
 _EXAMPLE: Final = re.compile(r' \("[^"]*" in row \d+\)')
 """Matches the example that a notice gives, which differs from sheet to sheet."""
@@ -50,7 +50,8 @@ _COLUMN_OF: Final = {"item": "id", "pictures": "more_pictures"}
 class ParsedFile:
     """A file that has been read.
 
-    A row is known by its *position* in the file. In the first sheet, it is its number.
+    A row is known by its *position* in the file. In the first sheet, it is its number,
+    unless rows have several prices: then each price has a position of its own.
 
     :ivar tables: the sheets that were read.
     :ivar header: the header of the first of them.
@@ -73,19 +74,23 @@ class ParsedFile:
         self.file_error: Remark | None = None
         self.has_unknown_ids = False
         self.has_repeated_ids = False
+        self._prices_per_row = max(1, *(len(each.header.variants) for each in tables))
         self._notices: list[Notice] = []
         self._sheet_notices: dict[object, tuple[Notice, list[str]]] = {}
         self._notes: dict[Note, Sample[tuple[int, str]]] = {}
 
-    def position(self, index: int, row: int) -> int:
+    def position(self, index: int, row: int, variant: int = 0) -> int:
         """Return the position of a row of the table with the given index."""
-        return index * _SHEET_POSITIONS + row
+        return (index * _ROWS_PER_SHEET + row) * self._prices_per_row + variant
 
     def remark(self, position: int, name: str | None, reason: str) -> Remark:
         """Describe a row. ``name`` is the item field or the column role at fault."""
-        index, row = divmod(position, _SHEET_POSITIONS)
+        line, variant = divmod(position, self._prices_per_row)
+        index, row = divmod(line, _ROWS_PER_SHEET)
         table = self.tables[index]
         sheet = table.sheet.name if len(self.tables) > 1 else None
+        if name == "price" and table.header.variants:
+            return Remark(row, table.header.variants[variant], reason, sheet)
         return Remark(row, name and _title_of(table.header, name), reason, sheet)
 
     def place(self, position: int) -> str:

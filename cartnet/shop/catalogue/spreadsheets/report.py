@@ -24,7 +24,11 @@ _LEAD_INS: Final = {
     "skip_bad_rows": "to do so",
     "keep_repeats": "to give them ids from their names",
     "omit_zero_prices": "to leave them out",
+    "omit_hidden_rows": "to leave them out",
+    "omit_rows": "to leave them out",
+    "merge_repeats": "to import each product once",
     "heading_categories": "to use headings as categories",
+    "heading_names": "to put headings before the names",
 }
 """The words that lead from a notice's text to its option, by the option's name."""
 

@@ -33,7 +33,7 @@ _DIGIT: Final = re.compile(r"\d")
 class Table:
     """A sheet with its header.
 
-    :ivar options: the import's options, with this sheet's header row and columns.
+    :ivar options: the import's options, with this sheet's rows and columns.
     :ivar top: the sheet's first rows, each with its number.
     :ivar is_recognised: whether known titles led to the header, and not just a guess.
     :ivar error: the reason why ``top`` ends early, if it does.
@@ -68,7 +68,10 @@ def find_table(sheet: Sheet, options: ImportOptions, currency: str | None) -> Ta
     for choice in options.sheets:
         if _is_named(sheet, choice.name):
             options = replace(
-                options, header_row=choice.header_row, columns=choice.columns
+                options,
+                header_row=choice.header_row,
+                columns=choice.columns,
+                omit_rows=choice.omit_rows,
             )
     chosen = None if sheet.is_feed else options.header_row
     count = max(IMPORT_HEADER_ROWS_MAX, chosen or 0) + _ROWS_BELOW_HEADER

@@ -66,6 +66,17 @@ _INEXACT_COPY: Final = Note(
     is_warning=True,
     option=("columns", "name_suffix=TITLE"),
 )
+_MERGEABLE: Final = Note(
+    "These rows repeat the name and the price of an earlier row. They are imported as"
+    " products of their own, because their heading or an ignored column differs",
+    is_warning=True,
+    option=("merge_repeats", "true"),
+)
+_REPEATED_SHEET: Final = Note(
+    "These SKUs are in several sheets. If the sheets are versions of one list, such as"
+    " for different regions, import only one of them",
+    is_warning=True,
+)
 _FREE: Final = Note(
     "The price of these items is 0",
     is_warning=True,
@@ -83,12 +94,15 @@ _GROUP_WITHOUT_OPTION: Final = Note(
     option=("columns", "category=TITLE"),
 )
 _HIDDEN: Final = Note(
-    "Imported, although their rows are hidden in the workbook", is_warning=True
+    "Imported, although their rows are hidden in the workbook",
+    is_warning=True,
+    option=("omit_hidden_rows", "true"),
 )
 _STRUCK: Final = Note(
     "Imported, although their name or price is struck out in the workbook. If they are"
-    " not for sale, delete their rows, or hide them after the import",
+    " not for sale, leave out their rows",
     is_warning=True,
+    option=("omit_rows", "N"),
 )
 _ABOVE_HEADER: Final = Note(
     "Left out, because they are above the header row; if they are products, choose"
@@ -116,7 +130,8 @@ class TableReader:
         self._parsed = parsed
         self._table = table = parsed.tables[index]
         self._header = header = table.header
-        self._offset = parsed.position(index, 0)
+        self._index = index
+        self._sheet_name = parsed.remark(parsed.position(index, 0), None, "").sheet
         self._context = Context(header, table.options, currency, today)
         self._rows = DiskList[ProductRow](scratch, "surveyed_rows")
         self._completer = RowCompleter(header, scratch)
@@ -129,8 +144,7 @@ class TableReader:
         )
         self._list_rows: ListRows | None = None
         if header.platform is PRICE_LIST:
-            sheet = parsed.remark(self._offset, None, "").sheet
-            self._list_rows = ListRows(table, sheet or "")
+            self._list_rows = ListRows(table, self._sheet_name or "")
         # Without SKUs, two rows of one name need not be the same product.
         self._renames_repeats = (
             header.is_platform_export
@@ -143,6 +157,7 @@ class TableReader:
         # Ids only all end in ".0" when a program has written them as floats.
         self._has_float_ids = not header.is_own_export
         self._first_number: str | None = None
+        self._last_left_out: int | None = None
 
     def steps(self) -> Iterator[float]:
         """Read the table, and yield the fraction that is done after each step.
@@ -162,13 +177,18 @@ class TableReader:
         rows.clear()
         parsed = self._parsed
         if not parsed.file_error and (error := self._prices.currency_error()):
-            sheet = parsed.remark(self._offset, None, "").sheet
-            parsed.file_error = msgspec.structs.replace(error, sheet=sheet)
+            parsed.file_error = msgspec.structs.replace(error, sheet=self._sheet_name)
         parsed.add_sheet_notices(self._table, self._notices())
         yield 1
 
     def _notices(self) -> Iterator[Notice]:
-        if self._header.source is None and (text := explain_matrix(self._table.top)):
+        if self._header.variants:
+            yield Notice(
+                "Each price gives a variant, which is named after its column. Stock,"
+                " GTINs and sale prices are not read, because a row does not say which"
+                " variant they belong to."
+            )
+        elif self._header.source is None and (text := explain_matrix(self._table.top)):
             yield Notice(f"The sheet {text}.", warning=True)
         if self._list_rows and self._list_rows.legend:
             yield self._list_rows.legend
@@ -188,13 +208,26 @@ class TableReader:
             text = f'The id "{first}" was read as {first.removesuffix(".0")}'
             yield Notice(f"{text}, and other ids were shortened in the same way.")
 
+    def _position(self, row: ProductRow) -> int:
+        return self._parsed.position(self._index, row.row, row.variant)
+
+    def _reason_to_omit(self, number: int) -> str:
+        """Return why the user's options leave out a row, or an empty string."""
+        options = self._table.options
+        if any(first <= number <= last for first, last in options.omit_rows):
+            return "you chose to leave it out"
+        if options.omit_hidden_rows and number in (self._hidden_rows or ()):
+            return "it is hidden in the workbook"
+        return ""
+
     def _check_rows_above_header(self) -> None:
         above = [each for each in self._table.top if each[0] < self._header.row]
         for _, cells in above:
             self._prices.survey_preamble(cells)
         for row in parse_rows(self._header, above):
-            if row.text("name") and is_number(row.number("price")):
-                position = self._offset + row.row
+            is_product = row.text("name") and is_number(row.number("price"))
+            if is_product and not self._reason_to_omit(row.row):
+                position = self._position(row)
                 self._parsed.add_note(_ABOVE_HEADER, position, _label(row))
 
     def _parse_rows(self) -> Iterator[ProductRow]:
@@ -204,18 +237,21 @@ class TableReader:
 
     def _watched_cells(self) -> Iterator[tuple[int, Row]]:
         for number, cells in self._table.rows():
-            self._unknown_columns.survey(number, cells)
-            self._contents.survey(number, cells)
+            if not self._reason_to_omit(number):
+                self._unknown_columns.survey(number, cells)
+                self._contents.survey(number, cells)
             yield number, cells
 
     def _survey(self, row: ProductRow) -> None:
+        if reason := self._reason_to_omit(row.row):
+            row.skip_reason, row.notes = reason, []
         if row.skip_reason:
             self._leave_out(row)
             return
         self._completer.survey(row)
         self._rows.append(row)
         if row.error:
-            self._parsed.add_error(self._offset + row.row, None, row.error)
+            self._parsed.add_error(self._position(row), None, row.error)
             self._parsed.has_unknown_ids = True
             return
         self._prices.survey(row)
@@ -225,8 +261,12 @@ class TableReader:
             self._first_number = self._first_number or item_id
 
     def _leave_out(self, row: ProductRow) -> None:
-        parsed, position = self._parsed, self._offset + row.row
-        parsed.left_out.add(position, parsed.remark(position, None, row.skip_reason))
+        parsed, position = self._parsed, self._position(row)
+        if row.row != self._last_left_out:  # A row may hold several variants.
+            parsed.left_out.add(
+                position, parsed.remark(position, None, row.skip_reason)
+            )
+        self._last_left_out = row.row
         for note in dict.fromkeys(row.notes):
             parsed.add_note(note, position, _label(row))
 
@@ -256,33 +296,47 @@ class TableReader:
         if row.row in self._struck_rows:
             row.notes.append(_STRUCK)
         # The table of items knows a row by its position in the whole file.
-        row.row = position = self._offset + row.row
+        row.row = position = self._position(row)
         first = parsed.table.add(item_row, item)
-        if first is not None and (copy := self._copy_note(item_row, item, first)):
+        if first is not None and (copy := self._find_copy(item_row, item, first)):
             parsed.table.invalidate(position)
-            parsed.add_note(copy, first)
+            parsed.add_note(*copy)
         elif first is not None and not self._renames_repeats:
             self._reject_repeat(item_row.id, item, position, first)
         elif item is not None:
             for note in dict.fromkeys(row.notes):
                 parsed.add_note(note, position, item_row.id)
 
-    def _copy_note(
+    def _find_copy(
         self, item_row: ItemRow, item: StagedItem | None, first: int
-    ) -> Note | None:
-        """Return a note if a price list repeats the row at the position ``first``."""
+    ) -> tuple[Note, int] | None:
+        """If a price list's row only repeats another, return a note and its position.
+
+        :param first: the position of the first row with the same id.
+        """
         if item is None or self._header.source is not None:
             return None
-        original, token, ignored_hash = self._parsed.table.item_at(first)
+        table, row = self._parsed.table, item_row.row
+        original, token, ignored_hash = table.item_at(first)
         if (
-            original is None
-            or token != item_row.token
-            or original != msgspec.structs.replace(item, category=original.category)
+            original is not None
+            and token == item_row.token
+            and original == msgspec.structs.replace(item, category=original.category)
         ):
-            return None
-        if ignored_hash == item_row.row.ignored_hash:
-            return _COPY
-        return _INEXACT_COPY if item_row.row.own_id else None
+            if ignored_hash == row.ignored_hash:
+                return _COPY, first
+            if row.own_id:
+                return _INEXACT_COPY, first
+        if (twin := table.earlier_copy(row.row, is_exact=True)) is not None:
+            return _COPY, twin
+        twin = (
+            first if original == item else table.earlier_copy(row.row, is_exact=False)
+        )
+        if twin is not None and self._context.options.merge_repeats:
+            return _COPY, twin
+        if twin is not None:
+            row.notes.append(_MERGEABLE)
+        return None
 
     def _reject_repeat(
         self, item_id: str, item: StagedItem | None, position: int, first: int
@@ -297,6 +351,8 @@ class TableReader:
                 reason += ", so both rows are skipped"
             parsed.add_error(position, "item", reason)
             parsed.has_repeated_ids = True
+            if first < parsed.position(self._index, 0):
+                parsed.add_note(_REPEATED_SHEET, first)
         parsed.table.invalidate(first)
 
     def _item(self, item_row: ItemRow) -> StagedItem | None:
@@ -315,7 +371,7 @@ class TableReader:
             price, former_price = self._prices.convert(item_row)
             fields = read_fields(item_row, self._context)
         except InvalidCell as error:
-            position = self._offset + item_row.row.row
+            position = self._position(item_row.row)
             self._parsed.add_error(position, error.role or None, str(error))
             return None
         if price == 0 and not self._header.is_own_export:

@@ -84,7 +84,7 @@ def test_struck_out_row_gets_a_warning() -> None:
             "<styleSheet><fonts><font/><font><strike/></font></fonts><cellXfs>"
             '<xf fontId="0"/><xf fontId="1"/></cellXfs></styleSheet>',
         )
-    assert warnings(file.getvalue()).endswith("after the import: Jug (row 3)")
+    assert warnings(file.getvalue()).endswith("leave out their rows: Jug (row 3)")
 
 
 def test_headings_above_the_header_and_beside_the_names() -> None:

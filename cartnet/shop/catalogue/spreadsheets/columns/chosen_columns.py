@@ -36,11 +36,19 @@ def _locate_column(
 
 
 def locate_columns(
-    name: Field, reference: str, title_rows: Sequence[list[str]], width: int | None
+    name: Field,
+    reference: str,
+    title_rows: Sequence[list[str]],
+    width: int | None,
+    platform: Platform,
 ) -> list[int] | None:
-    """Find a field's columns. ``name_suffix`` can have several, as in ``Size+D``."""
+    """Find a field's columns.
+
+    ``name_suffix`` and a price list's ``price`` can have several, as in ``Size+D``.
+    """
     whole = _locate_column(reference, title_rows, width)
-    if whole is not None or name != "name_suffix":
+    is_list_price = name == "price" and platform is PRICE_LIST
+    if whole is not None or not (name == "name_suffix" or is_list_price):
         return whole
     positions: list[int] = []
     for part in reference.split("+"):

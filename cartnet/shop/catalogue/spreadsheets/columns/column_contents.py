@@ -14,7 +14,7 @@ from cartnet.shop.catalogue.spreadsheets.columns.titles import has_word, title_r
 from cartnet.shop.catalogue.spreadsheets.columns.unknown_columns import MONEY_TITLE
 from cartnet.shop.catalogue.spreadsheets.fields.money import parse_number
 from cartnet.shop.catalogue.spreadsheets.fields.price_remarks import split_remarks
-from cartnet.shop.catalogue.spreadsheets.report import Notice
+from cartnet.shop.catalogue.spreadsheets.report import Notice, abbreviate
 from cartnet.shop.catalogue.spreadsheets.text import quoted
 
 if TYPE_CHECKING:
@@ -31,6 +31,9 @@ _CELL_CHARACTERS_MAX: Final = 100
 _MOST: Final = 0.7
 _MARKUP_MAX: Final = 4
 """The most that a selling price is expected to be, as a multiple of the cost."""
+
+_VARIANT_SPREAD_MAX: Final = 10
+"""The factor by which the prices of a product's variants are expected to differ."""
 
 _PACK_TITLE: Final = re.compile(r"\b(pack|case|box|size|caja|bulto|karton|gebinde)\b")
 """Matches the title of a pack or its price, which belong to the same product."""
@@ -105,11 +108,15 @@ class ColumnContents:
         if not self._columns:
             return
         yield from self._doubtful_stock()
+        if self._header.variants:
+            return
         if len(tables := self._tables()) > 1:
             yield self._tables_warning(tables), set(self._columns)
             return
         if "price" not in self._named:
             yield from self._other_prices()
+        elif not MONEY_TITLE.search(normalise_title(self._title(self._own.price))):
+            yield from self._variant_prices()
         names = list(self._columns[self._own.name].texts.values())
         codes = list(filter(_CODE.fullmatch, names))
         if "name" not in self._named and len(codes) > max(1, _MOST * len(names)):
@@ -281,3 +288,35 @@ class ColumnContents:
             )
             yield Notice(text, {"columns": "price=TITLE"}, warning=True), {at}
             return
+
+    def _variant_prices(self) -> Iterator[tuple[Notice, set[int]]]:
+        """Find ignored columns beside the prices that hold amounts of the same size."""
+        found: list[int] = []
+        for step in (-1, 1):
+            at = self._own.price + step
+            while at in self._columns and at not in self._used:
+                found += [at] if self._is_like_prices(at) else []
+                at += step
+        if found and self._title(self._own.price):
+            labels = abbreviate(map(self._label, sorted(found)), len(found))
+            text = (
+                f"Only the prices in {self._label(self._own.price)} were read, and"
+                f" similar amounts were ignored in {labels}. If they are the prices of"
+                " other sizes or versions, choose each as the price of a variant."
+            )
+            yield Notice(text, {"columns": "price=TITLE+TITLE"}, warning=True), {*found}
+
+    def _is_like_prices(self, at: int) -> bool:
+        prices, numbers = (
+            self._columns[self._own.price].numbers,
+            self._columns[at].numbers,
+        )
+        rows = prices.keys() & numbers.keys()
+        similar = sum(
+            prices[row] / _VARIANT_SPREAD_MAX
+            < numbers[row]
+            < prices[row] * _VARIANT_SPREAD_MAX
+            for row in rows
+        )
+        is_titled = bool(self._title(at)) and not title_role(self._title(at))
+        return is_titled and similar > _MOST * len(rows)

@@ -16,6 +16,7 @@ from cartnet.shop.catalogue.spreadsheets.columns.chosen_columns import (
     locate_columns,
 )
 from cartnet.shop.catalogue.spreadsheets.columns.column_names import (
+    FIELD_OF,
     FIELDS,
     LIST_ROLES,
     Field,
@@ -50,6 +51,9 @@ _FIELD: Final = re.compile(rf"(?:^|,)\s*({'|'.join(FIELDS)})\s*=")
 
 _TITLE_CHARACTERS_SHOWN: Final = 200
 
+_FIELDS_OF_ONE_ITEM: Final = ("stock", "gtin", "sale_price", "compare_at_price")
+"""The fields that several variants cannot take from one cell."""
+
 _Ranks = dict[str, dict[int, int]]
 """For each role, the positions of its candidate columns with their ranks."""
 
@@ -70,6 +74,8 @@ class Header:
     :ivar price_titles: the titles of all columns that could supply the price.
     :ivar unknown: the indexes of the columns that neither cartnet nor the user has
         accounted for, each with its normalised title.
+    :ivar variants: the name of the variant whose price each price column holds, if the
+        user has chosen several of them.
     """
 
     row: int
@@ -83,6 +89,7 @@ class Header:
     untitled: frozenset[int]
     unmatched: tuple[str, ...]
     is_workbook: bool
+    variants: tuple[str, ...]
 
     @property
     def is_usable(self) -> bool:
@@ -199,7 +206,8 @@ def parse_header(
     chosen = {
         name: found
         for name, title in column_map.items()
-        if (found := locate_columns(name, title, title_rows, width)) is not None
+        if (found := locate_columns(name, title, title_rows, width, platform))
+        is not None
     }
     padding = [""] * (1 + max(chain([0], *chosen.values())) - len(titles))
     titles = [*titles, *padding]
@@ -212,6 +220,14 @@ def parse_header(
         follow_chosen_table(positions, chosen, titles)
     apply_column_map(positions, chosen, column_map, prices, platform)
     _drop_unusable_roles(positions, titles, chosen.keys(), platform)
+    variant_columns = chosen["price"] if len(chosen.get("price", ())) > 1 else []
+    if variant_columns:
+        for role in [
+            each for each in positions if FIELD_OF[each] in _FIELDS_OF_ONE_ITEM
+        ]:
+            del positions[role]
+        for at in variant_columns:  # The title of a size may be a stored number.
+            titles[at] = titles[at] or "".join(map(str, row[at : at + 1])).strip()
     used = set(chain(*positions.values()))
     untitled = frozenset(at for at in used if not titles[at])
     for at in untitled:
@@ -228,6 +244,7 @@ def parse_header(
         untitled,
         tuple(title for name, title in column_map.items() if name not in chosen),
         is_workbook,
+        tuple(titles[at] for at in variant_columns),
     )
 
 

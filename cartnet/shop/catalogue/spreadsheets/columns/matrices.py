@@ -36,7 +36,8 @@ def explain_matrix(top: Sequence[tuple[int, Row]]) -> str | None:
                 return None  # These are products with several prices each.
         return (
             f"seems to be a price matrix, with sizes or quantities across row {number}"
-            " and a price in each cell below. An import reads only one price from each"
-            " row, so rewrite the matrix as a list with a name and a price in each row"
+            f" and a price in each cell below. To import it, make row {number} the"
+            " header row, choose the column of the names, and choose each column of"
+            " prices as the price of a variant, as in name=A,price=B+C+D"
         )
     return None

@@ -21,14 +21,18 @@ if TYPE_CHECKING:
 
 WeightUnit = Literal["g", "kg", "oz", "lb"]
 
+RowRanges = tuple[tuple[int, int], ...]
+"""The first and the last number of each range of rows."""
+
 
 @dataclass(frozen=True)
 class SheetChoice:
-    """A sheet to import, with its own values of two of the :class:`ImportOptions`."""
+    """A sheet to import, with its own values of three of the :class:`ImportOptions`."""
 
     name: str
     header_row: int | None = None
     columns: dict[Field, str] = field(default_factory=dict)
+    omit_rows: RowRanges = ()
 
 
 @dataclass(frozen=True)
@@ -45,7 +49,12 @@ class ImportOptions:
     :ivar header_row: the number of the row with the titles, or 0 if there is none.
     :ivar encoding: the name of the codec for a text file.
     :ivar heading_categories: whether a heading is the category of the rows below it.
+    :ivar heading_names: whether a heading is put before the names below it.
     :ivar keep_repeats: whether rows that share a SKU get ids of their own.
+    :ivar merge_repeats: whether rows that give the same item are imported once, even
+        if they differ in their heading or in an ignored column.
+    :ivar omit_rows: the rows to leave out.
+    :ivar omit_hidden_rows: whether to leave out the rows that a workbook hides.
     :ivar omit_zero_prices: whether to leave out the rows whose price is 0.
     :ivar preview: whether the report or the error is to show the file's first rows.
     """
@@ -59,9 +68,17 @@ class ImportOptions:
     header_row: int | None = None
     encoding: str | None = None
     heading_categories: bool = False
+    heading_names: bool = False
     keep_repeats: bool = False
+    merge_repeats: bool = False
+    omit_rows: RowRanges = ()
+    omit_hidden_rows: bool = False
     omit_zero_prices: bool = False
     preview: bool = False
+
+    @property
+    def uses_headings(self) -> bool:
+        return self.heading_categories or self.heading_names
 
 
 @dataclass(frozen=True)

@@ -220,7 +220,7 @@ class PriceReader:
         text, row = self._possible_rate
         return Notice(
             f"{quoted(text)} in row {row} is far below the other prices. If it is a"
-            " percentage, such as a surcharge, remove such rows from the file.",
+            " percentage, such as a surcharge, leave out such rows.",
             warning=True,
         )
 

@@ -55,6 +55,7 @@ class ProductRow(msgspec.Struct):
     :ivar error: why the row's cells cannot be told apart, or an empty string.
     :ivar inherited_fields: the item fields that it takes from the row above in a price
         list, although it has an id of its own.
+    :ivar variant: the index of its price's column, if the row holds several variants.
     :ivar ignored_hash: a hash of its ignored cells, if it is in a price list.
     :ivar ignored_words: those of them that are no numbers, if the list has no ids.
     """
@@ -69,6 +70,7 @@ class ProductRow(msgspec.Struct):
     error: str = ""
     notes: list[Note] = []
     inherited_fields: tuple[str, ...] = ()
+    variant: int = 0
     ignored_hash: int = 0
     ignored_words: str = ""
 
@@ -172,13 +174,13 @@ def _parse_row(header: Header, number: int, cells: Row) -> ProductRow:
     for role, positions in header.positions.items():
         if role in LIST_ROLES:
             lists[role] = [
-                _cell_text(cells[at], exact) if at < length else "" for at in positions
+                cell_text(cells[at], exact) if at < length else "" for at in positions
             ]
             continue
         for at in positions:
             if at < length:
                 cell = cells[at]
-                texts[role] = text = "" if cell == "" else _cell_text(cell, exact)
+                texts[role] = text = "" if cell == "" else cell_text(cell, exact)
                 if text:
                     break
     row = ProductRow(number, texts, lists)
@@ -219,7 +221,8 @@ def _is_total(texts: Mapping[str, str]) -> bool:
     return "".join(names).casefold().rstrip(":") in _TOTALS
 
 
-def _cell_text(cell: Cell, exact: bool) -> str:
+def cell_text(cell: Cell, exact: bool = False) -> str:
+    """Return a cell's text, which is trimmed unless it is to be ``exact``."""
     if not isinstance(cell, str):
         return StoredNumber(format(cell, "f"))
     text = (unescape_cell(cell) if cell[:1] == "'" else cell).replace("\r\n", "\n")
