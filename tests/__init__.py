@@ -4,6 +4,7 @@ Hypothesis uses the same examples in every run, so a new failure points to a cod
 change. ``CARTNET_EXAMPLES=50`` runs fifty times as many, with new ones each time.
 """
 
+import math
 import os
 from typing import Any
 
@@ -11,11 +12,25 @@ from hypothesis import settings
 
 TIMES = int(os.environ.get("CARTNET_EXAMPLES", "0"))
 
+_divisor = 1
+
+
+def run_fewer_cases() -> None:
+    """Cut randomised tests to a fifth. Call it before any test module is imported."""
+    global _divisor
+    _divisor = 5
+    _load_profile()
+
+
+def cases(count: int) -> int:
+    """Return how many random cases a test runs, if the full tier runs ``count``."""
+    return math.ceil(count / _divisor)
+
 
 def examples(count: int, **more: Any) -> settings:
     """Return Hypothesis settings for ``count`` examples instead of the usual 100."""
     return settings(
-        max_examples=count * (TIMES or 1),
+        max_examples=count * TIMES or cases(count),
         deadline=None,
         derandomize=not TIMES,
         database=None,
@@ -23,5 +38,9 @@ def examples(count: int, **more: Any) -> settings:
     )
 
 
-settings.register_profile("cartnet", examples(100))
-settings.load_profile("cartnet")
+def _load_profile() -> None:
+    settings.register_profile("cartnet", examples(100))
+    settings.load_profile("cartnet")
+
+
+_load_profile()

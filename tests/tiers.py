@@ -9,6 +9,8 @@ Each tier includes the ones before it:
 A test belongs to the tier that its closest marker names. Without a marker it is
 ``full`` in a slow folder, and ``quick`` elsewhere. Tests that the command line names by
 path run whatever their tier, unless ``--tier`` is given too.
+
+Below the full tier, randomised tests run only a fifth of their cases.
 """
 
 from __future__ import annotations
@@ -17,12 +19,14 @@ from pathlib import Path
 
 import pytest
 
+from tests import run_fewer_cases
+
 TIERS = ("quick", "standard", "full")
 
-SLOW_FOLDERS = [
-    Path(__file__).with_name(name)
+SLOW_FOLDERS = tuple(
+    f"{Path(__file__).with_name(name)}/"
     for name in ("browser", "postgres", "released", "simulator", "system")
-]
+)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -34,6 +38,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
+    if selected_tier(config) != "full":
+        run_fewer_cases()
     for tier in TIERS:
         config.addinivalue_line(
             "markers", f"{tier}: the first tier that runs this test"
@@ -43,12 +49,15 @@ def pytest_configure(config: pytest.Config) -> None:
 def pytest_collection_modifyitems(
     config: pytest.Config, items: list[pytest.Item]
 ) -> None:
-    has_paths = config.args_source is pytest.Config.ArgsSource.ARGS
-    tier = config.getoption("tier") or ("full" if has_paths else "standard")
-    included = TIERS[: TIERS.index(tier) + 1]
+    included = TIERS[: TIERS.index(selected_tier(config)) + 1]
     deselected = [item for item in items if tier_of(item) not in included]
     items[:] = [item for item in items if tier_of(item) in included]
     config.hook.pytest_deselected(items=deselected)
+
+
+def selected_tier(config: pytest.Config) -> str:
+    has_paths = config.args_source is pytest.Config.ArgsSource.ARGS
+    return config.getoption("tier") or ("full" if has_paths else "standard")
 
 
 def tier_of(item: pytest.Item) -> str:
@@ -56,5 +65,4 @@ def tier_of(item: pytest.Item) -> str:
     for marker in item.iter_markers():
         if marker.name in TIERS:
             return marker.name
-    is_slow = any(item.path.is_relative_to(folder) for folder in SLOW_FOLDERS)
-    return "full" if is_slow else "quick"
+    return "full" if str(item.path).startswith(SLOW_FOLDERS) else "quick"

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import sqlite3
-import weakref
 from collections.abc import Callable
 from typing import Any, TypeVar
 
@@ -12,10 +10,8 @@ import msgspec
 from cartnet.base import versions
 from cartnet.replication.cluster.topology import Kind
 from cartnet.replication.objects.commands import Command, InitGroup, TimestampedCommand
-from cartnet.replication.objects.layout import create
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
-from cartnet.replication.storage import apply as applying
 from cartnet.shop.accounts.commands import (
     CreateAccount,
     OpenSession,
@@ -24,6 +20,7 @@ from cartnet.shop.accounts.commands import (
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.tables import CartRow
+from tests.databases import machine_database
 
 T = TypeVar("T")
 
@@ -36,16 +33,8 @@ class MachineFixture:
 
     def __init__(self, kind: Kind, version: int = versions.NEWEST) -> None:
         self.machine = machine_for(kind)
-        connection = sqlite3.connect(
-            ":memory:", isolation_level=None, check_same_thread=False
-        )
-        # The garbage collector may close the connection on any thread.
-        weakref.finalize(self, connection.close)
-        self.cursor = connection.cursor()
-        create(self.cursor, self.machine.kinds)
+        self.cursor = machine_database(self.machine.kinds, version).cursor()
         self._tables = Tables(self.cursor)
-        applying.migrate(self._tables, version)
-        self._tables.flush()
 
     def apply(self, index: int, payload: bytes) -> CommandResult:
         """Apply a command, and flush its changes."""

@@ -9,8 +9,6 @@ from __future__ import annotations
 
 import hashlib
 import itertools
-import sqlite3
-import weakref
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from random import Random
@@ -28,11 +26,11 @@ from cartnet.base.timeouts import with_timeout
 from cartnet.replication.cluster.topology import group_of_addresses
 from cartnet.replication.objects.commands import TimestampedCommand
 from cartnet.replication.objects.group import require_version
-from cartnet.replication.objects.layout import create
 from cartnet.replication.objects.store import Versions
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import apply
 from cartnet.shop.assembly.machines import machine_for
+from tests.databases import machine_database
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Disk, Network
@@ -238,16 +236,9 @@ class MemoryLog:
         self.calls: list[RequestHandler | Any] = []
         self._index = 0
         self._machine = machine_for(memory.kind)
-        connection = sqlite3.connect(
-            ":memory:", isolation_level=None, check_same_thread=False
-        )
-        # The garbage collector may close the connection on any thread.
-        weakref.finalize(self, connection.close)
+        connection = machine_database(self._machine.kinds, memory.version)
         self.cursor: Any = connection.cursor()
         self._tables = Tables(self.cursor)
-        create(self.cursor, self._machine.kinds)
-        apply.migrate(self._tables, memory.version)
-        self._tables.flush()
 
     @property
     def version(self) -> int:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sqlite3
 from collections.abc import Callable
 from importlib import import_module
 from typing import Any, Final
@@ -10,6 +9,7 @@ from typing import Any, Final
 import msgspec
 
 from cartnet.verification.simulator.release import load
+from tests.databases import empty_database
 from tests.released import FORMATS, LATEST, source
 from tests.released.files import without_new_fields
 
@@ -33,7 +33,7 @@ class Member:
         is_current = module is _current_module
         factory = "shop.assembly.machines" if is_current else "shop.machines.factory"
         self._machine = module(factory).machine_for(kind)
-        self.cursor = sqlite3.connect(":memory:", isolation_level=None).cursor()
+        self.cursor = empty_database().cursor()
         module("replication.objects.layout").create(self.cursor, self._machine.kinds)
         self.tables = module("replication.objects.tables").Tables(self.cursor)
         module("replication.storage.apply").migrate(self.tables, VERSION)

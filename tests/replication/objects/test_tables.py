@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import sqlite3
-import weakref
 from typing import Any
 
 import msgspec
@@ -14,6 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.replication.objects import tables as module
 from cartnet.replication.objects.layout import TABLES, create, stored
 from cartnet.replication.objects.tables import Tables
+from tests.databases import empty_database
 
 
 class Book(msgspec.Struct, frozen=True):
@@ -68,8 +67,7 @@ class TablesCase(SynchronousTestCase):
         self.open()
 
     def open(self) -> None:
-        connection = sqlite3.connect(":memory:", isolation_level=None)
-        weakref.finalize(self, connection.close)
+        connection = empty_database()
         self.cursor: Any = connection.cursor()
         create(self.cursor, (Shelf, Notice))
         self.tables = Tables(self.cursor)

@@ -10,9 +10,10 @@ import os
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.raft import leader, progress
+from tests import cases
 from tests.replication.raft.random_faults import FaultRun
 
-SEEDS = int(os.environ.get("CARTNET_SEEDS", "60"))
+SEEDS = int(os.environ.get("CARTNET_SEEDS", cases(60)))
 TICKS = 600
 
 

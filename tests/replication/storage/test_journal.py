@@ -20,13 +20,14 @@ from cartnet.replication.raft.messages import Entry, HardState
 from cartnet.replication.storage import journal
 from cartnet.replication.storage.journal import Damaged, JournalState
 from tests import examples
+from tests.databases import empty_database
 from tests.replication.storage.doubles import entry, numbered
 
 COMMANDS = st.integers(0, 10**20).map(lambda number: str(number).encode())
 
 
 def fresh() -> sqlite3.Connection:
-    connection = sqlite3.connect(":memory:", isolation_level=None)
+    connection = empty_database()
     journal.create(connection.cursor())
     return connection
 
@@ -78,7 +79,7 @@ class JournalModel(RuleBasedStateMachine):
     def restart(self) -> None:
         image = self.connection.serialize()
         self.connection.close()
-        self.connection = sqlite3.connect(":memory:", isolation_level=None)
+        self.connection = empty_database()
         self.connection.deserialize(image)
         self.cursor = self.connection.cursor()
 

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import sqlite3
-import weakref
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 from twisted.internet.defer import Deferred, execute, succeed
+
+from tests.databases import empty_database
 
 INDEX_PATH = Path("it0.search.db")
 
@@ -17,11 +17,7 @@ class MemoryFile:
     """A database in memory, which is also the worker for it."""
 
     def __init__(self) -> None:
-        self.connection = sqlite3.connect(
-            ":memory:", isolation_level=None, check_same_thread=False
-        )
-        # The garbage collector may close the connection on any thread.
-        weakref.finalize(self, self.connection.close)
+        self.connection = empty_database()
 
     def run(self, job: Callable[[Any], Any]) -> Deferred[Any]:
         return execute(job, self.connection)

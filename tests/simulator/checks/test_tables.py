@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import abc
-import sqlite3
 from collections.abc import Iterable
 from typing import Any
 
@@ -20,13 +19,14 @@ from cartnet.verification.simulator.checks.directory_model import DirectoryModel
 from cartnet.verification.simulator.checks.inventory_model import InventoryModel
 from cartnet.verification.simulator.checks.shard_model import ShardModel
 from cartnet.verification.workload.findings import GuaranteeViolation, Tally
+from tests.databases import empty_database
 
 
 class Replayed:
     """A state machine's tables and a reference model, fed with the same log."""
 
     def __init__(self, machine: Machine, model: Any) -> None:
-        connection = sqlite3.connect(":memory:", isolation_level=None)
+        connection = empty_database()
         self.cursor = connection.cursor()
         self.model = model
         self._machine = machine
