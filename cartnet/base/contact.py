@@ -18,7 +18,7 @@ from cartnet.base.translations import N_
 
 @dataclass(frozen=True)
 class ContactField:
-    """The mark on a field of :class:`Contact`.
+    """Declares how a field of :class:`Contact` is labelled, shown and versioned.
 
     :ivar label: The field's name for people, in English.
     :ivar since: The format version that added it. A shard refuses the field until it
@@ -78,7 +78,7 @@ CONTACT_FIELDS: Final[dict[str, ContactField]] = {
 
 
 def labelled_values(contact: Contact | None) -> list[tuple[str, str | None]]:
-    """Return the label and value of each field that has no layout of its own."""
+    """Return the label and value of each contact field without ``own_layout``."""
     return [
         (field.label, None if contact is None else getattr(contact, name))
         for name, field in CONTACT_FIELDS.items()

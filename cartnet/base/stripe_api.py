@@ -172,7 +172,10 @@ class StripeApi(Protocol):
         """Describe what this process has found wrong with the account's secrets."""
 
     def list_key_refusals(self) -> tuple[str, ...] | None:
-        """Describe Stripe's refusals of the key; None until it has judged the key."""
+        """Describe the errors with which Stripe has refused the secret key.
+
+        Return None if Stripe has neither accepted nor refused the key yet.
+        """
 
     def create_session(self, session: NewSession) -> Deferred[Session]:
         """Create a session under a new idempotency key.

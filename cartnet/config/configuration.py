@@ -454,7 +454,10 @@ def _make_sections(
 def _reject_misplaced_keys(
     section: Section, unknown: Iterable[str], present: Container[str]
 ) -> None:
-    """Reject a key whose own section's header is missing, as if still a comment."""
+    """Reject a key that belongs to a section which the file lacks.
+
+    Usually the section's header is still commented out.
+    """
     optional = {"stripe": list_keys(StripeConfig, "stripe")}
     optional |= {name: KEYS[name] for name in ("mail", "alerts")}
     for key in sorted(unknown):

@@ -182,7 +182,7 @@ class Process(Service):
             warnings.stop()
 
     async def _print_stopped_groups(self, printed: set[str]) -> None:
-        """Tell the operator who waits for "serving" which groups need repair.
+        """Print the groups that need repair, so that a stalled start explains itself.
 
         :param printed: the groups that were already reported.
         """

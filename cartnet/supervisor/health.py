@@ -85,7 +85,7 @@ class ProcessHealth:
         return None if self.shard_map is None else self.shard_map.reason()
 
     def leader_tasks(self) -> list[LeaderTask]:
-        """Return new tasks for this process's share of an inventory leader's work."""
+        """Return the backup tasks to run while this process leads the inventory."""
         return [each.leader_task() for each in (self.schedule, self.uploads) if each]
 
     def shop_differences(self) -> FileDifferences | None:
@@ -137,7 +137,7 @@ class ProcessHealth:
         )
 
     def own_status(self) -> Status:
-        """Return this process's health as the status of ``console``, in no group.
+        """Return this process's health, as the status of a pseudo-replica ``console``.
 
         The process may have no live replica to report it.
         """

@@ -214,7 +214,11 @@ def _require_space(data: Path, size: int) -> None:
 
 
 def _copy_order(state: _State) -> int:
-    """Sort as a backup does, since replicas of the older release may still run."""
+    """Return a sort key that puts shards first, then the inventory, then balancers.
+
+    A backup uses the same order. It matters because replicas of the older release may
+    still be running.
+    """
     return {INVENTORY: 1, BALANCERS: 2}.get(state.meta["group"], 0)
 
 

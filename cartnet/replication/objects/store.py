@@ -87,7 +87,7 @@ class Store(Protocol):
         """
 
     def confirm_new(self) -> Deferred[None]:
-        """Fire once nothing shows that this group, which has no id, once had data.
+        """Fire once it is known that this group is new, and has not just lost its data.
 
         That may take until the operator intervenes. Only the leader may call this.
         """

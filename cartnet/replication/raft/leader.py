@@ -262,7 +262,9 @@ class Leader:
                 assert_never(message)
 
     def _on_stored(self, name: str, progress: Progress) -> None:
-        """Commit what a replica has stored, or defer its next entries if it came last.
+        """Advance the commit index after a replica has stored entries.
+
+        If those entries were committed already, defer the replica's next ones.
 
         A follower whose acknowledgement arrives after the commit was not needed for it.
         Sending it fewer, larger batches saves messages and syncs on both sides.

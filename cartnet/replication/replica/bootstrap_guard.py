@@ -77,7 +77,7 @@ class BootstrapGuard:
         self._work: Deferred[None] | None = None
 
     def start(self) -> None:
-        """Veto the bootstrap, unless the group has formed, and begin the search."""
+        """Veto the bootstrap of an unformed group, and look for earlier data."""
         if not self._bootstrap.founders:
             self._bootstrap.veto = Veto("the other groups have not answered yet")
             self._work = Deferred.fromCoroutine(self._run())
@@ -88,7 +88,10 @@ class BootstrapGuard:
             self._work.cancel()
 
     def tick(self) -> None:
-        """Delete a start-empty file that is spent, lest it apply to a later loss."""
+        """Delete the start-empty file once the group has formed.
+
+        Otherwise the group would also start empty after a later loss of its data.
+        """
         if self._bootstrap.founders and self._storage.traces.may_start_empty:
             deleted = Deferred.fromCoroutine(self._delete_start_empty_file())
             deleted.addErrback(self._on_error)

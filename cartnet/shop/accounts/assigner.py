@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 
 class ShardAssigner:
-    """Gives a shard that responds to each username that has none, or a lost one.
+    """Assigns a responding shard to each new username, and to those of lost shards.
 
     :param shards: The names of the configured shards.
     :param keeper: None on PostgreSQL, where no shard can fail or be lost on its own.

@@ -58,7 +58,10 @@ class MailLink(Protocol):
     def __call__(
         self, address: str, username: str, link: str, *, has_bought: bool
     ) -> None:
-        """:param has_bought: whether the account has a paid or shipped order."""
+        """Mail ``link`` to ``address``.
+
+        :param has_bought: whether the account has a paid or shipped order.
+        """
 
 
 class CommonAccountHandlers:

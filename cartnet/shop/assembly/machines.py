@@ -140,7 +140,10 @@ COMMANDS: Final = tuple(
 
 
 def _tagged_commands(base: type[Command]) -> Iterator[type[Command]]:
-    """Yield the commands that name a tag. A base class has only its name as its tag."""
+    """Yield the commands below ``base``, but not the base classes among them.
+
+    A base class declares no tag, so its tag is its class name.
+    """
     for command in base.__subclasses__():
         if command.__struct_config__.tag != command.__name__:
             yield command

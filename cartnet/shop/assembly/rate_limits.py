@@ -65,7 +65,7 @@ class CallRateLimits:
         return partial(self._admit_and_call, handler)
 
     def admit(self, calls: Iterable[str], caller: Caller) -> None:
-        """Count calls without a session that a cache answers, as one request.
+        """Count the calls of a cached page towards the limits of the visitor's address.
 
         :raises ApiError: ``rate_limited``. None of the calls is counted then.
         """

@@ -132,7 +132,9 @@ class ShardHandlers:
     def _hold_customers(
         self, shard_map: ShardMap, context: RequestContext
     ) -> Coroutine[Any, Any, None] | None:
-        """Keep customers away while this shard is suspended, or may be.
+        """Refuse customers' calls while this shard is lost or returning.
+
+        Until the shard map has been read, the calls wait for it.
 
         Balancers do so too, but a caller may come directly, or have an outdated map.
         """

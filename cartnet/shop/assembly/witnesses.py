@@ -121,7 +121,10 @@ async def find_witness(
 
 
 async def _ask(client: Client, about: str) -> tuple[str | None, bool]:
-    """Return a member that knows the group ``about``, and whether most answered."""
+    """Ask a group's members whether the group ``about`` has ever had data.
+
+    Return the name of a member that says so, or None, and whether a majority answered.
+    """
     outcomes = await client.call_members(
         "list_known_groups", timeout=WITNESS_REPLY_SECONDS
     )

@@ -137,7 +137,7 @@ def _by_id(rows: Sequence[LedgerRow]) -> dict[str, list[LedgerRow]]:
 
 
 def _find(rows: Sequence[LedgerRow], entry: LedgerEntry) -> LedgerRow | None:
-    """Return the latest of the rows with a document's key that has its amounts.
+    """Return the latest of ``rows`` that matches a document's order, kind and amounts.
 
     A shard that was restored from copied files uses log indexes again. Its new document
     must not get the number of a lost one.

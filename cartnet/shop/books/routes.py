@@ -58,7 +58,7 @@ class BooksRoutes:
     async def _get_tax_report(
         self, context: RequestContext[calls.PeriodArgs]
     ) -> object:
-        """Sum the ledger page by page. Each page has the time of a whole request."""
+        """Sum the ledger page by page, with a full request timeout for each page."""
         seconds = context.deadline - self._clock.seconds()
         await self._routes.require_right(context)
         shards = await self._routes.forwarder.shards.all(context.deadline)

@@ -80,7 +80,7 @@ def to_entry(document: Document) -> LedgerEntry:
 
 
 def _fitting(rows: Sequence[DocumentRow]) -> list[Document]:
-    """Return as many documents as the entries of one request can describe."""
+    """Return the first documents, as many as fit in one request as ledger entries."""
     found, delimiters_left = [], _ENTRY_DELIMITERS_MAX
     for document in map(documents.to_document, rows[:DOCUMENTS_AT_ONCE_MAX]):
         encoded = msgspec.json.encode(to_entry(document))

@@ -221,7 +221,7 @@ class CheckoutHandlers:
         return None
 
     async def _check_unpaid_limit(self, context: RequestContext) -> ApiError | None:
-        """Check the limit on unpaid units while the state machine cannot.
+        """Check the limit on unpaid units, if the shard's ``apply`` cannot yet do so.
 
         Before format version 8, a cart can still grow between this check and the entry.
         """

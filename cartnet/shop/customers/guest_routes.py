@@ -44,7 +44,7 @@ class GuestRoutes:
         return Orders(tuple(map(for_customer, own)), page.next)
 
     async def _erase(self, context: RequestContext[calls.GuestArgs]) -> ErasedOrders:
-        """Ask every shard first, so that an open order on one keeps all the others."""
+        """Erase a guest's orders on all shards, unless any shard has an open one."""
         await self._routes.require_right(context)
         lists = await self._ask_all(calls.LIST_OPEN_GUEST_ORDERS, OpenOrders, context)
         if ids := [order for each in lists for order in each.orders]:

@@ -161,7 +161,7 @@ def store_legacy(
 def _legacy_place(
     view: Order, command: StoreLegacyDocuments
 ) -> tuple[str | None, str | None]:
-    """Infer where an order was taxed that did not record it."""
+    """Infer the country and region of an older order's tax, which it did not store."""
     country, region = view.country, view.region
     if view.shipping_method is not None and view.shipping_method.pickup:
         country, region = command.country, command.region

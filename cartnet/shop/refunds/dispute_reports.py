@@ -119,7 +119,7 @@ def _settle(
 
 
 def _release(tables: Tables, order: OrderRow) -> None:
-    """Leave to staff the refunds that a dispute has stopped, but has not paid."""
+    """Make the refunds due that a dispute has held up without paying them."""
     payment = tables.get(PaymentRow, order.log_index)
     assert payment is not None, "the order is paid through Stripe"
     status = "done" if refunds.is_test_payment(tables, payment) else "due"

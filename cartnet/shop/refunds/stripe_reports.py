@@ -72,14 +72,18 @@ def _is_unsent(row: RefundRow) -> bool:
 
 
 def _record_delay(tables: Tables, row: RefundRow, report: UpdateRefund) -> None:
-    """Store the error that delays an unsent refund, but keep any server error."""
+    """Store the error that delays an unsent refund.
+
+    An earlier server error of Stripe's is not overwritten, because that request may
+    still lead to a refund.
+    """
     keeps_failures = versions.REFUND_FAILURES.is_available(group.version(tables))
     if keeps_failures and not is_indeterminate(row.failure):
         history.write(tables, replace(row, failure=report.failure))
 
 
 def _is_disputed(tables: Tables, order: OrderRow, report: UpdateRefund) -> bool:
-    """Return whether a refund that has failed for another reason meets a dispute."""
+    """Return whether a dispute holds a refund that has failed for another reason."""
     known = disputes.rows_of(tables, order.log_index)
     rows = history.rows_of(tables, order)
     return not is_dispute(report.failure) and disputes.holds_refunds(known, rows)

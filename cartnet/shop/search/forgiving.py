@@ -108,7 +108,7 @@ def _literally(words: Sequence[str], *, in_title: bool) -> list[list[Reading]]:
 
 
 def _widen(sql: Sql, words: Sequence[Word]) -> Rewrite | None:
-    """Shorten words that are in no name, if that finds a name as well.
+    """Try the words without their endings, in order to find a product's name too.
 
     Otherwise "cups" would find a teapot that "makes four cups", but not a cup.
     """
@@ -120,7 +120,7 @@ def _widen(sql: Sql, words: Sequence[Word]) -> Rewrite | None:
 
 
 def _correct(sql: Sql, words: Sequence[Word]) -> Rewrite | None:
-    """Try ever bolder readings of words that find nothing."""
+    """Rewrite words that find nothing, trying the smallest corrections first."""
     plain = [word.plain() for word in words]
     if found := _choose(sql, plain):
         return found
@@ -160,7 +160,10 @@ def _correct(sql: Sql, words: Sequence[Word]) -> Rewrite | None:
 
 
 def _choose(sql: Sql, words: Sequence[Sequence[Reading]]) -> Rewrite | None:
-    """Return the cheapest readings that one item has; of equals, the most common."""
+    """Return the rewrite that is closest to the typed words and matches an item.
+
+    Among equally close rewrites, the one that matches the most sampled items wins.
+    """
     options = [
         (*_read(sample, words), sample.item) for sample in take_sample(sql, words)
     ]

@@ -24,7 +24,9 @@ if TYPE_CHECKING:
 
 
 class SettingsRoutes:
-    """Forwards the calls, and updates the cache so that the caller's next call agrees.
+    """Forwards the calls for settings, and updates this process's cached settings.
+
+    The caller's next call therefore sees the change.
 
     :param currency: Determines the decimals that the configuration file implies.
     """

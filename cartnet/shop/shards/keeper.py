@@ -184,7 +184,10 @@ class MapKeeper:
             )
 
     def _later_epoch(self, row: ShardRow, shard: ShardIdentity) -> int:
-        """Return the epoch to record. The shard accepts no sign-up below its own."""
+        """Return the higher of a shard's own epoch and the one in the shard map.
+
+        The shard refuses sign-ups that were assigned in an epoch below its own.
+        """
         is_upgraded = versions.RELEASED_NAMES.is_available(
             self._dispatcher.store.version
         )

@@ -156,7 +156,7 @@ class WithdrawalsJob(ShardJob):
         return msgspec.json.decode(raw, type=response)
 
     async def _mail(self, task: Task, owner: str | None) -> Outcome:
-        """Try to mail a statement to the shop's owner if given, or to the customer."""
+        """Try to mail a withdrawal to ``owner``, or to the customer if that is None."""
         # Imported here because it is slow to import.
         from cartnet.shop.withdrawals.mails import acknowledgement, owner_mail
 

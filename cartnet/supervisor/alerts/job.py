@@ -164,7 +164,7 @@ class AlertJob:
             tracker.record_mailed(alerts)
 
     async def _save(self, alerts: tuple[AlertRow, ...]) -> None:
-        """Store the alerts if they have changed. The next check repeats a failure."""
+        """Store the alerts if they have changed. The next check retries a failure."""
         if alerts != self._stored and self._store.version >= ReplaceAlerts.since:
             self._stored = None  # A proposal that times out may still be applied.
             with suppress(ApiError):

@@ -127,7 +127,11 @@ def check_address(configuration: Configuration) -> Iterator[Finding]:
 def _check_server(
     configuration: Configuration, site: _Site, server: WebServer, ip: str, ips: int
 ) -> Generator[Finding, None, ConnectionInfo | None]:
-    """Check one of ``ips`` addresses. Return None unless cartnet answers there."""
+    """Check the shop at the address ``ip``, and return how the request arrived.
+
+    Return None if cartnet does not answer there. ``ips`` is the number of the domain's
+    addresses.
+    """
     where = site.origin if ips == 1 else f"{site.origin} at {ip}"
     try:
         with server.connect() as connection:

@@ -65,7 +65,10 @@ def render(domain: str, upstream: str, hosts: Sequence[str]) -> str:
 
 
 def _hop(index: int, hosts: Sequence[str]) -> str:
-    """Return the rule that sends a challenge to a host, or a later one if it's down."""
+    """Return the Caddy rule that passes a certificate challenge on to another host.
+
+    If that host is down, the challenge goes to a later one in ``hosts``.
+    """
     return _HOP % {
         "number": index + 1,
         "condition": f"Challenge-Hop {index}" if index else "!Challenge-Hop",

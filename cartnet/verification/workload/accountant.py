@@ -70,7 +70,7 @@ class Accountant(WorkloadClient):
             await self.maybe_reuse_key(started)
 
     async def _handle_order(self) -> None:
-        """Issue or replace an order's invoice, whatever its state, and read one."""
+        """Issue or replace a random order's invoice, and read one of its documents."""
         found = await self.call(NAME, "find_orders")
         if found.outcome != "ok" or not found.response["orders"]:
             return

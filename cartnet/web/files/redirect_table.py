@@ -85,7 +85,11 @@ def read_redirects(data: bytes, own_hosts: Collection[str]) -> list[TableRow]:
 
 
 def _find_cells(rows: Iterable[tuple[int, Row]]) -> Iterator[_Cells]:
-    """Yield the rows below the titles, or else from the first with two addresses on."""
+    """Yield a sheet's rows of redirects.
+
+    They start below the column titles or, if there are none, at the first row with two
+    addresses.
+    """
     columns: tuple[int, int] | None = None
     titles: list[str] = []
     for number, row in rows:

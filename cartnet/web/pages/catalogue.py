@@ -292,7 +292,7 @@ class CatalogueReader:
         return response._replace(body=body)
 
     async def _share(self, request: Request, generation: Generation) -> Response:
-        """Return a generation's response, or join the pages that wait for it."""
+        """Return the response to a call, which the pages of one generation share."""
         key = request.call.encode() + bytes(request.args)
         if response := generation.responses.get(key):
             return response

@@ -194,7 +194,7 @@ class BucketReader:
 
 
 def _is_rival(older: StoredChain, newer: StoredChain) -> bool:
-    """Return whether a chain has writes that the next one does not include."""
+    """Return whether the chain ``older`` has writes that ``newer`` lacks."""
     assert newer.contents is not None
     if older.contents is None or older.last_round is None or newer.last_round is None:
         return False

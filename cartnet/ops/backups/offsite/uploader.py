@@ -175,7 +175,7 @@ class Uploader:
         self._report_progress()
 
     async def _watch(self, chain: Chain, due_at: float) -> None:
-        """Return when a new chain is needed. ``due_at`` is an uptime."""
+        """Wait until a new chain is needed, or until the uptime reaches ``due_at``."""
         checked_at = self._clock.seconds()
         while not self._is_broken and self._environment.uptime.seconds() < due_at:
             await pause(self._clock, _POLL_SECONDS)

@@ -82,7 +82,7 @@ def net_amounts(document: Document) -> NetAmounts:
 def _from_net_prices(
     parts: Sequence[DocumentLine], total: RateTotal
 ) -> list[DocumentLine]:
-    """Use the catalogue's prices. What they leave of the net amount is shipping."""
+    """Return the lines at their net prices. The rest of the net total is shipping."""
     products = [
         replace(part, total=part.price * part.quantity - part.discount)
         for part in parts

@@ -362,7 +362,7 @@ class ClusterChecks:
                 )
 
     def _check_ledger_complete(self, replayed: dict[str, Any]) -> None:
-        """Check that the books lack even what ``cartnet check`` only notes."""
+        """Check that the books are complete. ``cartnet check`` only notes such gaps."""
         inventory, *shards = [
             ReplayedGroup(group.name, replayed[group.name], 0, complete=True)
             for group in (

@@ -197,7 +197,7 @@ class SimulatedBackup:
         return "the photographer is waiting for a response" if is_busy else None
 
     def lag(self, since: float) -> str | None:
-        """Describe why the backup is not known to be whole as of a Unix time."""
+        """Describe why the backup may lack writes from before ``since``, if it may."""
         status = self.status()
         if status is None or (status.uploaded_at or 0) < since or status.failure:
             return f"the leader reports {status}"

@@ -87,7 +87,7 @@ class Parent:
 
 
 class Child:
-    """Does what ``cartnet backup --upload`` does, and is its parent's transport to it.
+    """A simulated ``cartnet backup --upload``, and the parent's transport to it.
 
     It goes on while its parent is paused, or cut off from the other replicas.
 
@@ -138,7 +138,7 @@ class Child:
         ).run()
 
     def _wall(self) -> float:
-        """Return the time, and record what had been acknowledged by then."""
+        """Return the wall time, and record the writes acknowledged by then."""
         now = self._parent_wall()
         self._acknowledged[now] = self._parent.checker.acknowledged()
         return now
