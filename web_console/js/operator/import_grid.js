@@ -381,7 +381,9 @@ export class ImportGrid {
         field,
       ])
       .filter(([, columns, field]) => columns.length && field !== "name_suffix")
-      .map(([label, columns]) => `${label}: ${columns.join(" + ")}`);
+      .map(
+        ([label, columns, field]) => `${label}: ${columns.join(field === "price" ? ", " : " + ")}`,
+      );
     const { scrollWidth, clientWidth, scrollHeight, clientHeight, classList } = this.scroller;
     const last = columnLetters(Math.max(0, sheet.titles.length - 1));
     setChildren(

@@ -39,7 +39,18 @@ def test_text_beside_a_price_is_quoted_in_a_warning(cell: str, price: int) -> No
 
 
 @pytest.mark.parametrize(
-    "cell", ["5k", "5 тыс.", "5 mil", "5%", "50p", "5 dollars", "4 mm", "795/10T"]
+    "cell",
+    [
+        "5k",
+        "5 тыс.",
+        "5 mil",
+        "5%",
+        "50p",
+        "5 dollars",
+        "4 mm",
+        "795/10T",
+        "1-year warranty",
+    ],
 )
 def test_text_that_changes_a_price_is_an_error_with_a_remedy(cell: str) -> None:
     (error,) = parse(priced(cell)).errors.first

@@ -50,8 +50,7 @@ def legend_warning(number: int, cells: Iterable[Cell]) -> Notice | None:
             return Notice(
                 f'Row {number} says "{shown}", but the import cannot see colours or'
                 " highlighting, and read all rows alike. If they mark products that are"
-                " not for sale, delete those rows in the file, or hide the products"
-                " after the import.",
+                " not for sale, leave out those rows.",
                 warning=True,
             )
     return None
