@@ -44,7 +44,7 @@ class DocumentHandlers:
     async def _store_legacy(
         self, context: RequestContext[calls.StoreLegacyDocumentsArgs]
     ) -> object:
-        """Add older orders to the books, until half the request's timeout has passed."""
+        """Add older orders to the books, for at most half of the request timeout."""
         dispatcher, clock = self._dispatcher, self._dispatcher.environment.clock
         stop_at = context.deadline - dispatcher.request_timeout / 2
         orders = await dispatcher.read_linearizable(context, shard_rules.legacy_orders)

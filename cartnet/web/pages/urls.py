@@ -75,7 +75,10 @@ def query_of(request: HttpRequest) -> dict[str, str]:
 
 
 def parse_query(query: bytes) -> dict[str, str]:
-    """Return the parameters that pages take. Other sites add their own to links."""
+    """Return only those query parameters that pages use.
+
+    All others are ignored, because other sites add their own to links.
+    """
     pairs = parse_qsl(query.decode(errors="replace"), keep_blank_values=True)
     return {name: value for name, value in pairs if name in _PARAMETERS}
 
