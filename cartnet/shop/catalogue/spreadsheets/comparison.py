@@ -98,7 +98,8 @@ class Comparison:
 
     :param items: the file's items with their row numbers, sorted by id.
     :param stock: the default stock for new items that have none in the file.
-    :param reads_all: whether to skip nothing, in order to count the shop's items.
+    :param reads_all: whether to read the whole catalogue, even the parts with none of
+        the file's ids, in order to count the items that would be removed.
     """
 
     def __init__(

@@ -84,7 +84,10 @@ class ParsedFile:
         return (index * _ROWS_PER_SHEET + row) * self._prices_per_row + variant
 
     def remark(self, position: int, name: str | None, reason: str) -> Remark:
-        """Describe a row. ``name`` is the item field or the column role at fault."""
+        """Build the report's remark on the row at a position.
+
+        :param name: the item field or the column role at fault, if there is one.
+        """
         line, variant = divmod(position, self._prices_per_row)
         index, row = divmod(line, _ROWS_PER_SHEET)
         table = self.tables[index]

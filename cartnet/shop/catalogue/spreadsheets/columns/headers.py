@@ -283,7 +283,7 @@ def _assign_roles(
 def _recognise(
     titles: list[str], below: Row, column_map: Mapping[Field, str]
 ) -> tuple[Platform, list[str]]:
-    """Return a file's platform, and its titles in the form in which they are known."""
+    """Return a file's platform and its titles, in English for WooCommerce."""
     names = spellings(titles)
     for platform in PLATFORMS:
         if any(names >= set(each.split("|")) for each in platform.signatures):
