@@ -111,8 +111,8 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--merge-repeats",
         action="store_true",
-        help="import rows with the same name and price once, even if their heading or "
-        "an ignored column differs",
+        help="merge rows that agree in every imported column, even if an ignored one "
+        "differs",
     )
     parser.add_argument(
         "--omit-zero-prices",

@@ -190,7 +190,7 @@ def test_prices_become_variants_and_rows_are_left_out(browsers, shop, width):
     page = open_page(browsers, shop, "import", width)
     products = page.get_by_role("table", name="Products in the file")
     content = (
-        b"Name,26 cm,30 cm,36 cm\nPizza,,,\nBianca,7.50,9.50,12.00\n"
+        b"Name,26 cm,30 cm,36 cm,Stock\nPizza,,,\nBianca,7.50,9.50,12.00,4\n"
         b"Funghi,8.00,,13.00\nDelivery,2.00,2.00,2.00\n"
     )
 

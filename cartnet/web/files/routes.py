@@ -144,7 +144,7 @@ FILE_ROUTES: Final = (
             },
             "merge_repeats": {
                 **_FLAG,
-                "description": "import rows with the same name and price once",
+                "description": "merge rows that agree in every imported column",
             },
             "omit_rows": {
                 "type": "string",

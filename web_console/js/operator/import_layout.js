@@ -92,7 +92,7 @@ export class ImportLayout {
     return [...sheet.fields.keys()].filter(
       (at) =>
         at > Math.min(...chosen) &&
-        !(chosen.includes(at) || sheet.fields[at]) &&
+        !(chosen.includes(at) || sheet.fields[at] || sheet.not_prices.includes(at)) &&
         rows.some((cells) => AMOUNT.test(cells[at])),
     );
   }

@@ -6,6 +6,7 @@ import re
 from typing import TYPE_CHECKING, Final
 
 from cartnet.shop.catalogue.spreadsheets.columns.letters import column_letters
+from cartnet.shop.catalogue.spreadsheets.columns.title_hints import MONEY_TITLE
 from cartnet.shop.catalogue.spreadsheets.columns.titles import (
     IDENTIFYING_ROLES,
     filled_cells,
@@ -14,16 +15,18 @@ from cartnet.shop.catalogue.spreadsheets.columns.titles import (
     read_titles,
     title_role,
 )
-from cartnet.shop.catalogue.spreadsheets.columns.unknown_columns import MONEY_TITLE
 from cartnet.shop.catalogue.spreadsheets.fields.legends import legend_warning
 from cartnet.shop.catalogue.spreadsheets.fields.price_remarks import is_on_request
 from cartnet.shop.catalogue.spreadsheets.formats.csv_rows import MalformedRow
 from cartnet.shop.catalogue.spreadsheets.products.rows import Note, parse_rows
-from cartnet.shop.catalogue.spreadsheets.products.variant_prices import split_variants
+from cartnet.shop.catalogue.spreadsheets.products.variant_prices import (
+    prefer_amount,
+    split_variants,
+)
 from cartnet.shop.catalogue.spreadsheets.text import one_line, quoted
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Callable, Iterable, Iterator
 
     from cartnet.shop.catalogue.spreadsheets.columns.headers import Header
     from cartnet.shop.catalogue.spreadsheets.formats.file_types import Cell, Row
@@ -63,7 +66,7 @@ _UNAVAILABLE: Final = re.compile(
     re.IGNORECASE,
 )
 _BULK_UNIT: Final = re.compile(
-    r"(per |por |pro |je |x ?|/ ?)?(kg|kilo|lb|m[2²]|mt|lfm|dozen|doz|docena|кг|м[2²]"
+    r"(per |por |pro |je |x ?|/ ?)?(kg|kilo|lb|m[2²]|lfm|dozen|doz|docena|кг|м[2²]"
     r"|п\. ?м|mb)\.?",
     re.IGNORECASE,
 )
@@ -141,11 +144,15 @@ class ListRows:
     """Parses the rows of a price list, and skips those that are no products.
 
     :param first_heading: the heading of the rows that have none above them.
+    :param reason_to_omit: says why the user leaves out the row with a number, if so.
     :ivar legend: a warning about the first remark that gives colours a meaning.
     """
 
-    def __init__(self, table: Table, first_heading: str) -> None:
+    def __init__(
+        self, table: Table, first_heading: str, reason_to_omit: Callable[[int], str]
+    ) -> None:
         self._table = table
+        self._reason_to_omit = reason_to_omit
         self._header = header = table.header
         self._heading = _heading_above_header(table) or first_heading
         above = (each for each in table.top if each[0] <= header.row)
@@ -173,6 +180,9 @@ class ListRows:
         for number, own_cells, cells in self._fill_merged_cells(rows):
             moved = self._move_name(cells)
             for row in parse_rows(self._header, ((number, moved or cells),)):
+                heading = self._heading
+                if self._header.variants:
+                    prefer_amount(row, cells, self._header)
                 if not row.error:
                     self._classify(row, moved or cells)
                 if not (row.error or row.skip_reason):
@@ -181,6 +191,9 @@ class ListRows:
                     if cells is not own_cells and self._has_only_name(own_cells):
                         row.notes += [_MERGED_PRICE] if row.text("price") else []
                 self._find_legend(row, own_cells)
+                if reason := self._reason_to_omit(number):
+                    # The rows below may still continue it, but it is not their heading.
+                    row.skip_reason, row.notes, self._heading = reason, [], heading
                 if self._header.variants and not (row.error or row.skip_reason):
                     yield from split_variants(row, moved or cells, self._header)
                 else:
@@ -236,6 +249,7 @@ class ListRows:
         roles = ("price", "option", "name_suffix", *names)
         telling = [at for role in roles for at in positions.get(role, ())]
         shared = self._used.difference(positions.get("stock", ()))
+        prices = positions["price"] if self._header.variants else ()
         spanning: dict[int, tuple[Cell, int]] = {}
         for number, own_cells in rows:
             cells = own_cells
@@ -244,9 +258,18 @@ class ListRows:
                 for at, (value, last) in spanning.items():
                     if number <= last:
                         cells[at] = value
-            for at, last in merged.get(number, ()):
-                if at in shared and at < len(cells):
-                    spanning[at] = cells[at], last
+            for columns, last in merged.get(number, ()):
+                at = columns.start
+                if at not in shared or at >= len(cells):
+                    continue
+                covered = [at]
+                if at in prices:  # One price may span the columns of several variants.
+                    covered = [each for each in prices if each in columns]
+                    cells = [
+                        cells[at if i in covered else i] for i in range(len(cells))
+                    ]
+                if last > number:
+                    spanning |= dict.fromkeys(covered, (cells[at], last))
             yield number, own_cells, cells
 
     def _classify(self, row: ProductRow, cells: Row) -> None:
@@ -298,8 +321,9 @@ class ListRows:
         """Return the last row of a merged cell in an ignored column with a title."""
         ends = (
             last
-            for at, last in self._merged.get(row.row, ())
-            if at in filled.keys() - self._used
+            for columns, last in self._merged.get(row.row, ())
+            if last > row.row
+            and (at := columns.start) in filled.keys() - self._used
             and any(self._header.titles[at : at + 1])
         )
         return max(ends, default=0)
@@ -323,7 +347,7 @@ class ListRows:
         same = {
             at
             for at, (title, first) in enumerate(zip(titles, known, strict=False))
-            if title and title.casefold() == first.casefold()
+            if title and title.casefold() == first.casefold() and not is_number(title)
         }
         roles = {
             at: role for at, each in enumerate(titles) if (role := title_role(each))
@@ -388,8 +412,10 @@ class ListRows:
             row.texts["category"] = self._heading
         name = row.text("name")
         if self._table.options.heading_names and name:
-            is_included = self._heading.casefold() in name.casefold()
-            row.texts["name"] = name if is_included else f"{self._heading} {name}"
+            is_included = f" {self._heading} ".casefold() in f" {name} ".casefold()
+            row.texts["name"] = (
+                name if is_included else f"{self._heading} {name}".strip()
+            )
         if self._has_headings and _ONLY_NUMBERS.fullmatch(row.full_name):
             row.notes.append(_NAME_WITHOUT_LETTERS)
         ignored = tuple(

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from cartnet.shop.catalogue.spreadsheets.columns.column_names import FIELD_OF, FIELDS
+from cartnet.shop.catalogue.spreadsheets.columns.title_hints import rules_out_price
 from cartnet.shop.catalogue.spreadsheets.formats.encodings import COMMON_ENCODING_NAMES
 from cartnet.shop.catalogue.spreadsheets.text import one_line, shorten
 
@@ -33,6 +34,7 @@ class SheetPreview(msgspec.Struct, frozen=True):
     :ivar header_row: the number of the row with the titles, or 0 if there is none.
     :ivar titles: the title of each column.
     :ivar fields: the field that each column sets, or ``currency``, or null.
+    :ivar not_prices: the positions of the columns whose titles mean something else.
     """
 
     name: str | None
@@ -45,6 +47,7 @@ class SheetPreview(msgspec.Struct, frozen=True):
     header_row: int
     titles: list[str]
     fields: list[str | None]
+    not_prices: list[int]
 
 
 class Preview(msgspec.Struct, frozen=True):
@@ -92,6 +95,7 @@ def _sheet_preview(table: Table, is_chosen: bool, width_max: int) -> SheetPrevie
         header.row,
         ["" if at in header.untitled else _text(titles[at]) for at in range(width)],
         [fields.get(at) for at in range(width)],
+        [at for at in range(width) if rules_out_price(titles[at])],
     )
 
 

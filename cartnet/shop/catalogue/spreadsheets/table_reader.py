@@ -73,8 +73,8 @@ _MERGEABLE: Final = Note(
     option=("merge_repeats", "true"),
 )
 _REPEATED_SHEET: Final = Note(
-    "These SKUs are in several sheets. If the sheets are versions of one list, such as"
-    " for different regions, import only one of them",
+    "If the sheets are versions of one list, such as for different regions, import only"
+    " one sheet. These SKUs are in several",
     is_warning=True,
 )
 _FREE: Final = Note(
@@ -144,7 +144,9 @@ class TableReader:
         )
         self._list_rows: ListRows | None = None
         if header.platform is PRICE_LIST:
-            self._list_rows = ListRows(table, self._sheet_name or "")
+            self._list_rows = ListRows(
+                table, self._sheet_name or "", self._reason_to_omit
+            )
         # Without SKUs, two rows of one name need not be the same product.
         self._renames_repeats = (
             header.is_platform_export
@@ -157,7 +159,6 @@ class TableReader:
         # Ids only all end in ".0" when a program has written them as floats.
         self._has_float_ids = not header.is_own_export
         self._first_number: str | None = None
-        self._last_left_out: int | None = None
 
     def steps(self) -> Iterator[float]:
         """Read the table, and yield the fraction that is done after each step.
@@ -209,7 +210,7 @@ class TableReader:
             yield Notice(f"{text}, and other ids were shortened in the same way.")
 
     def _position(self, row: ProductRow) -> int:
-        return self._parsed.position(self._index, row.row, row.variant)
+        return self._parsed.position(self._index, row.row, row.variant or 0)
 
     def _reason_to_omit(self, number: int) -> str:
         """Return why the user's options leave out a row, or an empty string."""
@@ -244,6 +245,8 @@ class TableReader:
 
     def _survey(self, row: ProductRow) -> None:
         if reason := self._reason_to_omit(row.row):
+            if not (row.skip_reason or row.error):
+                self._completer.survey(row)  # Other variants may need its cells.
             row.skip_reason, row.notes = reason, []
         if row.skip_reason:
             self._leave_out(row)
@@ -262,11 +265,9 @@ class TableReader:
 
     def _leave_out(self, row: ProductRow) -> None:
         parsed, position = self._parsed, self._position(row)
-        if row.row != self._last_left_out:  # A row may hold several variants.
-            parsed.left_out.add(
-                position, parsed.remark(position, None, row.skip_reason)
-            )
-        self._last_left_out = row.row
+        if row.variant is None:  # Otherwise, the rest of its row may be imported.
+            remark = parsed.remark(position, None, row.skip_reason)
+            parsed.left_out.add(position, remark)
         for note in dict.fromkeys(row.notes):
             parsed.add_note(note, position, _label(row))
 
@@ -384,7 +385,9 @@ class TableReader:
 
 def _label(row: ProductRow) -> str:
     """Name a row that has no item."""
-    return shorten(row.full_name or row.text("sku"), ITEM_ID_CHARACTERS_MAX)
+    name = row.full_name or row.text("sku")
+    variant = "" if row.variant is None else f" - {row.text('option')}"
+    return shorten(name + variant, ITEM_ID_CHARACTERS_MAX)
 
 
 def _is_usable_id(item_id: str) -> bool:

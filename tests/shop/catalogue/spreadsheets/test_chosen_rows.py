@@ -26,6 +26,11 @@ def offers(data, chosen=None):
     return [each.options for each in parse(data, chosen).notices if each.warning]
 
 
+def warnings(data, chosen=None, currency=None):
+    notices = parse(data, chosen, currency=currency).notices
+    return "\n".join(each.text for each in notices if each.warning)
+
+
 NUMBERED = "Name,Price\n" + "".join(f"Mug {row},{row}.50\n" for row in range(2, 10))
 
 
@@ -94,7 +99,7 @@ def test_sheets_that_repeat_their_skus_are_pointed_out():
         for name, price in (("North", "1.50"), ("South", "1.70"))
     }
     notices = parse(workbook(sheets)).notices
-    assert any("import only one of them" in each.text for each in notices)
+    assert any("import only one sheet" in each.text for each in notices)
 
 
 def test_headings_are_put_before_names():
@@ -131,7 +136,7 @@ def test_each_price_gives_a_variant():
     ]
     parsed = parse(PIZZAS, chosen)
     assert [each.row for each in parsed.left_out.first] == [3, 6]
-    assert any("words instead of a price" in each.text for each in parsed.notices)
+    assert "holds no amount: Bianca - Large (row 5)" in warnings(PIZZAS, chosen)
 
 
 def test_ignored_prices_of_variants_get_a_warning():
@@ -162,3 +167,55 @@ def test_an_export_has_only_one_price_column():
     text = csv_text([titles, ["mug", "Mug", "m", "2.00", "1.00"]])
     with pytest.raises(UnreadableFile, match="there is no column"):
         parse(text, options("price=D+E"))
+
+
+def test_omitted_note_is_no_heading_and_headings_match_whole_words():
+    text = "Name,Price\nTea,\nSteamed,1.50\nAll organic,\nRed tea,2.50\nGreen,3.50\n"
+    found = prices(text, options(omit=["4"], heading_names=True))
+    assert [name for name, _ in found] == ["Tea Steamed", "Red tea", "Tea Green"]
+
+
+def test_variants_keep_the_name_of_an_omitted_first_row():
+    text = (
+        "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\n"
+        "tee,Tee,Size,S,t-s,7.50\ntee,,,M,t-m,8.50\n"
+    )
+    assert prices(text, options(omit=["2"])) == [("Tee - M", 850)]
+
+
+@pytest.mark.parametrize(
+    ("text", "columns", "count"),
+    [
+        ("Name,Colour,S,M\nTee,red,7.50,8.50\n,pink,x,9.20\n", "option=B,price=C+D", 3),
+        ("Name,10,20,50\nRope,-,20,45\nCord,11,21,46\n", "name=A,price=B+C+D", 5),
+        ("SKU,Name,Group,S,M\n1,Tee,A,7.50,9.50\n2,Polo,A,8.50,9.90\n", "price=D+E", 4),
+        ("SKU,Name,<10 kg,>10 kg\n1,Wash,7.50,9.50\n", "price=C+D", 2),
+    ],
+)
+def test_every_price_gives_a_variant_with_its_own_name(text, columns, count):
+    found = prices(text, options(columns, header="1"))
+    assert len(found) == len(dict(found)) == count
+
+
+def test_price_that_is_merged_across_variants_counts_for_each():
+    rows = [["Name", "S", "M", "L"], ["Polo", "8.00", "", "9.00"]]
+    found = prices(workbook({"A": rows}, merged=["B2:C2"]), options("price=B+C+D"))
+    assert found == [("Polo - S", 800), ("Polo - M", 800), ("Polo - L", 900)]
+
+
+def test_warnings_cover_every_variant():
+    text = "Name,S,M USD,L,Remark\nTee,0,8.50,〃,discontinued\n"
+    found = warnings(text, options("price=B+C+D", omit_zero_prices=True), "EUR")
+    for part in (
+        "not available: Tee - M",
+        "no amount: Tee - L",
+        "USD are not converted",
+    ):
+        assert part in found
+
+
+def test_skus_of_variants_are_checked_like_others():
+    text = "SKU,Name,S,M\n101.0,Tee,7.50,8.50\n4.00638E+12,Cap,1.50,2.50\n"
+    parsed = parse(text, options("price=C+D"))
+    assert {each.row for each in parsed.errors.first} == {3}
+    assert parsed.table.find("101-s").price == 750

@@ -11,7 +11,8 @@ Read in this order::
     platforms.py        the vocabulary for describing a platform's exports
     known_platforms.py  a table for each platform whose exports are recognised
     woocommerce.py      recognises WooCommerce's columns in any language
+    title_hints.py      the words that hint at what an unknown title means
     unknown_columns.py  warns of ignored columns that may affect prices or visibility
     column_contents.py  warns of tables side by side, and of misread prices and names
-    matrices.py         recognises a price matrix, which cannot be imported as it is
+    matrices.py         recognises a price matrix, and explains how to import it
 """

@@ -10,8 +10,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.shop.catalogue.spreadsheets.columns.column_names import normalise_title
 from cartnet.shop.catalogue.spreadsheets.columns.letters import column_letters
+from cartnet.shop.catalogue.spreadsheets.columns.title_hints import (
+    MONEY_TITLE,
+    rules_out_price,
+)
 from cartnet.shop.catalogue.spreadsheets.columns.titles import has_word, title_role
-from cartnet.shop.catalogue.spreadsheets.columns.unknown_columns import MONEY_TITLE
 from cartnet.shop.catalogue.spreadsheets.fields.money import parse_number
 from cartnet.shop.catalogue.spreadsheets.fields.price_remarks import split_remarks
 from cartnet.shop.catalogue.spreadsheets.report import Notice, abbreviate
@@ -318,5 +321,5 @@ class ColumnContents:
             < prices[row] * _VARIANT_SPREAD_MAX
             for row in rows
         )
-        is_titled = bool(self._title(at)) and not title_role(self._title(at))
+        is_titled = bool(self._title(at)) and not rules_out_price(self._title(at))
         return is_titled and similar > _MOST * len(rows)

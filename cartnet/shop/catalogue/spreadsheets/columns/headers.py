@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -51,8 +52,14 @@ _FIELD: Final = re.compile(rf"(?:^|,)\s*({'|'.join(FIELDS)})\s*=")
 
 _TITLE_CHARACTERS_SHOWN: Final = 200
 
-_FIELDS_OF_ONE_ITEM: Final = ("stock", "gtin", "sale_price", "compare_at_price")
-"""The fields that several variants cannot take from one cell."""
+_FIELDS_OF_ONE_ITEM: Final = (
+    "stock",
+    "gtin",
+    "sale_price",
+    "compare_at_price",
+    "group",
+)
+"""The fields that are not read from a row that holds several variants."""
 
 _Ranks = dict[str, dict[int, int]]
 """For each role, the positions of its candidate columns with their ranks."""
@@ -244,7 +251,18 @@ def parse_header(
         untitled,
         tuple(title for name, title in column_map.items() if name not in chosen),
         is_workbook,
-        tuple(titles[at] for at in variant_columns),
+        _variant_names({at: titles[at] for at in variant_columns}),
+    )
+
+
+def _variant_names(titles: Mapping[int, str]) -> tuple[str, ...]:
+    """Name variants after their columns, with the letter if titles are too alike."""
+    counts = Counter(map(normalise_title, titles.values()))
+    return tuple(
+        title
+        if counts[normalise_title(title)] == 1
+        else f"{title} ({column_letters(at)})"
+        for at, title in titles.items()
     )
 
 

@@ -5,6 +5,14 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Final
 
+from cartnet.shop.catalogue.spreadsheets.columns.title_hints import (
+    HARMLESS_TITLE,
+    MONEY_TITLE,
+    RETAIL_TITLE,
+    SALE_TITLE,
+    STOCK_TITLE,
+    VISIBILITY_TITLE,
+)
 from cartnet.shop.catalogue.spreadsheets.fields.currencies import currency_in
 from cartnet.shop.catalogue.spreadsheets.fields.flags import yes_or_no
 from cartnet.shop.catalogue.spreadsheets.report import Notice, abbreviate
@@ -15,33 +23,6 @@ if TYPE_CHECKING:
 
     from cartnet.shop.catalogue.spreadsheets.columns.headers import Header
     from cartnet.shop.catalogue.spreadsheets.formats.file_types import Row
-
-_SALE: Final = re.compile(
-    r"\bsale\b|discount|rabat|remise|reduc|descuento|desconto|sconto|korting|скидк"
-    r"|\bpromo|aktion|angebot|oferta|offerta"
-)
-MONEY_TITLE: Final = re.compile(
-    r"price|preis|\bprix|precio|prezzo|\bpreco|prijs|pris\b|\bcen[ay]|цен[аы]|ціна|fiyat"
-    rf"|価格|价格|surcharge|markup|aufschlag|{_SALE.pattern}"
-    r"|\b(valor|importe|monto|venta|vente|vendita|venda|publico|sugerido|p unit\w*)\b"
-)
-_VISIBILITY: Final = re.compile(
-    r"visib|sichtbar|zichtbaar|видим|publish|\bhid(e|den)\b|\b(in)?a[ck]tive?\b"
-    r"|\bstatus\b|(en|dis)abled|archiv|availab|verfugbar|disponib|\bonline\b|draft"
-    r"|discontinued|sellable"
-)
-_STOCK: Final = re.compile(r"\bstock\b|inventory|bestand|giacenz|voorraad|остат")
-_HARMLESS: Final = re.compile(
-    r"cost|wholesale|suppl|purchase|einkauf|achat|compra|acquisto|inkoop|msrp|\bmap\b"
-    r"|\bek(\b|preis)|\brrp\b|\bmeta\b|\bseo\b|description|tax status|\bid\b|\bdate\b"
-    r"|\blink\b|\burl\b"
-)
-"""Matches the titles of what the shop pays, and of texts, ids, dates and links."""
-
-_RETAIL: Final = re.compile(
-    r"\b(m?srp|rrp|uvp|evp|pvp|pvc|ppc|vk\w*|retail|ррц|мрц|розн\w*|роздр\w*)\b"
-)
-"""Matches a retail price. Beside it, a supplier's "Price" is what the shop pays."""
 
 _NOTHING: Final = re.compile(r"\W*0*([.,]0+)?\W*|no?|false", re.IGNORECASE)
 
@@ -65,17 +46,17 @@ class UnknownColumns:
             title = header.titles[position]
             if self._is_in_other_currency(title):
                 continue
-            if is_list and "price" not in named and _RETAIL.search(name):
+            if is_list and "price" not in named and RETAIL_TITLE.search(name):
                 self._watched[position] = "price"
-            elif _HARMLESS.search(name):
+            elif HARMLESS_TITLE.search(name):
                 continue
             elif MONEY_TITLE.search(name):
                 self._watched[position] = (
-                    "sale_price" if _SALE.search(name) else "price"
+                    "sale_price" if SALE_TITLE.search(name) else "price"
                 )
-            elif _VISIBILITY.search(name):
+            elif VISIBILITY_TITLE.search(name):
                 self._watched[position] = "visible"
-            elif lacks_stock and _STOCK.search(name):
+            elif lacks_stock and STOCK_TITLE.search(name):
                 self._watched[position] = "stock"
             elif is_list and "visible" not in named:
                 self._flags[position] = {}

@@ -100,6 +100,8 @@ class PriceReader:
         self._are_unambiguous = False
         self._has_sales = any(role in header.positions for role in _SALE_ROLES)
         self._first_row_of_currency: dict[str, int] = {}
+        for label in filter(None, map(currency_in, header.variants)):
+            self._first_row_of_currency[label] = header.row
         declared = _DECLARED_CURRENCY.search(header.titles[0])
         if label := currency_in(title) or (declared and declared[1].upper()):
             self._first_row_of_currency[label] = header.row
@@ -423,9 +425,10 @@ class PriceReader:
         )
         if self._currency.decimals and self._first is not None and not is_unit_known:
             yield self._unit_notice(self._first, self._dearest)
-        if _is_without_tax(self._title, _NET):
+        titles = self._header.variants or (self._title,)
+        if net := [each for each in titles if _is_without_tax(each, _NET)]:
             text = "these look like prices without tax, and no tax was added to them."
-            yield Notice(f"{self._title}: {text}", warning=True)
+            yield Notice(f"{net[0]}: {text}", warning=True)
         elif self._tax_remark:
             text = f"The list says {quoted(self._tax_remark)}, and no tax was added."
             yield Notice(text, warning=True)

@@ -13,7 +13,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from decimal import Decimal
 from functools import cached_property
-from typing import IO, Any, Final
+from typing import IO, Any, Final, NamedTuple
 
 import python_calamine
 
@@ -44,8 +44,16 @@ IMPORT_WORKBOOK_CELLS_MAX: Final = 5_000_000
 IMPORT_SHEETS_MAX: Final = 200
 """The most sheets in a workbook."""
 
-MergedCells = dict[int, list[tuple[int, int]]]
-"""For the number of a row, the position and last row of each cell that spans down."""
+
+class MergedCell(NamedTuple):
+    """The positions of a merged cell's columns, and the number of its last row."""
+
+    columns: range
+    last_row: int
+
+
+MergedCells = dict[int, list[MergedCell]]
+"""The merged cells that begin in each row, by its number."""
 
 _ZIP: Final = b"PK\x03\x04"
 _OLE: Final = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
@@ -122,9 +130,8 @@ class Workbook:
 
     def merged_cells(self, name: str) -> MergedCells:
         merged: MergedCells = defaultdict(list)
-        for (top, left), (bottom, _) in self._sheet(name).merged_cell_ranges or ():
-            if bottom > top:
-                merged[top + 1].append((left, bottom + 1))
+        for (top, left), (bottom, right) in self._sheet(name).merged_cell_ranges or ():
+            merged[top + 1].append(MergedCell(range(left, right + 1), bottom + 1))
         return merged
 
     def hidden_rows(self, name: str) -> frozenset[int] | None:

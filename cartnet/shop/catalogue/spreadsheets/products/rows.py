@@ -55,7 +55,7 @@ class ProductRow(msgspec.Struct):
     :ivar error: why the row's cells cannot be told apart, or an empty string.
     :ivar inherited_fields: the item fields that it takes from the row above in a price
         list, although it has an id of its own.
-    :ivar variant: the index of its price's column, if the row holds several variants.
+    :ivar variant: the index among the price columns, if it is one variant of a row.
     :ivar ignored_hash: a hash of its ignored cells, if it is in a price list.
     :ivar ignored_words: those of them that are no numbers, if the list has no ids.
     """
@@ -70,7 +70,7 @@ class ProductRow(msgspec.Struct):
     error: str = ""
     notes: list[Note] = []
     inherited_fields: tuple[str, ...] = ()
-    variant: int = 0
+    variant: int | None = None
     ignored_hash: int = 0
     ignored_words: str = ""
 

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from typing import TYPE_CHECKING, Final
 
 import msgspec
 
 from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX
-from cartnet.shop.catalogue.spreadsheets.columns.titles import has_word
 from cartnet.shop.catalogue.spreadsheets.products.completion import derive_id
 from cartnet.shop.catalogue.spreadsheets.products.rows import Note, cell_text
-from cartnet.shop.catalogue.spreadsheets.text import shorten_uniquely
+from cartnet.shop.catalogue.spreadsheets.text import SCIENTIFIC_ID, shorten_uniquely
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -25,33 +25,47 @@ _WITHOUT_PRICES: Final = Note(
     " row as the header row",
     is_warning=True,
 )
-_WORDS_FOR_PRICE: Final = Note(
-    "Some of their variants were left out, because they have words instead of a price",
-    is_warning=True,
+_NOT_A_PRICE: Final = Note(
+    "These variants were left out, because their cell holds no amount", is_warning=True
 )
+_NOT_OFFERED: Final = re.compile(r"[-–—/ ]*|n[./]?a\.?", re.IGNORECASE)
+_FLOAT_ID: Final = re.compile(r"\A(\d+)\.0\Z")
+
+
+def prefer_amount(row: ProductRow, cells: Row, header: Header) -> None:
+    """Let the first amount stand for a row's prices until the row is split."""
+    amounts = filter(_has_digit, _price_texts(cells, header))
+    row.texts["price"] = next(amounts, row.text("price"))
 
 
 def split_variants(row: ProductRow, cells: Row, header: Header) -> Iterator[ProductRow]:
     """Yield a row for each price, or else the row itself with a ``skip_reason``."""
-    texts = [
-        cell_text(cells[at]) if at < len(cells) else ""
-        for at in header.positions["price"]
-    ]
-    prices = {at: text for at, text in enumerate(texts) if any(map(str.isdigit, text))}
-    if not prices:
+    prices = _price_texts(cells, header)
+    if not any(map(_has_digit, prices)):
         row.skip_reason, row.notes = "it has no price", [_WITHOUT_PRICES]
         yield row
         return
-    has_words = any(has_word(text) for at, text in enumerate(texts) if at not in prices)
-    notes = [*row.notes, _WORDS_FOR_PRICE] if has_words else row.notes
-    for index, price in prices.items():
-        name = header.variants[index]
+    for index, (name, price) in enumerate(zip(header.variants, prices, strict=True)):
+        if _NOT_OFFERED.fullmatch(price):
+            continue
         option = " / ".join(filter(None, (row.text("option"), name)))
-        own_texts = {**row.texts, "price": price, "option": option}
-        if row.own_id:
-            sku = f"{row.own_id}-{derive_id(name)}"
-            own_texts["sku"] = shorten_uniquely(sku, ITEM_ID_CHARACTERS_MAX)
-        yield msgspec.structs.replace(
-            row, texts=own_texts, notes=[*notes], variant=index
+        texts = {**row.texts, "price": price, "option": option}
+        # A SKU that a spreadsheet has garbled stays as it is, and is rejected later.
+        if row.own_id and not SCIENTIFIC_ID.fullmatch(row.own_id):
+            sku = "-".join((_FLOAT_ID.sub(r"\1", row.own_id), derive_id(name)))
+            texts["sku"] = shorten_uniquely(sku, ITEM_ID_CHARACTERS_MAX)
+        part = msgspec.structs.replace(
+            row, texts=texts, notes=[*row.notes], variant=index
         )
-        notes = []  # A remark on the row need not name each of its variants.
+        if not _has_digit(price):
+            part.skip_reason, part.notes = "it has no price", [_NOT_A_PRICE]
+        yield part
+
+
+def _price_texts(cells: Row, header: Header) -> list[str]:
+    positions = header.positions["price"]
+    return [cell_text(cells[at]) if at < len(cells) else "" for at in positions]
+
+
+def _has_digit(text: str) -> bool:
+    return any(map(str.isdigit, text))
