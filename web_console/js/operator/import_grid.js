@@ -40,7 +40,7 @@ const FIELD_LABELS = {
 const HINT = "Choose above each column what it holds.";
 const HINTS = {
   name_suffix: "Columns are added to the name in the order in which you choose them.",
-  [VARIANT_PRICE]: "Choose this for each column of prices. Its title names the variant.",
+  [VARIANT_PRICE]: "Each column of prices gives a variant, which is named after its title.",
 };
 
 const ROWS_ABOVE_START = 2; // The number of rows in view above the header or the first product.

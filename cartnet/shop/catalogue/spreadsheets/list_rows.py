@@ -98,9 +98,9 @@ _OTHER_HEADER: Final = Note(
 )
 _CONTINUED: Final = Note("Named after the row above, because they have no name")
 _MAY_CONTINUE: Final = Note(
-    "If these are further sizes of the product above, add the column with the size to"
-    " the name. If their names are in another column, import the file again with that"
-    f" one as the name. Left out, because {_NO_NAME}",
+    "Some rows have a price, but no name. If they are further sizes of the product"
+    " above, add the column with the size to the name. If their names are in another"
+    " column, import the file again with that one as the name. Left out",
     is_warning=True,
     option=("columns", "name_suffix=TITLE"),
 )

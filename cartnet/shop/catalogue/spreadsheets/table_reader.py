@@ -62,7 +62,7 @@ _COPY: Final = Note("Listed more than once, and imported once")
 _INEXACT_COPY: Final = Note(
     "Listed more than once with the same SKU, and imported once, although their rows"
     " differ in ignored columns. If they are different products, add such a column to"
-    " the name, and keep the rows with the same SKU",
+    " the name, and then import the rows with the same SKU as separate products",
     is_warning=True,
     option=("columns", "name_suffix=TITLE"),
 )

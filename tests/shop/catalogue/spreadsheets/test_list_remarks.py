@@ -49,7 +49,7 @@ def test_text_beside_a_price_is_quoted_in_a_warning(cell: str, price: int) -> No
         "5 dollars",
         "4 mm",
         "795/10T",
-        "1-year warranty",
+        *("1-year warranty", "13o", "8O", "OOOO<100"),
     ],
 )
 def test_text_that_changes_a_price_is_an_error_with_a_remedy(cell: str) -> None:

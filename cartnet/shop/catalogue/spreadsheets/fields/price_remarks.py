@@ -77,7 +77,8 @@ _CHANGES_AMOUNT: Final = re.compile(
     r"|mm|cm|kg|g|ml|l|pcs|pieces|units|мм|см|кг|г|мл|л)\b"
     r"|(?<![^\W\d])(?:thousand|tausend|mill?i[oóa]|millon|lakh|lac|crore|ribu|juta|тыс"
     r"|тисяч|млн|млрд|per ?cent|pro[cz]ent|проц|cent|pence|коп|dollar|d[oó]lar|долл?ар"
-    r"|pound|евро|євро)|\d ?p\Z|\A\d-[^\W\d]{4}",
+    r"|pound|евро|євро)|\d ?p\Z|\A\d-[^\W\d]{4}"
+    r"|\d[oо]+\b|\b[oо]+\d|[<>]",  # The letter O may have been typed for a zero.
     re.IGNORECASE,
 )
 """Matches a percentage, a multiplier, a measure, a coin or a currency's name."""
