@@ -10,6 +10,7 @@ A mark is metadata in an ``Annotated`` type. Decoding ignores it::
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import cache
 from typing import Annotated, Any, TypeVar, Union, get_args, get_origin, get_type_hints
 
 T = TypeVar("T")
@@ -66,10 +67,15 @@ def marked_fields(struct: type, mark_type: type[T]) -> dict[str, T]:
     """Return a struct's fields that have a mark of a type, each with that mark."""
     return {
         name: mark
-        for name, hint in get_type_hints(struct, include_extras=True).items()
+        for name, hint in _hints(struct).items()
         for mark in _metadata(hint)
         if isinstance(mark, mark_type)
     }
+
+
+@cache  # Evaluating annotations is slow, and each replica needs those of every call.
+def _hints(struct: type) -> dict[str, Any]:
+    return get_type_hints(struct, include_extras=True)
 
 
 def _metadata(hint: Any) -> list[object]:
