@@ -8,8 +8,10 @@ import signal
 import sys
 from collections.abc import Generator, Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
+from werkzeug.routing import Rule
 
 from tests.postgres.server import BIN, Server, running
 
@@ -47,6 +49,25 @@ def _signals() -> None:
     if signal.getsignal(signal.SIGHUP) is signal.SIG_IGN:
         # Handlers are not inherited, so children get the default action.
         signal.signal(signal.SIGHUP, lambda number, frame: None)
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _url_builders() -> Iterator[None]:
+    """Reuse the code that Werkzeug generates to build each route's URL.
+
+    Generating it takes longer than most HTTP tests. Matching a route does not use it.
+    """
+    generate, known = Rule._compile_builder, {}
+
+    def generate_once(rule: Rule, append_unknown: bool = True) -> Any:
+        key = rule.rule, append_unknown
+        if key not in known:
+            known[key] = generate(rule, append_unknown)
+        return known[key]
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Rule, "_compile_builder", generate_once)
+        yield
 
 
 @pytest.fixture(scope="session", autouse=True)

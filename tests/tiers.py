@@ -62,7 +62,8 @@ def selected_tier(config: pytest.Config) -> str:
 
 def tier_of(item: pytest.Item) -> str:
     """Return the first tier that runs a test."""
-    for marker in item.iter_markers():
+    of_parameters = item.callspec.marks if hasattr(item, "callspec") else []
+    for marker in (*of_parameters, *item.iter_markers()):
         if marker.name in TIERS:
             return marker.name
     return "full" if str(item.path).startswith(SLOW_FOLDERS) else "quick"

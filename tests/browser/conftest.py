@@ -45,12 +45,14 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Run each test on replicas, or on the engines that its ``engines`` marker names.
 
     A test should also run on PostgreSQL if it depends on the engine's responses, or on
-    how quickly a page learns of other users' changes.
+    how quickly a page learns of other users' changes. Only the full tier does that.
     """
     if "cluster" in metafunc.fixturenames:
         marker = metafunc.definition.get_closest_marker("engines")
         engines = [
-            pytest.param(name, id=pytest.HIDDEN_PARAM if name == "replicas" else name)
+            pytest.param(name, id=pytest.HIDDEN_PARAM)
+            if name == "replicas"
+            else pytest.param(name, marks=pytest.mark.full)
             for name in (marker.args if marker else ("replicas",))
         ]
         metafunc.parametrize("cluster", engines, indirect=True, scope="package")

@@ -151,7 +151,6 @@ def test_concurrent_changes_are_kept(browsers: Browsers, shop: ShopHelper) -> No
     }
 
 
-@pytest.mark.standard
 def test_sale_price_untracked_stock_and_category(
     browsers: Browsers, shop: ShopHelper
 ) -> None:

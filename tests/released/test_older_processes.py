@@ -132,7 +132,6 @@ def wait_until_refused(cluster: ProcessCluster, *names: str) -> None:
 # --- Replicas ------------------------------------------------------------------------
 
 
-@pytest.mark.standard
 def test_older_console(tmp_path: Path) -> None:
     """The console holds up new features while it runs, and cannot return later."""
     groups = {"lb": 1, "s1": 1, "it": 1}

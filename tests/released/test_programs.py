@@ -27,7 +27,7 @@ from tests.released.conversation import (
 from tests.released.corrections import CORRECTED
 from tests.released.player import Player, play, play_both
 
-STANDARD = {"0.6.0/selling", "0.6.0/http", "0.1.0/http"}
+STANDARD = {"0.6.0/selling", "0.1.0/http"}
 """The conversations of the standard tier."""
 
 

@@ -48,7 +48,6 @@ def log_in(cluster: ProcessCluster, url: str) -> str:
     return response.text
 
 
-@pytest.mark.standard
 def test_bare_proxy_pass(cluster: ProcessCluster) -> None:
     """/metrics is closed through a bare HTTP/1.0 proxy, and open locally.
 

@@ -33,11 +33,7 @@ def wait_until_open(cluster: ProcessCluster, name: str) -> None:
     eventually(lambda: shards(cluster)[name][0] == "open", f"{name} is open")
 
 
-@pytest.mark.parametrize(
-    "options",
-    [pytest.param((), marks=pytest.mark.standard), ("--processes",)],
-    ids=["one", "processes"],
-)
+@pytest.mark.parametrize("options", [(), ("--processes",)], ids=["one", "processes"])
 def test_added_shard_runs_here(tmp_path: Path, options: tuple[str, ...]) -> None:
     """The new replicas start, obey commands, and return with their data."""
     with temporary_cluster(tmp_path / "cluster", SMALL) as cluster:

@@ -98,7 +98,11 @@ def press_pay(page):
         return connection.getresponse().getheader("Location")
 
 
-@pytest.mark.standard
+@pytest.mark.parametrize(
+    "engine",
+    [pytest.param("replicas", marks=pytest.mark.standard), "postgresql"],
+    indirect=True,
+)
 def test_pay_refund_and_pay_twice(tmp_path, stripe, engine):
     groups = {"lb": 1} if engine else SMALL
     with temporary_cluster(tmp_path / "shop", groups, engine=engine) as cluster:

@@ -34,6 +34,7 @@ from cartnet.shop.checkout.commands import (
 )
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.machines import idempotency
+from tests import cases
 from tests.shop.log_fixture import START, MachineFixture
 
 SMALL = {
@@ -114,18 +115,18 @@ class DeferredWriteTests(SynchronousTestCase):
 
     def test_shard(self) -> None:
         """Keys, sessions, carts and orders match, even with a tiny cache."""
-        for seed in range(20):
+        for seed in range(cases(20)):
             self.feed("shard", seed)
 
     def test_equal_fingerprints(self) -> None:
         """Idempotency keys with colliding checksums are told apart by the tables."""
         self.patch(idempotency, "crc32", lambda key: key[-1] % 8)
-        for seed in range(5):
+        for seed in range(cases(5)):
             self.feed("shard", seed)
 
     def test_inventory(self) -> None:
         """Items and allocations match, even with a tiny cache."""
-        for seed in range(10):
+        for seed in range(cases(10)):
             self.feed("inventory", seed)
 
 

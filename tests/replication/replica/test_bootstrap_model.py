@@ -11,8 +11,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.replication.raft.messages import Incarnation
 from cartnet.replication.replica.bootstrap import Bootstrap
 from cartnet.replication.rpc.handshake import Identity
+from tests import cases
 
-SCENARIO_COUNT: Final = 3_000
+SCENARIO_COUNT: Final = cases(3_000)
 STEPS: Final = 80
 ROUNDS: Final = 12
 """The number of fault-free handshake rounds after which a group must have formed."""

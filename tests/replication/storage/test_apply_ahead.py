@@ -7,6 +7,7 @@ from random import Random
 from cartnet.replication.raft.messages import HardState, Incarnation
 from cartnet.replication.storage import digest
 from cartnet.replication.storage.storage import Fenced, Write
+from tests import cases
 from tests.replication.storage.doubles import InlineDisk, numbered, storage, till
 from tests.replication.storage.test_transaction import (
     FailingConnection,
@@ -18,7 +19,7 @@ from tests.replication.storage.test_transaction import (
 class ApplyAheadTests(StorageCase):
     def test_crash_leaves_tables_and_digests_of_a_log_prefix(self):
         self.patch(digest, "DIGEST_ENTRIES", 5)
-        for seed in range(40):
+        for seed in range(cases(40)):
             path = self.folder / f"{seed}.db"
             store, _ = self.opened(path)
             self.run_random_steps(store, Random(seed))

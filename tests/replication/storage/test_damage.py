@@ -6,6 +6,7 @@ import shutil
 from pathlib import Path
 from typing import Any
 
+import pytest
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -166,6 +167,7 @@ class ByteTests(DamageCase):
         self.assertEqual(outcome, self.intact, at)
         return None
 
+    @pytest.mark.full
     def test_every_byte_of_the_storage_tables(self) -> None:
         ((size,),) = self.query("PRAGMA page_size")
         for table, page in self.query("SELECT name, rootpage FROM sqlite_master"):
@@ -179,6 +181,7 @@ class ByteTests(DamageCase):
                         f"{table} {at}: {found!r}",
                     )
 
+    @pytest.mark.full
     def test_every_byte_of_the_schema(self) -> None:
         ((size,),) = self.query("PRAGMA page_size")
         for at in range(FILE_HEAD_BYTES, size):

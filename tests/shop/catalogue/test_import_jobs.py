@@ -31,6 +31,7 @@ from cartnet.shop.catalogue.commands import (
 )
 from cartnet.shop.checkout.commands import AllocateStock, RequestedLine, Restock
 from cartnet.shop.machines.results import NEEDS_VERSION
+from tests import cases
 from tests.shop.accounting import assert_conserved
 from tests.shop.catalogue.job_scenarios import IDS, Scenario, appearance
 from tests.shop.log_fixture import LogFixture, inventory
@@ -78,7 +79,7 @@ def sqlite_steps(group: LogFixture, action: Any) -> int:
     return len(steps)
 
 
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.parametrize("seed", range(cases(12)))
 def test_jobs_look_like_imports_in_one_entry(group, monkeypatch, seed):
     """Sales, restocks and staff come between all steps. A follower of the feed keeps up
     too, and merging does not disturb it.

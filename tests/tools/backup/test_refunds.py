@@ -275,14 +275,14 @@ def _check_reconciliation(
         assert_follows_the_shards(shop, not_restocked)
 
 
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", range(2))
 def test_random_cuts(seed: int) -> None:
     """Each group is copied at its own random moment of a random history."""
     check_random_cuts(seed)
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("seed", range(8, 60))
+@pytest.mark.parametrize("seed", range(2, 60))
 def test_more_random_cuts(seed: int) -> None:
     check_random_cuts(seed)
 

@@ -92,6 +92,7 @@ def test_restore_in_place(shop: Shop) -> None:
     assert "8 orders placed and 0 pending on s1, s2, s3" in checked(shop.target)
 
 
+@pytest.mark.full
 def test_restore_elsewhere(shop: Shop) -> None:
     """No address of the original shop remains in the map of a rehearsal."""
     shop.add_shard()
@@ -112,6 +113,7 @@ def test_restore_elsewhere(shop: Shop) -> None:
     }
 
 
+@pytest.mark.full
 def test_backup_from_before_the_map(shop: Shop) -> None:
     """More shards start empty, and a later shard's old files are never reused."""
     shop.back_up()
@@ -130,6 +132,7 @@ def test_backup_from_before_the_map(shop: Shop) -> None:
     assert shop.restored_map() == {}
 
 
+@pytest.mark.full
 def test_files_of_an_added_shard_are_gone(shop: Shop) -> None:
     shop.add_shard()
     shop.delete("s3r*")
@@ -155,6 +158,7 @@ def test_lost_shard(shop: Shop) -> None:
     assert checked(shop.source).endswith("clean")
 
 
+@pytest.mark.full
 def test_rejoining_shard_is_included(shop: Shop) -> None:
     """A lost shard that is opened again has customers while it is still joining."""
     shop.add_shard("lost", "open")
