@@ -17,6 +17,9 @@ from tests.postgres.server import BIN, Server, running
 
 pytest_plugins = ["tests.tiers"]
 
+GC_THRESHOLD_OBJECTS = 20_000
+"""As in a real process. With the default, collections take a twentieth of the time."""
+
 # Many containers disable bytecode caching. Each process that a test starts would then
 # compile all of cartnet again.
 sys.dont_write_bytecode = False
@@ -35,6 +38,7 @@ def pytest_collection() -> Generator[None, object, object]:
     finally:
         gc.collect()
         gc.freeze()
+        gc.set_threshold(GC_THRESHOLD_OBJECTS)
         gc.enable()
 
 

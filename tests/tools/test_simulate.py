@@ -31,6 +31,7 @@ class SimulateTests(SynchronousTestCase):
             status = main(["simulate", *arguments])
         return status, out.getvalue(), err.getvalue()
 
+    @pytest.mark.full
     def test_one_seed(self) -> None:
         """The output has the seed, its options, a summary and finally the digest."""
         status, out, err = self.run_tool("--seed", "5", "--minutes", "0.02")
@@ -58,6 +59,7 @@ class SimulateTests(SynchronousTestCase):
         self.assertEqual(out.splitlines()[0], "seeds 5..6")
         self.assertIn("2 seeds, ", out)
 
+    @pytest.mark.full
     def test_trace(self) -> None:
         """A trace prints one timestamped line per event."""
         _, out, _ = self.run_tool("--seed", "5", "--minutes", "0.02", "--trace")

@@ -153,7 +153,7 @@ def test_replica_files_keep_their_rows(
                 assert any(row.items() <= each for each in today), (place, row)
 
 
-@LATEST_IS_STANDARD
+@pytest.mark.parametrize("release", [BEFORE_V7, LATEST])
 def test_postgresql_database(
     release: str, stored: Path, tmp_path: Path, server: Server
 ) -> None:

@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import STOCK_MAX
@@ -127,6 +128,7 @@ class LossTests(LossCase):
         )
 
 
+@pytest.mark.full
 class ImportTests(LossCase):
     """The loss happens while an import job runs."""
 

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 import msgspec
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import CHECK_FINDINGS_SHOWN_MAX
@@ -150,6 +151,7 @@ class HealthyTests(CheckCase):
         self.assertTrue((self.data / "it0.db-wal").stat().st_size)
         self.assert_violated("S4", "it0", "differ from what was applied", alone=False)
 
+    @pytest.mark.full
     def test_any_subset(self) -> None:
         """Files that may be on other hosts are listed, but are not errors."""
         apart = topology(hosts=len(list(names())))
@@ -263,6 +265,7 @@ class HealthyTests(CheckCase):
         self.put_entry("s2r0", index, 1, other)
         self.assertEqual(self.problems(self.check()), {})
 
+    @pytest.mark.full
     def test_compacted(self) -> None:
         """Logs may start at different indexes. A file that stays behind is noted."""
         shutil.rmtree(self.data)

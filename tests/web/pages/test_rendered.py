@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.web.pages.lru import SegmentedLru
@@ -31,6 +32,7 @@ class ReuseTests(PagesTestCase):
         self.put_variant("XXL", "Red")
         self.assertIn(b"XXL", self.get("/items/S-Red"))
 
+    @pytest.mark.full
     def test_each_host_gets_its_own_page(self) -> None:
         """One visitor's Host header never reaches the page of another."""
         self.put("lamp")

@@ -6,6 +6,7 @@ from random import Random
 from typing import Any
 
 import msgspec
+import pytest
 from twisted.internet.defer import Deferred
 from twisted.logger import LogEvent, globalLogPublisher
 from twisted.trial.unittest import SynchronousTestCase
@@ -146,6 +147,7 @@ class HandshakeTests(SocketTestCase):
         client.disconnect()
         self.harness.open(Cookie=COOKIE)
 
+    @pytest.mark.full
     def test_sockets_of_an_address(self) -> None:
         """WebSockets are limited per address, except for loopback, and in total."""
         for _ in range(WEBSOCKETS_PER_ADDRESS_MAX):

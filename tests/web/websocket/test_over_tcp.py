@@ -9,6 +9,7 @@ from socket import SO_RCVBUF, SOL_SOCKET
 from typing import Any, ClassVar, cast
 
 import msgspec
+import pytest
 from autobahn.twisted.websocket import WebSocketClientFactory, WebSocketClientProtocol
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
@@ -248,6 +249,7 @@ class TcpTests(TcpTestCase):
         self.assertEqual(browser.responses, [{"id": 1, "ok": {"version": 1}}])
         self.assertEqual(self.sockets.count, 0)
 
+    @pytest.mark.full
     async def test_slow_reader(self) -> None:
         """A client that stops reading slows no others, and catches up later."""
         catalogue = CatalogueCache(cast("Any", None))
