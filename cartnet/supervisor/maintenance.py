@@ -31,7 +31,7 @@ class BackupReport(msgspec.Struct, frozen=True):
     :ivar last_good_at: when the newest good backup was made, in Unix seconds. It and
         the next three fields are None if there is none.
     :ivar last_good_by: a replica on the host that has the file, or ``console``.
-    :ivar overdue: there is no good backup, or the next one is late.
+    :ivar overdue: the first good backup or the next one is late.
     :ivar failures: why the last attempt failed, for each host where it did.
     :ivar warnings: messages about files that are not good backups of this shop.
     """
@@ -81,6 +81,10 @@ def merge_backups(
         return None
     newest = max(reporters, key=lambda each: each.last_good_at or 0)
     age = None if newest.last_good_at is None else max(0, now - newest.last_good_at)
+    if age is None:
+        overdue = not all(status.is_starting for status in reporters)
+    else:
+        overdue = age > newest.interval_seconds + BACKUP_GRACE_SECONDS
     warnings: dict[str, str] = {}
     for status, name in reporters.items():
         for warning in status.warnings:
@@ -90,7 +94,7 @@ def merge_backups(
         last_good_file=newest.last_good_file,
         last_good_by=None if age is None else reporters[newest],
         age_seconds=None if age is None else int(age),
-        overdue=age is None or age > newest.interval_seconds + BACKUP_GRACE_SECONDS,
+        overdue=overdue,
         failures=tuple(
             f"{status.failure} (host of {name})"
             for status, name in reporters.items()

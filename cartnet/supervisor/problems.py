@@ -192,7 +192,10 @@ def _check_backups(findings: Findings, statuses: Sequence[Status], now: float) -
         return
     sentences = [f"Scheduled backups are failing: {why}." for why in report.failures]
     if report.age_seconds is None:
-        sentences.append("There is no good backup yet.")
+        if report.overdue or report.failures:
+            sentences.append("There is no good backup yet.")
+        else:  # The first attempt has not ended.
+            findings.undecided.add(("backup", ""))
     elif report.overdue:
         age = _format_duration(report.age_seconds)
         sentences.append(f"A backup is overdue: the last good one is {age} old.")

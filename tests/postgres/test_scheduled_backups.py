@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import inf
 from pathlib import Path
 
 from cartnet.shop.pictures.names import stem_of
@@ -27,7 +28,8 @@ def test_scheduled_backup_is_complete(tmp_path: Path, engine: str) -> None:
         (pictures / f"{stem_of(b'picture')}.png").write_bytes(b"picture")
         cluster.start_all("--data", "db")
         eventually(
-            lambda: metrics(cluster).get(("cartnet_backup_overdue",)) == 0, "a backup"
+            lambda: metrics(cluster).get(("cartnet_backup_age_seconds",), inf) < inf,
+            "a backup",
         )
         cluster.stop()
         [file] = (cluster.folder / "daily").glob("*.backup")

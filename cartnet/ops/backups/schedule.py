@@ -32,6 +32,9 @@ CHECK_SECONDS: Final = 60.0
 RETRY_SECONDS: Final = 1.0
 """The delay before the next check if the inventory group did not respond."""
 
+FIRST_BACKUP_SECONDS: Final = 600.0
+"""The time after a start during which it is no problem that there is no backup yet."""
+
 
 class BackupFailed(Exception):
     """The backup command failed; the message says why."""
@@ -59,6 +62,7 @@ class BackupSchedule:
         self._reactor = reactor
         self._environment = environment
         self._logger = logger
+        self._started_at = environment.clock.seconds()
         self._leaders: set[BackupLeaderTask] = set()
         self._listing = Listing()
         self._checked = False
@@ -73,12 +77,14 @@ class BackupSchedule:
         if not self._checked:
             return None
         good = self._listing.good
+        uptime = self._environment.clock.seconds() - self._started_at
         return BackupStatus(
             interval_seconds=3600 * self._settings.hours,
             last_good_at=good[-1].made_at if good else None,
             last_good_file=str(good[-1].path) if good else None,
             failure=self._failure,
             warnings=self._listing.warnings + self._command_warnings,
+            is_starting=uptime < FIRST_BACKUP_SECONDS,
         )
 
     def start(self, inventory: Client) -> None:

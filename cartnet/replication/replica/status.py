@@ -34,6 +34,7 @@ class BackupStatus(msgspec.Struct, frozen=True):
         seconds; None if there is none.
     :ivar failure: why the last attempt failed; None if it did not.
     :ivar warnings: about files in the folder that are not good backups of this shop.
+    :ivar is_starting: whether the process has started too recently to expect a backup.
     """
 
     interval_seconds: int
@@ -41,6 +42,7 @@ class BackupStatus(msgspec.Struct, frozen=True):
     last_good_file: str | None = None
     failure: str | None = None
     warnings: tuple[str, ...] = ()
+    is_starting: bool = False
 
 
 class OffsiteStatus(msgspec.Struct, frozen=True):

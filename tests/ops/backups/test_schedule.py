@@ -21,7 +21,9 @@ from cartnet.ops.backups import schedule
 from cartnet.ops.backups.archive import BackupWriter, create_archive
 from cartnet.ops.backups.format import MISSING_PICTURES
 from cartnet.replication.cluster.topology import Group
+from cartnet.supervisor.problems import find_problems
 from tests.shop.memory import counting_bytes, memory_seams
+from tests.supervisor.test_problems import cluster
 from tests.verification.offline.cluster_files import topology
 
 if TYPE_CHECKING:
@@ -93,6 +95,11 @@ class ScheduleTests(SynchronousTestCase):
         assert status is not None
         return status
 
+    def problems(self) -> list[str]:
+        statuses = cluster(it0={"backups": self.status()})
+        findings = find_problems(statuses, (), self.environment.wall())
+        return [problem.text for problem in findings.problems]
+
     def pass_days(self, days: int) -> None:
         self.clock.pump([float(HOUR)] * 24 * days)
 
@@ -120,6 +127,16 @@ class ScheduleTests(SynchronousTestCase):
         self.assertEqual(self.files(), [old])
         self.assertEqual(self.status().last_good_at, old.stat().st_mtime)
 
+    def test_first_backup(self) -> None:
+        """The lack of a backup is a problem only if the first one takes too long."""
+        self.outcome = Deferred()
+        self.task.on_elected()
+        self.assertEqual(self.problems(), [])
+
+        self.clock.advance(schedule.FIRST_BACKUP_SECONDS)
+
+        self.assertEqual(self.problems(), ["There is no good backup yet."])
+
     def test_handover_within_the_process(self) -> None:
         """Backups continue if the old leader steps down after the new one starts."""
         self.task.on_elected()
@@ -136,6 +153,7 @@ class ScheduleTests(SynchronousTestCase):
         self.task.on_elected()
         self.assertEqual(self.events[-1]["why"], "disk full")
         self.assertEqual(self.status().failure, "disk full")
+        self.assertIn("disk full", self.problems()[0])
 
         self.clock.advance(schedule.CHECK_SECONDS)
 
