@@ -60,6 +60,8 @@ def test_a_shop_opens_and_survives_the_loss_of_its_server(tmp_path, capsys):
         old = internet.server()
         old.run(start)
         internet.get(old, f"{ORIGIN}/readyz")
+        assert shop.as_operator(old, ("get_inventory", {}))[0]["items"] == []
+        shop.as_operator(old, ("change_item", {"item": "A", "hidden": False}))
         first_order = internet.outside.call(order_in_chromium, old)
 
         shop.turn_on_bucket(internet, old)

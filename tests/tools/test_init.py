@@ -191,6 +191,7 @@ def test_a_replacement_server_never_opens_an_empty_shop(init, tmp_path, monkeypa
     monkeypatch.setattr(service, "require_server", lambda folder: None)
     monkeypatch.setattr(service, "run_commands", started.append)
     monkeypatch.setattr(service, "wait_until_running", lambda configuration: None)
+    monkeypatch.setattr(service, "hide_demo_items", lambda configuration: "")
     Path("cartnet.ini").write_text(NEW.replace("/var/lib/cartnet", f"{tmp_path}/data"))
 
     assert "has no [backup] bucket" in init("--start", ".", status=1)

@@ -213,7 +213,8 @@ def _reporting_errors() -> Iterator[None]:
 def _start(configuration: Configuration, *, may_be_new: bool) -> None:
     has_caddy = service.CADDYFILE.exists()
     bucket = service.find_backup(configuration)
-    if bucket is None and service.is_empty_server(configuration):
+    is_new = bucket is None and service.is_empty_server(configuration)
+    if is_new:
         settings = configuration.offsite
         why = f"{configuration.source} has no [backup] bucket"
         why = why if settings is None else f"{settings.bucket} has no backup"
@@ -226,6 +227,8 @@ def _start(configuration: Configuration, *, may_be_new: bool) -> None:
     service.run_commands(service.list_commands(bucket, with_caddy=has_caddy))
     service.wait_until_running(configuration)
     print("cartnet is running.")
+    if is_new:
+        print(service.hide_demo_items(configuration))
     if not has_caddy:
         print(
             "Caddy is not installed, so nothing provides HTTPS. Install it and repeat"

@@ -9,12 +9,17 @@ import time  # noqa: TID251 (commands use the real system)
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+import msgspec
+
+from cartnet.base.errors import ApiError
 from cartnet.ops import ctl
 from cartnet.ops.backups.offsite.bucket import open_bucket, require_settings
 from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.listing import BucketReader
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import split
+from cartnet.shop.catalogue.rules import INITIAL_ITEMS
+from cartnet.tools.operator_client import run_as_operator
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -143,6 +148,27 @@ def wait_until_running(configuration: Configuration) -> None:
                 "The service has not started. To see why, run: journalctl -u cartnet"
             )
         time.sleep(0.2)
+
+
+def hide_demo_items(configuration: Configuration) -> str:
+    """Take a new shop's demo items off sale, and return a line that says so.
+
+    A failure is not raised, because the shop works all the same.
+    """
+    change = {"items": [{"ids": [item.id for item in INITIAL_ITEMS], "hidden": True}]}
+    try:
+        run_as_operator(
+            configuration,
+            None,
+            None,
+            lambda client: client.call("change_items", change, msgspec.Raw),
+        )
+    except (ApiError, OSError, ToolError) as error:
+        return (
+            f"The demo products A, B and C could not be hidden ({error}). Remove them"
+            " under Products on the operator's page."
+        )
+    return "The demo products A, B and C are hidden, so nothing is on sale yet."
 
 
 def _answers(configuration: Configuration) -> bool:

@@ -80,7 +80,7 @@ def add_lamp(internet: Internet, server: Server) -> str:
     )
     picture = json.loads(uploaded)["picture"]
     lamp = {"item": "A", "name": "Lamp", "price": 100, "stock": 100_000}
-    as_operator(server, ("put_item", {**lamp, "picture": picture}))
+    as_operator(server, ("put_item", {**lamp, "picture": picture, "hidden": False}))
     return f"{ORIGIN}/pictures/{picture}"
 
 
