@@ -97,7 +97,9 @@ def test_close_a_month(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.get_by_role("button", name="ZIP")).to_have_count(0)
     shown = page.get_by_role("table", name="Tax report").locator("tfoot .num")
     page.get_by_label("Column separator").select_option("Semicolon")
-    page.get_by_label("Decimal mark").select_option(",")
+    decimal_mark = page.get_by_label("Decimal mark")
+    decimal_mark.select_option(",")
+    assert decimal_mark.evaluate("field => field.offsetWidth < innerWidth / 4")
     for label in ("Tax report (CSV)", "Journal (CSV)"):
         path = download(page.get_by_role("button", name=label))
         with path.open(encoding="utf-8-sig", newline="") as file:

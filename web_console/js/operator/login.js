@@ -106,9 +106,11 @@ export function loginView(onlogin, expired = false) {
       h(
         "p",
         { class: "hint" },
-        "The operator's initial password is in the file ",
+        "The operator's initial password is in ",
+        h("code", {}, "cartnet.ini"),
+        " on the server, or else in the file ",
         h("code", {}, "operator-password"),
-        " in the cluster's data folder.",
+        " in the data folder.",
       ),
     ),
     h("p", { class: "small" }, h("a", { href: "/" }, "View shop")),
