@@ -78,6 +78,7 @@ _PERCENT_UNIT: Final = re.compile(
 _PLAIN_HEADING: Final = re.compile(r"(?!.*(прайс|list|tarif|[ck]atalog))[^\d:@]{3,60}")
 _REMARK_CHARACTERS_MAX: Final = 60
 _ONLY_NUMBERS: Final = re.compile(r"\d[\d\Wxх]*")
+_INVISIBLE: Final = re.compile(r"[\x00-\x08\x0e-\x1f\x7f]")
 _ZERO: Final = re.compile(r"0([.,]0+)?")
 _SHARED_BY_VARIANTS: Final = {
     "name": ("name", "group", "title"),
@@ -396,6 +397,9 @@ class ListRows:
     def _complete(self, row: ProductRow, cells: Row) -> None:
         """Add what a product takes from the rows above it."""
         self._replace_ditto_marks(row)
+        if self._header.is_workbook and _INVISIBLE.search(row.text("name")):
+            row.texts["name"] = _INVISIBLE.sub(" ", row.text("name"))
+            row.note("An invisible character in these names was replaced by a space")
         heading, last = self._heading_before_span
         if row.row <= last:
             # A cell that reaches into a product, such as its supplier, is no heading.

@@ -51,7 +51,8 @@ _SAME_NAME_WITHOUT_SKU: Final = _SAME_NAME._replace(
 )
 _SEPARATED: Final = Note(
     "These rows are not all variants of one product, because their brands differ or a"
-    " size or colour occurs twice. They are imported as separate products",
+    " size or colour occurs twice. Unless you tell them apart, such as by putting their"
+    " headings before their names, they are imported as separate products",
     is_warning=True,
 )
 
@@ -159,6 +160,12 @@ class FileReader:
 
     def _explain_missing_items(self) -> str:
         text = "there are no items below the header row"
+        if self.parsed.left_out.count and (
+            missing := self.parsed.header.missing_fields
+        ):
+            return (
+                f"no {missing[0]} column was found, so choose the column that holds it"
+            )
         for first in self.parsed.left_out.first[:1]:
             text += f"; for example, {first.place} was left out because {first.reason}"
         return text

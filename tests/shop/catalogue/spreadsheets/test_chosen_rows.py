@@ -219,3 +219,20 @@ def test_skus_of_variants_are_checked_like_others():
     parsed = parse(text, options("price=C+D"))
     assert {each.row for each in parsed.errors.first} == {3}
     assert parsed.table.find("101-s").price == 750
+
+
+def test_untitled_side_table_is_named_but_row_numbers_are_not():
+    text = "1,Cola,1.50,,Water,1 l,0.90\n2,Soda,1.20,,,2 l,1.40\n3,Tea,1.10,,,,\n"
+    found = warnings(text, options("name=B,price=C", header="0"))
+    assert 'G ("0.90" in row 1)' in found
+    assert "A (" not in found
+
+
+def test_invisible_character_in_a_workbooks_name_is_replaced():
+    data = workbook({"A": [["Name", "Price"], ["Neck_x0002_rub", "9.50"]]})
+    assert prices(data) == [("Neck rub", 950)]
+
+
+def test_list_of_bare_names_asks_for_its_price_column():
+    with pytest.raises(UnreadableFile, match="no price column was found"):
+        parse("Name,Brand,Tariff A\nMug,Acme,1.50\nJug,Acme,2.50\n")

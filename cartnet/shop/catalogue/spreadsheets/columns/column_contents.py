@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from dataclasses import dataclass, field
-from itertools import chain
+from decimal import Decimal
+from itertools import chain, pairwise
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.shop.catalogue.spreadsheets.columns.column_names import normalise_title
@@ -22,7 +23,6 @@ from cartnet.shop.catalogue.spreadsheets.text import quoted
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterator
-    from decimal import Decimal
 
     from cartnet.shop.catalogue.spreadsheets.columns.headers import Header
     from cartnet.shop.catalogue.spreadsheets.formats.file_types import Row
@@ -108,8 +108,36 @@ class ColumnContents:
 
     def warnings(self) -> Iterator[tuple[Notice, set[int]]]:
         """Yield each warning, with the positions of the columns that it explains."""
-        if not self._columns:
-            return
+        explained: set[int] = set()
+        for notice, columns in self._misread_columns() if self._columns else ():
+            explained |= columns
+            yield notice, columns
+        yield from self._untitled_numbers(explained)
+
+    def _untitled_numbers(
+        self, explained: set[int]
+    ) -> Iterator[tuple[Notice, set[int]]]:
+        """Name the ignored numbers that the report cannot list by a column's title."""
+        examples = {}
+        for at, column in sorted(self._columns.items()):
+            if at in self._used or at in explained or self._title(at):
+                continue
+            rows = [row for row, number in column.numbers.items() if number]
+            steps = [b - a for a, b in pairwise([Decimal(0), *column.numbers.values()])]
+            is_counter = steps.count(Decimal(1)) > _MOST * len(steps)
+            if rows and not is_counter:
+                cell = quoted(column.texts[rows[0]])
+                examples[at] = f"{column_letters(at)} ({cell} in row {rows[0]})"
+        if examples:
+            text = (
+                "These columns have no title and were ignored, although they hold"
+                f" numbers: {abbreviate(examples.values(), len(examples))}. If they are"
+                " the prices of further products, import the file again with their"
+                " columns."
+            )
+            yield Notice(text, warning=True), set(examples)
+
+    def _misread_columns(self) -> Iterator[tuple[Notice, set[int]]]:
         yield from self._doubtful_stock()
         if self._header.variants:
             return
