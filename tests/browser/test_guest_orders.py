@@ -54,7 +54,6 @@ def place_guest_order(browsers):
     return page, order
 
 
-@pytest.mark.standard
 def test_private_link_and_registration(browsers, shop):
     page, order = place_guest_order(browsers)
     expect(page.locator("#to-pay-title")).to_have_text(re.compile(r"RWF\s500 to pay"))

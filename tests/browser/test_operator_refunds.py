@@ -119,7 +119,6 @@ def confirm(modal: Locator, label: str) -> None:
     expect(modal).to_have_count(0)
 
 
-@pytest.mark.standard
 def test_refund_in_parts(browsers: Browsers, shop: ShopHelper) -> None:
     """Two refunds show their amounts first, and are confirmed one by one."""
     order = place_order(shop)

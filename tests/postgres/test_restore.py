@@ -8,8 +8,6 @@ from contextlib import closing
 from functools import partial
 from pathlib import Path
 
-import pytest
-
 from cartnet.replication.storage import owner
 from cartnet.tools.backup import copy as copying
 from tests.postgres.copied_shop import CopiedShop
@@ -26,7 +24,6 @@ def buy(customer: RetryingClient) -> str:
     return str(customer.call("checkout")["id"])
 
 
-@pytest.mark.standard
 def test_restore_and_shop(tmp_path: Path, engine: str) -> None:
     """The command fills the configured database, and refuses to do so twice."""
     backup = str(tmp_path / "shop.backup")

@@ -108,9 +108,7 @@ class Rollout:
             assert sorted(ids) == sorted(3 * list(found))
 
 
-@pytest.mark.parametrize(
-    "release", [BEFORE_V7, pytest.param(LATEST, marks=pytest.mark.standard)]
-)
+@pytest.mark.parametrize("release", [BEFORE_V7, LATEST])
 def test_replicas(release: str, tmp_path: Path) -> None:
     """A rolling upgrade works with old leaders and then with new ones."""
     groups = {"lb": 3, "s1": 3, "it": 3}

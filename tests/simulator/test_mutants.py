@@ -9,8 +9,8 @@ from tests.simulator.mutants.plans import PLANS, PROFILES
 from tests.simulator.mutants.search import MUTANTS, run, search
 from tests.simulator.profiles import NotReached, ScriptedRun, scripted
 
-STANDARD = {"M1", "M8", "M9", "M18", "M31", "M127", "M142"}
-"""A quick sample: commits, checkouts, digests, logs, keys, members and payments."""
+STANDARD = {"M1", "M8", "M9", "M18", "M31", "M127"}
+"""A quick sample: commits, checkouts, digests, logs, keys and members."""
 
 
 @pytest.mark.standard

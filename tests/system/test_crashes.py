@@ -5,7 +5,6 @@ from __future__ import annotations
 from functools import partial
 from pathlib import Path
 
-import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.system.clusters import ProcessCluster, temporary_cluster
@@ -15,7 +14,6 @@ from tests.system.conditions import eventually
 class CrashTests(SynchronousTestCase):
     """All processes get SIGKILL at once and are restarted (S1, S2, S6 to S8)."""
 
-    @pytest.mark.standard
     def test_one_process(self) -> None:
         """Killing the only process twice loses and repeats no acknowledged write."""
         with temporary_cluster(Path(self.mktemp())) as cluster:

@@ -38,6 +38,7 @@ def take_dans_name(files: ClusterFiles, state: State) -> None:
 
 
 @pytest.mark.parametrize("state", ["lost", "joining", "open"])
+@pytest.mark.full
 def test_check_backup_and_restore(tmp_path: Path, state: State) -> None:
     shop = Shop(tmp_path)
     take_dans_name(shop.files, state)

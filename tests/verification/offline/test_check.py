@@ -657,6 +657,7 @@ class ShopTests(CheckCase):
         )
 
 
+@pytest.mark.full
 class MergingImportTests(CheckCase):
     @classmethod
     def make_files(cls, data: Path) -> None:

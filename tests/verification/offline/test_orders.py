@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+import pytest
 from typing_extensions import override
 
 from cartnet.base import versions
@@ -86,6 +87,7 @@ class FulfilmentFiles(ClusterFiles):
         self.shard.propose(FinishRestock(order))
 
 
+@pytest.mark.full
 class OrderFilesTests(CheckCase):
     """Each test corrupts the data of unpaid, paid, shipped or cancelled orders."""
 
