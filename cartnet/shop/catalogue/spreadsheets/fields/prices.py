@@ -100,8 +100,8 @@ class PriceReader:
         self._are_unambiguous = False
         self._has_sales = any(role in header.positions for role in _SALE_ROLES)
         self._first_row_of_currency: dict[str, int] = {}
-        for label in filter(None, map(currency_in, header.variants)):
-            self._first_row_of_currency[label] = header.row
+        for code in filter(None, map(currency_in, header.variants)):
+            self._first_row_of_currency[code] = header.row
         declared = _DECLARED_CURRENCY.search(header.titles[0])
         if label := currency_in(title) or (declared and declared[1].upper()):
             self._first_row_of_currency[label] = header.row
