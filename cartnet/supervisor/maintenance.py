@@ -50,8 +50,9 @@ class OffsiteReport(msgspec.Struct, frozen=True):
 
     :ivar lag_seconds: the time since the bucket was last known to have every write;
         None until the inventory's current leader has completed a chain.
-    :ivar overdue: the bucket has been lagging for minutes longer than it should.
-    :ivar chain: the path in the bucket of the chain that is being written, or None.
+    :ivar overdue: whether the next upload is late by more than its grace period.
+    :ivar chain: the path in the bucket of the current chain (a full backup and the
+        changes that follow it), or None.
     :ivar failure: why an upload is failing, or None.
     """
 

@@ -298,9 +298,10 @@ class GroupClient:
     ) -> msgspec.Raw:
         """Send a read to one member after another, until one serves it.
 
-        The leader is asked first, because it has applied every acknowledged write. Any
-        error passes the call on, since a member of an older release does not know it.
-        The exception is ``too_large``, which every member would answer.
+        The leader is asked first, because it has applied every acknowledged write.
+        After an error, the next member is tried, because a member that runs an older
+        release may not know the call. The exception is ``too_large``, which every
+        member would return.
 
         :raises ApiError: ``unavailable`` at the deadline, ``overloaded`` or
             ``too_large``.

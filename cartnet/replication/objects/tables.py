@@ -345,7 +345,8 @@ class CacheView(Tables):
 def padded(keys: Sequence[Any]) -> list[Any]:
     """Repeat the last key of an ``IN`` list until its length is a power of two.
 
-    Each length is another statement, and a connection keeps only so many prepared.
+    Each length needs its own prepared statement, and a connection caches only a limited
+    number of those.
     """
     length = 1 << (len(keys) - 1).bit_length()
     return [*keys, *[keys[-1]] * (length - len(keys))]

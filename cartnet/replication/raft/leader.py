@@ -279,7 +279,8 @@ class Leader:
         """Return whether a replica is a voter that can lag without holding anything up.
 
         The leader and the most preferred followers, who together form a majority, never
-        lag. The first replica to campaign after a crash thus has the log to win.
+        lag. After a crash, the first replica to campaign therefore has a log that is
+        recent enough to win the election.
         """
         raft = self.raft
         order = [v for v in raft.voters if v != raft.name and v not in raft.uncounted]

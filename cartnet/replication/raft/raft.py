@@ -135,7 +135,8 @@ class Ready(msgspec.Struct, frozen=True):
     def must_sync(self) -> bool:
         """Whether the transaction must be synced before the messages are sent.
 
-        Only applying entries needs no sync, because they can be replayed from the log.
+        A transaction that only applies entries needs no sync, because they can be
+        replayed from the log.
         """
         return self.hard_state is not None or bool(self.entries)
 

@@ -69,7 +69,8 @@ class Bootstrap:
     :ivar voters: the voters of the latest cluster configuration.
     :ivar epoch: the restore or recovery that ``founders`` belongs to; 0 for none.
     :ivar veto: while this is set, the replica can join its group but not bootstrap it.
-    :ivar held_reason: why the leader keeps a group that has formed from taking data.
+    :ivar held_reason: the reason why the leader accepts no data although the group has
+        formed, or None.
     """
 
     def __init__(

@@ -6,9 +6,9 @@ data, in its own folder and in the other groups. If there is any, the veto stays
 the operator overrides it. One member's veto is enough, because a bootstrap needs them
 all. No veto keeps a replica from joining a group that still exists.
 
-If the other groups are silent, the group may form and elect a leader, so that a new
-shop's groups can start in any order. But it gets its id, without which it takes no
-data, only once its leader has their answer.
+If the other groups do not respond, the group may form and elect a leader, so that a new
+shop's groups can start in any order. But a group accepts no data until it has an id,
+and its leader assigns the id only after the other groups have answered.
 """
 
 from __future__ import annotations
@@ -139,9 +139,9 @@ class BootstrapGuard:
         return "its files were deleted while it ran" if self._has_lost_files else None
 
     async def _ask(self) -> str | None:
-        """Return the other groups' evidence, or None if they confirm a new group.
+        """Ask the other groups for evidence that this one had data. None if it is new.
 
-        :raises ApiError: if they are silent.
+        :raises ApiError: if they do not respond.
         """
         if (witness := await self._find_witness()) is None:
             self._is_new = True

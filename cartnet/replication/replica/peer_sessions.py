@@ -192,10 +192,11 @@ class PeerSessions:
     def _foreign_epoch_reason(self, identity: Identity, name: str | None) -> str | None:
         """Return why to reject a peer that claims a later restore, or None.
 
-        Such a peer would normally make this replica discard its data. However, restores
-        are numbered by the clock (their epoch), so the hosts that a restore replaced
-        may have the greater number. A restored group shares no database with those
-        hosts, and normally does not have their addresses.
+        Such a peer would normally make this replica discard its data. However, a
+        restore's number (its epoch) comes from the clock, so the old hosts that a
+        restore replaced may have a higher one. Those hosts are recognised because they
+        share no database with the restored group, and are normally not at its members'
+        addresses.
 
         :param name: the member that was dialled, or None for an inbound connection.
         """
@@ -258,8 +259,8 @@ class PeerSessions:
     def _passes_fence(self, identity: Identity) -> bool:
         """Return whether a peer's data is compatible with our last restore.
 
-        If the peer's is from a later one and this replica has data, this replica stops,
-        so that it can start again with an empty database.
+        If the peer's data is from a later restore, this replica's data is outdated. If
+        it has any, it stops, so that it can start again with an empty database.
         """
         bootstrap = self._bootstrap
         if self._driver.stopped:

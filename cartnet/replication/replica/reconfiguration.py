@@ -246,7 +246,8 @@ class Reconfiguration:
     def _has_caught_up(self, name: str) -> bool:
         """Return whether a member has what was committed one heartbeat ago.
 
-        Under load, a member that no majority waits for may never have the newest entry.
+        Requiring the newest entry would be too strict: under load, a member that is not
+        needed for commits may always be slightly behind.
         """
         return (
             self._is_responsive(name)

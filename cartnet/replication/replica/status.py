@@ -33,7 +33,8 @@ class BackupStatus(msgspec.Struct, frozen=True):
     :ivar last_good_at: when the newest good backup in its folder was made, in Unix
         seconds; None if there is none.
     :ivar failure: why the last attempt failed; None if it did not.
-    :ivar warnings: about files in the folder that are not good backups of this shop.
+    :ivar warnings: messages about files in the folder that are not good backups of this
+        shop.
     :ivar is_starting: whether the process has started too recently to expect a backup.
     """
 
@@ -55,7 +56,8 @@ class OffsiteStatus(msgspec.Struct, frozen=True):
         time. None until the process has completed a chain.
     :ivar chain: the path in the bucket of the newest chain that it has completed.
     :ivar failure: why an upload is failing, or None.
-    :ivar warnings: about what the backup lacks, and about other chains in the bucket.
+    :ivar warnings: messages about what the backup lacks, and about other chains in the
+        bucket.
     """
 
     bucket: str

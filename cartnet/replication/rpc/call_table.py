@@ -1,4 +1,4 @@
-"""The description of its calls that an application gives to replicas and clients."""
+"""The table in which an application describes its calls to replicas and clients."""
 
 from __future__ import annotations
 

@@ -48,8 +48,8 @@ class WriteBatcher:
     """Collects the writes of one reactor turn, and sends them after it.
 
     Many lines to one socket then take one system call. Each call also wakes a reader
-    and cools the CPU's caches, so sixty replies are built faster with no call in
-    between.
+    and evicts data from the CPU's caches, so a batch of replies is built faster if no
+    system call interrupts it.
     """
 
     def __init__(self) -> None:

@@ -1,7 +1,7 @@
 """A strict JSON parser (RFC 8259) that limits size and depth and names each fault.
 
 It reads HTTP bodies, and the few lines that typed decoding rejects or cannot vouch for.
-After a fault the rest stays readable, so the error reply can carry the request's id.
+Parsing continues after a fault, so the error reply can carry the request's id.
 """
 
 from __future__ import annotations

@@ -616,10 +616,10 @@ class Storage:
     def quarantine(self) -> Path | None:
         """Rename the closed database so that a new one can be created.
 
-        The old one is kept for the operator, and the new path of its first file is
-        returned, or None if nothing was left of it. The database is renamed before its
-        WAL, because without the WAL it would pass for a valid older copy. If a crash
-        leaves the WAL behind, SQLite discards it with the next database.
+        The old files are kept for the operator. Return the new path of the first of
+        them, or None if none exists. The database is renamed before its WAL, because
+        without the WAL it would pass for a valid older copy. If a crash leaves the WAL
+        behind, SQLite discards it with the next database.
         """
         assert self._is_closed, "close() or crash() must be called first"
         if not (parts := _existing_parts(self._path)):

@@ -22,7 +22,7 @@ QUARANTINE_INFIX: Final = ".set-aside-"
 
 
 class Traces:
-    """Finds and leaves the traces of one replica's data.
+    """Finds and writes the files that show that a replica once had data.
 
     :ivar start_empty_file: the file with which the operator lets the group begin again.
     """

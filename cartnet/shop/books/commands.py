@@ -1,4 +1,4 @@
-"""Log commands for the books. All but the first can be repeated without a key."""
+"""Log commands for the books. Only ``StartInvoiceSeries`` needs an idempotency key."""
 
 from __future__ import annotations
 

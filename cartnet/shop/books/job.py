@@ -77,7 +77,8 @@ class BooksJob(ShardJob):
     async def prepare(self) -> None:
         """Wait until the shop keeps books, and then compare them with all shards.
 
-        If the ledger is an old copy, any shard may hold numbers that it would repeat.
+        If the ledger is an old copy, it would issue numbers again that a shard's
+        documents already have.
         """
         self._compare_at.clear()
         while not await self._keeps_books():

@@ -151,7 +151,7 @@ def _find(rows: Sequence[LedgerRow], entry: LedgerEntry) -> LedgerRow | None:
 
 
 def _draw(tables: Tables, now: int, entry: LedgerEntry, today: str) -> LedgerEntry:
-    """Give a document the next number, and a date that is not before the last one."""
+    """Give a document the next number, and a date no earlier than its predecessor's."""
     row = (series.open_test if entry.test else series.open_current)(tables, now)
     count, day = row.last_count + 1, max(row.day, days.to_column(today))
     tables.put(replace(row, last_count=count, entries=row.entries + 1, day=day))
@@ -191,7 +191,7 @@ def _to_row(position: int, entry: LedgerEntry) -> LedgerRow:
 
 
 def reconcile(tables: Tables, now: int, command: ReconcileLedger) -> Reconciled:
-    """Rebuild the rows that the ledger lacks, and mark those that the shard lacks."""
+    """Rebuild missing ledger rows, and mark a row as lost if its document is gone."""
     after = (-1, 0) if command.after is None else parse_id(command.after)
     through = (INDEX_MAX, 1) if command.through is None else parse_id(command.through)
     rows = tables.select(LedgerRow, _IN_RANGE, command.group_id, *after, *through)

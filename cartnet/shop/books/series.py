@@ -97,8 +97,9 @@ def interrupt(tables: Tables, at: int) -> None:
 def end_if_misdated(tables: Tables, now: int, today: str) -> str | None:
     """End and return the current series if a wrong clock has dated it in the future.
 
-    Dates never fall within a series, so every later document would get that date. If
-    today precedes the whole ledger, it is more likely that the clock is wrong now.
+    Within a series, dates never go back, so every later document would get that future
+    date. The series is kept if every document in the ledger is dated after today,
+    because it is then more likely that the clock is wrong now.
     """
     books = tables.get(BooksRow, 1) or BooksRow()
     if books.series is None or books.interrupted_at is not None:
@@ -153,7 +154,8 @@ def _prefix_at(chosen_prefix: str, seconds: int) -> str:
 def record_rebuilt(tables: Tables, now: int, series: str, count: int, day: int) -> None:
     """Update a series to include a document number that the ledger had lost.
 
-    If the series is still in use, further numbers may be lost, so it is interrupted.
+    If it is the current series, it is marked as interrupted, because the ledger may
+    have lost later numbers too and must not issue them again.
     """
     at = group.to_wall_time(tables, now)
     row = tables.get(SeriesRow, series) or SeriesRow(series, series, at, count, count)

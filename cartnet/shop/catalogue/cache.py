@@ -127,8 +127,8 @@ class CatalogueCache:
     def add_fetched(self, ids: Iterable[str], response: Inventory) -> None:
         """Cache the response to ``get_items``, except for values that may be outdated.
 
-        A response from before the cache's revision is valid for those items that the
-        feed shows to be unchanged since.
+        If the response is older than the cache, an item is cached only if the feed has
+        reported no change to it since the response's revision.
         """
         revision = response.revision
         if self.complete or not self.ready or revision < self._tracked_since:

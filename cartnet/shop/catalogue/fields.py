@@ -77,8 +77,8 @@ def updated_description(
 def line_name(name: str, option: str | None, options: object) -> str:
     """Return an item's name in a cart or an order.
 
-    Variants with named options may share one name, so it is completed by their values
-    unless it has them already.
+    Variants with named options may share one name. The option values are therefore
+    appended, as in "Shirt (M)", unless the name already contains them.
     """
     if options is None or option is None:
         return name

@@ -192,7 +192,7 @@ def _create(
 def _add(
     tables: Tables, job: ImportJobRow, part: int, changes: Sequence[StagedItem]
 ) -> ImportJobRow | CommandRejected:
-    """Stage and count the items of one part, except those that it has staged before."""
+    """Stage and count one part's items. A part that is sent again is counted once."""
     ids = [change.item for change in changes]
     tables.load(ImportedItemRow, [(job.number, item) for item in ids])
     existing = {row.item: row for row in view.get_many(tables, ids)}

@@ -25,7 +25,7 @@ class ImportMerger:
 
     After each step it pauses for as long as the step took, which leaves at least half
     of the group's time to checkouts. On PostgreSQL every process acts as a leader, so a
-    process stands back while another one advances the merge.
+    process waits while another one advances the merge.
     """
 
     def __init__(self, dispatcher: Dispatcher) -> None:

@@ -1,8 +1,9 @@
 """Checks that stock is conserved (guarantee S7), in steps of bounded size.
 
 For every item that has ever existed, ``initial_stock + operator_changes - stock`` must
-equal its allocated units minus its restocked units. To need no memory for each item,
-the check multiplies both sides by a hash of the item's id, and compares the sums.
+equal its allocated units minus its restocked units. The check keeps no total for each
+item. Instead, it multiplies both sides by a hash of the item's id (its weight), and
+compares the sums over all items.
 
 A pass over all items, called a sweep, reads them one page per check. A small catalogue
 is one page, so each check covers all of it. The equation holds for an item's stored row

@@ -124,7 +124,8 @@ class CatalogueRow(msgspec.Struct, frozen=True, gc=False):
     The first change to the catalogue after older releases are shut out creates it.
 
     :ivar length: An upper bound on the encoded size of all items, in bytes.
-    :ivar number: The number of the latest job; ``batch`` and ``replaces`` are its too.
+    :ivar number: The number of the latest job. ``batch`` and ``replaces`` describe the
+        same job.
     :ivar merged_until: The id of the last item that the job's merge has passed, or null
         if no job is merging.
     :ivar discard_until: The number of the last cancelled job, while rows of cancelled

@@ -236,7 +236,8 @@ def shown_at(tables: Tables) -> int:
 def ordinary_sales(tables: Tables) -> int:
     """Return a count of the revisions that changed no page. Only PostgreSQL keeps one.
 
-    It takes the place of :func:`shown_at` there, as no note outlives a transaction.
+    PostgreSQL needs this count because :func:`shown_at` relies on ``Tables.notes``,
+    which it discards after each transaction.
     """
     if isinstance(tables, CacheView):
         return 0  # SQL would move the read to a thread, which lacks the notes.

@@ -116,8 +116,9 @@ class ListOffsetsArgs(Arguments, frozen=True):
 class ListEventsArgs(Arguments, frozen=True):
     """Selects a shard's events with the numbers ``after + 1`` to ``through``.
 
-    :ivar numbers: If given, only these events of that range, in this sequence. An
-        older release does not need it, because its feed follows the numbers.
+    :ivar numbers: If given, only these events of that range, in this sequence. An older
+        release does not need this field, because its feed lists a shard's events in the
+        order of their numbers.
     """
 
     group_id: GroupId

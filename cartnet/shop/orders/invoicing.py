@@ -1,8 +1,8 @@
 """Writes an order's invoices and credit notes, in the log entry that changes the order.
 
 No rule says "write a document now". After every command, :func:`write_due` compares the
-order with its documents, and writes what is missing. So at each rate, the invoices less
-the credit notes always equal the order less its refunds (guarantee B3).
+order with its documents, and writes what is missing. So for each tax rate, invoices
+minus credit notes always equal the order minus its refunds (guarantee B3).
 """
 
 from __future__ import annotations
@@ -287,7 +287,7 @@ def _since_last_invoice(existing: Sequence[Document]) -> Sequence[Document]:
 def _uncredited(
     tables: Tables, order: OrderRow, view: Order, existing: Sequence[Document]
 ) -> Credit:
-    """Return the part of an order's refunds that no credit note has yet.
+    """Return the part of an order's refunds that no credit note covers yet.
 
     Cancelling counts as a refund of all that is left, whether or not it was paid.
     """

@@ -194,7 +194,8 @@ def orders_at_events(
 ) -> Iterator[Order]:
     """Yield the order of each event in a range, as it was just after that event.
 
-    :param numbers: If given, only these events, up to the first that is missing.
+    :param numbers: If given, the events to use instead of the range. The result stops
+        at the first one that is missing.
     """
     if numbers is None:
         events = order_events.between(tables, after, through)

@@ -41,7 +41,7 @@ class ShardIds:
         return UNKNOWN.raise_() if shard is None else shard
 
     async def find(self, group_id: str, deadline: float) -> Client | None:
-        """Return the shard that has a group id, or None if it is lost or none has it.
+        """Return the shard with this group id, or None if it is lost or unknown.
 
         :raises ApiError: A shard did not respond, and none of the others has the id.
         """

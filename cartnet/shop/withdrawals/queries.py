@@ -105,10 +105,11 @@ def due_tasks(tables: Tables, timestamp: int) -> Tasks:
 
 
 def match_orders(tables: Tables, args: MatchOrderArgs) -> Matches:
-    """Return this shard's orders that a statement may be about.
+    """Return this shard's orders that a customer's withdrawal may refer to.
 
-    A number amid other text may be a date or a quantity. So it counts only if its order
-    has the statement's e-mail address.
+    The customer describes the contract in free text, where a number could also be a
+    date or a quantity. Unless the text is only an order number, an order therefore
+    matches only if it has the withdrawal's e-mail address or access key.
     """
     if args.order is not None:
         order = by_id(tables, args.order)

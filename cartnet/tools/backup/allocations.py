@@ -163,7 +163,8 @@ def withdraw(inventory: GroupCopy, withdrawal: Withdrawal) -> str:
     """Take units from stock, and return the note for the user.
 
     If too few units are in stock, the shortfall is recorded as stock added by staff.
-    So are all units of an item whose stock is not tracked, as in any sale.
+    If the item's stock is not tracked, the whole quantity is recorded that way, as it
+    is in an ordinary sale.
     """
     objects, note = inventory.objects, withdrawal.note
     inventory.index += 1

@@ -1,7 +1,7 @@
 """Sends a period's journal and its tax report as CSV files.
 
-The plain sums of the columns Net and Tax are the same in both files. Test documents are
-therefore left out, and the amounts of lost documents have columns of their own.
+Summing the column Net or Tax must give the same result in both files. Test documents
+are therefore left out, and the amounts of lost documents have columns of their own.
 """
 
 from __future__ import annotations

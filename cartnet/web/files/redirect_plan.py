@@ -112,7 +112,7 @@ def plan_upload(
 def _usable_rows(
     rows: Sequence[TableRow],
 ) -> tuple[dict[str, TableRow], list[RedirectProblem]]:
-    """Return the first usable row for each digest, and the problems of the others."""
+    """Return the first usable row for each source's digest, and the rows' problems."""
     usable: dict[str, TableRow] = {}
     problems = []
     for row in rows:

@@ -149,7 +149,7 @@ def read_query(request: HttpRequest, known: Sequence[str]) -> dict[str, str]:
 def parse_query(
     request: HttpRequest, known: Sequence[str], lists: frozenset[str]
 ) -> dict[str, Any]:
-    """Like :func:`read_query`, but those in ``lists`` may repeat, and become lists."""
+    """Parse the query string. Parameters named in ``lists`` may repeat, as a list."""
     # Twisted's own parser drops parameters that have no "=".
     _, _, query = request.uri.decode("latin-1").partition("?")
     parameters: dict[str, Any] = {}

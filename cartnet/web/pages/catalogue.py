@@ -122,7 +122,8 @@ class _AtRevision(msgspec.Struct):
 class RecentResults:
     """The latest responses to calls, limited in total size and in age.
 
-    :ivar extras_paused_until: the time before which pages do not ask for extras.
+    :ivar extras_paused_until: the time until which pages skip the calls for their
+        optional parts.
     """
 
     def __init__(self, clock: IReactorTime) -> None:
@@ -193,7 +194,8 @@ class CatalogueReader:
     async def read(self, kind: type[T], call: str, **arguments: Any) -> T:
         """Make a call, leaving out the arguments that are None.
 
-        :raises ApiError: the call failed, and no recent result can stand in.
+        :raises ApiError: the call failed, and there is no cached response to use
+            instead.
         """
         return await self._read(kind, call, arguments, PAGE_WAIT_SECONDS_MAX)
 
@@ -209,10 +211,10 @@ class CatalogueReader:
             return None
 
     async def read_extra(self, kind: type[T], call: str, **arguments: Any) -> T | None:
-        """Make a call for a part that is not worth waiting for, or return None.
+        """Make a call for an optional part of a page. Return None if slow or failed.
 
-        A failure does not make the page stale. After a timeout, the next pages do not
-        even ask, so they neither wait nor add to the load.
+        A failure does not make the page stale. After a timeout, other pages skip such
+        calls for a while, so that they neither wait nor add to the load.
         """
         recent, clock = self._recent, self._clock
         response, args = Response(b""), msgspec.json.encode(arguments)

@@ -2,7 +2,8 @@
 
 While pages are being requested, the web server polls the inventory's leader. Each reply
 renews the lease, counted from the time at which the poll was sent. If the reply reports
-a change that pages show, a new generation begins, which outdates all that is cached.
+a change that pages show, a new generation begins, and everything that is cached becomes
+outdated.
 """
 
 from __future__ import annotations

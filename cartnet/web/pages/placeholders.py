@@ -21,7 +21,7 @@ SHAPES: Final = (
 
 
 def placeholder(name: str) -> str:
-    """Return SVG markup for 2 by 2 shapes. It contains nothing of ``name`` itself."""
+    """Return SVG for four shapes chosen by a hash of ``name``, without its text."""
     bits = 2166136261  # The FNV-1a hash.
     for character in name:
         bits = (bits ^ ord(character)) * 16777619 & 0xFFFFFFFF

@@ -36,7 +36,8 @@ async def find_redirect(
 ) -> Moved | None:
     """Return the redirect for a request's address, or None if there is none.
 
-    :raises ApiError: if that is not known. A search engine would remember a 404.
+    :raises ApiError: if the lookup fails. The caller must not answer with a 404 then,
+        because a search engine would remember it.
     """
     if request.method not in (b"GET", b"HEAD") or not request.path.startswith(b"/"):
         return None

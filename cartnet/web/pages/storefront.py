@@ -200,7 +200,7 @@ class Storefront:
     ) -> bytes:
         """Respond with a page, or with a redirect if ``build`` returns a path.
 
-        :param missing: what the address names, if that may not exist.
+        :param missing: the kind of thing that the address names, for the 404 page.
         """
         await self._settings.get()
         catalogue = CatalogueReader(
@@ -300,7 +300,7 @@ class Storefront:
 def _wants_fresh_page(request: HttpRequest) -> bool:
     """Return whether a visitor reloads the page, or has logged in and so may be staff.
 
-    A guest has a session, but no device cookie.
+    A login is recognised by the device cookie, because guests have a session too.
     """
     if bearer(request) or header(request, "Cache-Control") in ("no-cache", "max-age=0"):
         return True

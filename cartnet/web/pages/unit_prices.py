@@ -43,8 +43,8 @@ UNITS: Final = {
 def unit_price(item: Item, money: Callable[[int], str]) -> str:
     """Return a text such as "€4.98 per kg", or "" if the item has no unit price.
 
-    The price is rounded to a minor unit, with halves up. It is left out if that gives 0
-    or more than any price can be.
+    The price is rounded to a minor unit, with halves up. The result is also "" if the
+    rounded price is 0 or exceeds ``PRICE_MAX``.
     """
     if item.net_content is None:
         return ""

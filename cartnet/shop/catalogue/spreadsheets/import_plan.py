@@ -96,7 +96,7 @@ class ImportPlan:
         self._dropped_fields: dict[str, None] = {}
 
     def read(self) -> float | None:
-        """Read on. Return the fraction that is done, or None at the end of the file.
+        """Read the next rows. Return the fraction done, or None at the file's end.
 
         :raises UnreadableFile: if the file is not a catalogue.
         """

@@ -1,7 +1,7 @@
-"""The course of an import, which the command line and the web server share.
+"""Runs an import, for both the command line and the web server.
 
 It reads the file, compares it with the shop, and uploads the changes: as a small import
-if that suffices, and otherwise as an import job. Both count whole or not at all.
+if that suffices, and otherwise as an import job. Both kinds are atomic.
 """
 
 from __future__ import annotations
@@ -101,7 +101,8 @@ class Importer:
 
     :param run_id: a random text that makes the names of its batches unique.
     :param progress: is called between steps. It may raise an exception to stop.
-    :ivar is_committing: whether a failure now leaves it open if the import happened.
+    :ivar is_committing: whether the commit has begun, so that after a failure it is
+        unknown whether the import took effect.
     """
 
     def __init__(

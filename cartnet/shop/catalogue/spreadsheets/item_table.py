@@ -105,8 +105,8 @@ class ItemTable:
         """Give new ids to all rows that share one.
 
         No row keeps the shared id, so that the result does not depend on their order.
-        Yield each row's number, and whether only its position or its ignored cells
-        tell it from another.
+        Yield each row's number, and whether its new id is unstable. That is so if the
+        row differs from another only in its position or in ignored cells.
 
         :param by_signs: whether the punctuation of the names may tell them apart.
         """

@@ -1,4 +1,4 @@
-"""Tells the products in a hand-made price list from its headings, totals and notes."""
+"""Separates the products in a hand-made price list from headings, totals and notes."""
 
 from __future__ import annotations
 
@@ -142,10 +142,11 @@ _CATEGORY: Final = Note("These rows have no price, and were read as headings")
 
 
 class ListRows:
-    """Parses the rows of a price list, and skips those that are no products.
+    """Parses the rows of a price list, and skips those that are not products.
 
     :param first_heading: the heading of the rows that have none above them.
-    :param reason_to_omit: says why the user leaves out the row with a number, if so.
+    :param reason_to_omit: takes a row's number, and returns the reason if the user has
+        chosen to leave that row out.
     :ivar legend: a warning about the first remark that gives colours a meaning.
     """
 

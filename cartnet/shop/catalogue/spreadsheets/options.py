@@ -38,10 +38,10 @@ def with_layout(
     encoding: str | None,
     omit_rows: Sequence[str] = (),
 ) -> ImportOptions:
-    """Add the options of these names. An empty value leaves the choice to the import.
+    """Return ``options`` with the chosen sheets, rows, columns and encoding added.
 
     ``header_rows``, ``columns`` and ``omit_rows`` each have one value for all sheets,
-    or one for each.
+    or one for each. An empty value leaves the choice to the import.
 
     :raises UnreadableFile: if one is invalid. The message starts with its name.
     """

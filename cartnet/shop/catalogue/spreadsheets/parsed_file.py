@@ -50,8 +50,9 @@ _COLUMN_OF: Final = {"item": "id", "pictures": "more_pictures"}
 class ParsedFile:
     """A file that has been read.
 
-    A row is known by its *position* in the file. In the first sheet, it is its number,
-    unless rows have several prices: then each price has a position of its own.
+    A row is identified by its *position* in the file. In the first sheet, the position
+    is normally the row number. If rows have several prices, each price has a position
+    of its own.
 
     :ivar tables: the sheets that were read.
     :ivar header: the header of the first of them.

@@ -63,7 +63,7 @@ def follow_chosen_table(
     located: Mapping[Field, list[int]],
     titles: Sequence[str],
 ) -> None:
-    """Of tables side by side, read all columns from the one that the user has chosen.
+    """If tables stand side by side, take all columns from the one the user chose.
 
     :param positions: the columns of each role, which are changed in place.
     """

@@ -271,7 +271,7 @@ class ColumnContents:
         )
 
     def _describe(self, table: _Pair, end: int) -> str:
-        """Name a table's columns, and its prices only if their title proves them.
+        """Describe a table's position, and its price column if a title identifies one.
 
         :param end: the position at which the next table begins.
         """

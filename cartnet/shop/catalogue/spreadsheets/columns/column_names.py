@@ -270,9 +270,10 @@ def is_newer_id_title(title: str) -> bool:
 
 
 def extra_field(title: str) -> Field | None:
-    """Return the one of ``EXTRA_FIELDS`` that a title names, in any letter case.
+    """Return the field in ``EXTRA_FIELDS`` that a title names, or None.
 
-    "Options" is an ordinary word, and so names none.
+    Letter case is ignored if the title has an underscore or is all capitals. "Options"
+    does not match, because it is also an ordinary word.
     """
     name = title.lower() if "_" in title or title.isupper() else title
     return next((each for each in EXTRA_FIELDS if each == name), None)

@@ -28,7 +28,7 @@ _NOTHING: Final = re.compile(r"\W*0*([.,]0+)?\W*|no?|false", re.IGNORECASE)
 
 
 class UnknownColumns:
-    """Finds a telling cell in each such column, for a warning.
+    """Finds an example cell for the warning about each ignored column that matters.
 
     :param named: the fields whose columns the user has chosen.
     """

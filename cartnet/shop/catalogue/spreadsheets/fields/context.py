@@ -27,7 +27,7 @@ RowRanges = tuple[tuple[int, int], ...]
 
 @dataclass(frozen=True)
 class SheetChoice:
-    """A sheet to import, with its own values of three of the :class:`ImportOptions`."""
+    """A sheet to import, with its own header row, column mapping and rows to omit."""
 
     name: str
     header_row: int | None = None
@@ -83,7 +83,7 @@ class ImportOptions:
 
 @dataclass(frozen=True)
 class Context:
-    """The circumstances in which a file is read.
+    """The facts about the file and the shop that are needed to convert a row.
 
     :ivar today: the date that decides which sales are running.
     :ivar decimal_points: the decimal separators that the file's prices have.

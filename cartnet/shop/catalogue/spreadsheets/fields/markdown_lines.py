@@ -73,10 +73,11 @@ def _format_line(runs: list[Run]) -> str:
 
 
 def _emphasise(runs: list[Run]) -> str:
-    """Put asterisks around each emphasised run, where CommonMark will read them so.
+    """Mark bold and italic text with asterisks, placed where CommonMark accepts them.
 
-    Between a letter and a punctuation mark, asterisks can only face the letter. So
-    ``<b>Size:</b>M`` becomes ``**Size**:M``.
+    Emphasis cannot end with punctuation if a letter follows, or begin with it after a
+    letter. The punctuation is then left outside, so ``<b>Size:</b>M`` becomes
+    ``**Size**:M``.
     """
     pieces: list[tuple[str, str]] = []
     for index, run in enumerate(runs):

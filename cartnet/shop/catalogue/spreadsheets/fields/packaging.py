@@ -85,7 +85,7 @@ def read_gtin(row: ProductRow, header: Header) -> str | None:
 
 
 def read_net_content(row: ProductRow, header: Header) -> str | None:
-    """Return the net content in the shop's notation, in the way of :func:`read_gtin`.
+    """Return the normalised net content; "" for an empty cell, None for a bad one.
 
     A number without a unit takes that of the column's title, as in "Content (ml)".
     """

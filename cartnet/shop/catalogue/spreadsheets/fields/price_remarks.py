@@ -115,7 +115,8 @@ def split_remarks(cell: str) -> RemarkedPrice:
 def without_unknown_text(amount: str) -> str:
     """Remove a short text from one side of a number, as in "48.21 DPCO" or "P5800".
 
-    An amount stays as it is if it is valid, or if the text may change its value.
+    Nothing is removed if the cell is already a valid price, or if the text could change
+    the meaning of the number.
     """
     if len(amount) > _CELL_CHARACTERS_MAX or _is_valid(amount):
         return amount

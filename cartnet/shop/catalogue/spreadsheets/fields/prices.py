@@ -1,4 +1,4 @@
-"""Reads a file's price columns, whose unit and currency depend on all of their rows."""
+"""Reads a file's prices, and infers their unit and currency from the whole column."""
 
 from __future__ import annotations
 

@@ -20,9 +20,10 @@ _CENTURY: Final = 2000
 
 
 def is_sale_running(row: ProductRow, today: date) -> bool:
-    """Return whether a row's sale applies today, which includes its first and last day.
+    """Return whether a row's sale applies today. Its first and last day are included.
 
-    A sale does not apply if that depends on the order of day and month in its dates.
+    A date such as 03/04/2030 can be read in two ways. The sale applies only if it is
+    running under both readings.
     """
     flag = row.texts.get("on sale", "yes")
     if not yes_or_no(flag):

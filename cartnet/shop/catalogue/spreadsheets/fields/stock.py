@@ -210,7 +210,7 @@ def _quantity(
 
 
 def _parse_units(cell: str, row: ProductRow, context: Context) -> Decimal:
-    """Return the number of units that a cell promises at least.
+    """Return the number of units in a stock cell. For "10-20" or ">10", that is 10.
 
     :raises ValueError: if it has no such number.
     """

@@ -60,10 +60,10 @@ class ItemRow(msgspec.Struct):
 
     :ivar parents: the rows on which its visibility and its stock may depend.
     :ivar group: the key of the product page that it shares with its other variants.
-    :ivar title: that page's heading. It is empty if the group will do as one, and None
-        if the file does not say.
+    :ivar title: the heading of the product page. It is empty if ``group`` serves as the
+        heading, and None if the file does not say.
     :ivar label: the text that tells it from those variants.
-    :ivar id_source: the texts from which an id is derived if its own will not do.
+    :ivar id_source: the texts from which an id is derived if the row has no usable one.
     :ivar token: a text that tells it from another item with the same ``id_source``.
     :ivar former_id: the id that an earlier release gave it, if that is another one.
     """

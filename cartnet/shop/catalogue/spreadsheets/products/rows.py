@@ -1,4 +1,4 @@
-"""Sorts the cells of a row by role, and finds the rows that are no products at all."""
+"""Sorts the cells of a row by role, and finds the rows that are not products."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ class ProductRow(msgspec.Struct):
         list, although it has an id of its own.
     :ivar variant: the index among the price columns, if it is one variant of a row.
     :ivar ignored_hash: a hash of its ignored cells, if it is in a price list.
-    :ivar ignored_words: those of them that are no numbers, if the list has no ids.
+    :ivar ignored_words: the ignored cells that are not numbers, if the list has no ids.
     """
 
     row: int

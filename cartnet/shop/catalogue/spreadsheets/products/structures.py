@@ -84,7 +84,8 @@ class Product(msgspec.Struct):
 def has_group_keys(header: Header) -> bool:
     """Return whether the user has chosen another program's column as the group.
 
-    Its cells link rows as handles do, and need not be fit for a heading.
+    Its cells are then keys that link a product's rows, like handles. They may not be
+    suitable as the product's title.
     """
     title = header.title_of("group").lower()
     return header.source is None and title not in ("", "group")
