@@ -6,7 +6,7 @@ a row into the table ``backlog``. A later transaction *drains* that table: it de
 the rows, gives their events the next feed offsets, gives their items a revision, and
 counts their uses of unlimited discount codes. A crash in between only delays that.
 
-Older releases know nothing of this, so it is only used once they are shut out.
+Older releases do not know the backlog, so it is only used once they are shut out.
 """
 
 from __future__ import annotations

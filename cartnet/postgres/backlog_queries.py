@@ -1,8 +1,9 @@
 """The SQL for the catalogue's revisions and the order feed, with the backlog.
 
 The catalogue's revision is the highest stored revision plus the number of stock changes
-in the backlog (:mod:`cartnet.postgres.backlog`). So each of those raises the revision
-as it commits, without a lock, and a revision still stands for one state of the items.
+in the backlog (:mod:`cartnet.postgres.backlog`). Each stock change therefore raises the
+revision as it commits, without a lock, and a revision still stands for one state of the
+items.
 
 Draining the backlog stores the current revision for its items, which leaves the sum as
 it is. It stores them in ``stock_revisions``, because checkouts lock the items' rows.

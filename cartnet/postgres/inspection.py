@@ -43,7 +43,7 @@ class DatabaseState(NamedTuple):
 
 
 def inspect_database(url: str, topology: Topology) -> DatabaseState:
-    """Connect as a server does, and make the checks of its start. This blocks.
+    """Connect, and run the checks that a server runs at start-up. This blocks.
 
     :raises DatabaseUnusable: if a server could not start.
     """

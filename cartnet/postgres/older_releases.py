@@ -1,9 +1,9 @@
 """Makes the database reject the writes of older releases, once the shop needs that.
 
 Every process declares its format version in the setting ``cartnet.format_version``,
-which releases before 0.6.0 do not know. For a write without this release's version, a
-trigger compares the declared version with the group's ``minimum_version``. That is an
-ordinary column, so it survives a restore or a copy.
+which releases before 0.6.0 do not know. If a write comes from a process that declares
+another version, or none, a trigger compares that version with the group's
+``minimum_version``. That is an ordinary column, so it survives a restore or a copy.
 """
 
 from __future__ import annotations

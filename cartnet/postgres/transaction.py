@@ -50,8 +50,9 @@ def configure(*, local: bool) -> bytes:
 
     The timeouts keep a dead process from holding locks forever. Sequential scans are
     discouraged because a prepared statement keeps its plan: one that was made for a
-    small table would read all of it, long after it has grown. That raises the estimated
-    cost of unavoidable scans, which must not trigger compilation (JIT).
+    small table would read all of it, long after it has grown. Discouraging them
+    inflates the estimated cost of unavoidable scans, which would trigger JIT
+    compilation, so that is turned off too.
 
     :param local: whether the settings apply to the current transaction only, instead of
         the whole session.

@@ -146,8 +146,8 @@ class BackupWriter:
     def reuse_shared_pictures(self, now: int) -> None:
         """Include the pictures that are already in the shared folder.
 
-        A different share of them is read each day. A damaged picture is left out, so
-        that the backup copies it again.
+        Each day, a different fraction of them is checked for damage. A damaged picture
+        is left out, so that the backup copies it again.
 
         :param now: the current time in Unix seconds.
         """

@@ -72,8 +72,8 @@ def groups_in_copy_order(
 ) -> tuple[Group, ...]:
     """Return the groups in the order in which a running shop must be copied.
 
-    With this order, whatever a group's copy has recorded about earlier groups is at
-    least as recent as their copies.
+    A group that is copied later may refer to data in the earlier ones. With this order,
+    those references are never older than the earlier groups' copies.
 
     :param shards: the names of the shards to include, if not all.
     """

@@ -32,7 +32,8 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
     :ivar access_key: The random secret in the order's private link; since format
         version 7, like the fields that follow it.
     :ivar seller: The seller's details, if the shop has an address. Like the currency,
-        they only count until the settings are first saved.
+        they come from the configuration file, and are ignored once the settings have
+        been saved.
     :ivar unpaid_max: The most unpaid units of an item that the customer may have; since
         format version 8.
     """

@@ -325,7 +325,7 @@ def _check_contact(
 ) -> ApiError | None:
     """Return an error if a field is too new for the shard, or a required one is absent.
 
-    A field that the shard must refuse is never required.
+    A field that is too new for the shard is not required, even if the shop asks for it.
     """
     if encoded is None and not required:
         return None

@@ -33,8 +33,9 @@ class GuessLimit:
     """Counts unknown codes for each session and client address.
 
     Codes that are still being checked count too, so that sending many at once does not
-    get around the limit. A code that was accepted in a session is no guess there, so
-    others at the same address cannot block that session's checkout.
+    get around the limit. Once a code has been accepted in a session, using it again
+    there does not count as a guess. Other customers at the same address therefore
+    cannot block that session's checkout.
     """
 
     def __init__(self, clock: IReactorTime) -> None:

@@ -149,9 +149,9 @@ class PaymentRecords:
         await self.record_if_unmatched(payment)
 
     async def record_if_unmatched(self, payment: Payment) -> None:
-        """Record a payment as due, if it cannot pay for the order that it names.
+        """Record a payment as due for a refund, if it cannot be applied to its order.
 
-        A test payment is never due, because no money has moved.
+        A test payment needs no refund, because no money has moved.
         """
         if payment.livemode is False:
             return

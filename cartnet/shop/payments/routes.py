@@ -114,8 +114,8 @@ class PaymentRoutes:
     ) -> object:
         """End the order's session first, because the customer may just have paid.
 
-        If that fails, the order is cancelled anyway. The background job then ends the
-        session, and any money that it took is due.
+        If the session cannot be ended, the order is cancelled anyway. The background
+        job then ends the session, and any money that it took is due to be refunded.
         """
         if self._stripe is not None:
             with suppress(ApiError):

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 
 def explain_old_release(error: ApiError) -> ApiError:
-    """Return the error for callers, given one from the next group on a quote's path."""
+    """Replace an older release's "unknown call" error with one that explains it."""
     # A valid request only gets this error from a release that does not know the call.
     if error.code == "bad_request" and "field" not in error.details:
         return calls.no_quotes_yet()

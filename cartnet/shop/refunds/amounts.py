@@ -139,7 +139,7 @@ def split_credit(credit: Credit, amount: int) -> tuple[Credit, Credit]:
 
 
 def _tax_share(sold: Tax, left: int, gross: int) -> Tax:
-    """Split a gross refund into net and tax, at a rate that has ``left`` unrefunded."""
+    """Split a gross refund into net and tax. ``left`` is the rate's unrefunded sum."""
     whole = sold.net + sold.tax
     tax = _share(sold.tax, whole - left, gross, whole)
     return Tax(sold.rate, gross - tax, tax)

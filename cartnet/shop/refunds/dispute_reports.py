@@ -1,8 +1,9 @@
 """Applies reports about Stripe's disputes to an order, in a shard's state machine.
 
 While a dispute is open, the order's unpaid refunds are ``pending``, and are not sent.
-When none is open, the lost ones settle refunds up to their amount. Of the rest, those
-that were never sent go to Stripe, and those that Stripe has refused become due.
+Once no dispute is open, the money of lost disputes counts towards those refunds. A
+refund that remains is sent to Stripe if it was never sent, and becomes due if Stripe
+has refused it.
 """
 
 from __future__ import annotations

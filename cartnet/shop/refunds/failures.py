@@ -1,4 +1,4 @@
-"""Recognises the failures of Stripe's refunds after which staff must not pay instead.
+"""Recognises failed Stripe refunds that staff must not pay by other means.
 
 A failure is stored as text that begins with Stripe's code, if there is one. State
 machines use these functions, so their results must not change within a format version.

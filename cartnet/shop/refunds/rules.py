@@ -215,7 +215,8 @@ def confirm(
 ) -> CommandRejected | None:
     """Record that staff have paid or settled the refund that the command names.
 
-    After a server error, they may settle it once the shop has stopped sending it.
+    If Stripe answered the refund with a server error, staff may settle it only once the
+    shop has stopped retrying.
     """
     row = history.find(history.rows_of(tables, order), command.refund)
     if row is None:

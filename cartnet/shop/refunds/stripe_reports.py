@@ -108,7 +108,7 @@ def _update(
     rows: Sequence[RefundRow],
     report: UpdateRefund,
 ) -> None:
-    """Give the refunds that one of Stripe's refunds pays its reference and outcome."""
+    """Copy a Stripe refund's reference and outcome to the shop's refunds it pays."""
     if report.outcome == "failed" and _is_disputed(tables, order, report):
         report = replace(report, failure=DISPUTED)
     status = _status_after(tables, order, report)
@@ -124,7 +124,7 @@ def _write(
     status: str,
     report: UpdateRefund,
 ) -> bool:
-    """Store a report with some refunds, and return whether any status has changed."""
+    """Update ``rows`` from Stripe's report, and return whether any status changed."""
     failure = (report.failure or "unknown") if report.outcome == "failed" else None
     for row in rows:
         changed = replace(row, reference=report.reference, failure=failure)

@@ -12,7 +12,8 @@ class StoreWithdrawal(Command, frozen=True, tag="store_withdrawal"):
     """Store a statement, unless its id is known.
 
     :ivar mailbox: A hash that the usual spellings of ``email`` share.
-    :ivar is_held_back: Whether its sender has made too many to have this one mailed.
+    :ivar is_held_back: Whether no mail is sent for it, because its sender has made too
+        many statements.
     """
 
     since = versions.V8

@@ -73,7 +73,7 @@ def store(
 
 
 def _mail_time(tables: Tables, now: int, mailbox: str) -> int | None:
-    """Return the first time at which a mailbox is below its limit, if that is soon."""
+    """Return when the daily limit allows another mail to a mailbox; None if far off."""
     latest = tables.select(
         WithdrawalRow,
         "mailbox = ? AND mail_at > ? ORDER BY mail_at DESC LIMIT ?",

@@ -95,8 +95,9 @@ class Chain:
     """One chain. It can be restored after :meth:`begin` and :meth:`complete`.
 
     :ivar path: the chain's ``SHOP/CHAIN``.
-    :ivar uploaded_at: it has every write that was acknowledged before this Unix time.
-    :ivar warnings: about what its base lacks.
+    :ivar uploaded_at: the chain has every write that was acknowledged before this Unix
+        time.
+    :ivar warnings: messages about what its base lacks.
     """
 
     def __init__(

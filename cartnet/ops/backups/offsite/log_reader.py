@@ -79,7 +79,7 @@ async def read_log(
 class _Tail:
     """One group's entries that have been read, but are not in a round yet.
 
-    :ivar origin: the group's id and epoch, which a chain cannot outlast.
+    :ivar origin: the group's id and epoch. If either changes, the chain ends.
     :ivar after: the last index that is in the base or in a round.
     """
 

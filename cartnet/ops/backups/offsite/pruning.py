@@ -14,9 +14,10 @@ if TYPE_CHECKING:
 def prune(reader: BucketReader, current: str, days: int) -> None:
     """Delete the earlier chains whose last object is more than ``days`` old.
 
-    Ages are measured by the bucket's clock, from the current chain's contents. So
-    neither a wrong clock nor a missing current chain can cause a loss. The last chain
-    with a group that has since been lost or emptied is kept, as its only copy.
+    Ages are measured by the bucket's clock, back from the time at which the current
+    chain was completed. So neither a wrong clock nor a missing current chain can cause
+    a loss. If a group has been lost or emptied, the last chain that has its data is
+    kept, because it is the only copy.
 
     :param current: the ``SHOP/CHAIN`` of a complete chain.
     """

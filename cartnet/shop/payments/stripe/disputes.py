@@ -1,7 +1,8 @@
 """Keeps orders and unmatched payments in step with their disputes at Stripe.
 
-Two processes can store their readings in the wrong order. Whoever has stored one
-therefore reads again, until the shop and Stripe agree.
+Two processes may read a dispute from Stripe, and the older state may be stored last.
+After storing a state, a process therefore reads it again, until the shop and Stripe
+agree.
 """
 
 from __future__ import annotations

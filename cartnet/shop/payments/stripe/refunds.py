@@ -88,7 +88,8 @@ class StripeRefunds:
     async def _record_disputes(self, order: Order, payment: str) -> Order:
         """Look for disputes before money is sent, and return the order as it then is.
 
-        If the key may not do that, Stripe's refusal of the refund has to reveal them.
+        If the API key lacks permission to read disputes, the shop learns of one only
+        when Stripe refuses the refund.
         """
         pending = [refund for refund in order.refunds if refund.status == "pending"]
         if any(refund.reference is None or refund.disputed for refund in pending):
@@ -100,7 +101,8 @@ class StripeRefunds:
         """Return whether sending a refund that Stripe does not list is safe.
 
         After a server error, Stripe may create the refund at any later time. The
-        request is then repeated only while its key prevents a second refund.
+        request is then repeated only while Stripe still remembers its idempotency key,
+        which prevents a second refund.
         """
         may_be_forgotten = self._wall() >= refund.at + KEY_SECONDS - _CLOCK_SKEW_SECONDS
         return _is_unsent(refund) and not (

@@ -218,7 +218,8 @@ class StripeService:
     ) -> None:
         """Record that a payment is clearing, and on a later call that it has failed.
 
-        The stock is thus held even if the key may not read the payment.
+        The first call does not read the payment from Stripe, so the stock is held even
+        if the API key lacks that permission.
         """
         if not session.is_open:
             return
@@ -293,7 +294,7 @@ def _to_payment(session: Session, order_id: str) -> Payment:
 
 
 def _is_settled_by(state: PaymentState, session_id: str) -> bool:
-    """Return whether an order is paid by card, and a session of it has been closed."""
+    """Return whether an order is paid through Stripe, and this session is closed."""
     session, payment = state.session, state.order.payment
     return (
         session is not None
