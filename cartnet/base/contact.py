@@ -74,7 +74,7 @@ CONTACT_FIELDS: Final[dict[str, ContactField]] = {
     name: hint.__metadata__[0]
     for name, hint in get_type_hints(Contact, include_extras=True).items()
 }
-"""The mark of each field, by the field's name."""
+"""The :class:`ContactField` annotation of each field, by the field's name."""
 
 
 def labelled_values(contact: Contact | None) -> list[tuple[str, str | None]]:

@@ -53,7 +53,8 @@ def current_locale() -> Locale:
 def _locale(tag: str) -> Locale:
     try:
         return Locale.parse(tag, sep="-")
-    except (ValueError, UnknownLocaleError):  # Another version of Babel accepted it.
+    except (ValueError, UnknownLocaleError):
+        # The tag may have been accepted by another version of Babel than this one.
         return Locale("en")
 
 
@@ -141,7 +142,8 @@ def _apply(
 ) -> str:
     """Format a number without rounding it, and put in the locale's separators.
 
-    Babel would drop Swiss apostrophes in pairs, and ignore the separators for money.
+    The separators are inserted here because Babel gets two cases wrong. It drops pairs
+    of Swiss apostrophes, and it ignores a locale's special separators for money.
     """
     symbols = current_locale().number_symbols["latn"]
     group, point = symbols["group"], symbols["decimal"]

@@ -87,8 +87,9 @@ class Session(msgspec.Struct, frozen=True):
     :ivar url: The address of its page, while it is open.
     :ivar payment: The id of its PaymentIntent, once its ``payment_status`` is ``paid``.
     :ivar livemode: False in Stripe's test mode, where no money moves.
-    :ivar unpaid: The id of its PaymentIntent, while it is complete but not paid. That
-        payment is clearing or has failed, which the session does not show.
+    :ivar unpaid: The id of its PaymentIntent, while the session is complete but not
+        paid. The payment is then either still clearing or has failed. The session does
+        not show which.
     """
 
     id: str
@@ -131,20 +132,20 @@ class StripeDispute(msgspec.Struct, frozen=True):
 
 
 class SessionEvent(msgspec.Struct, frozen=True):
-    """A hint that a session has changed."""
+    """A Stripe event which says that a Checkout Session has changed."""
 
     session: str
     label: OrderLabel
 
 
 class RefundEvent(msgspec.Struct, frozen=True):
-    """A hint that one of a payment's refunds has changed."""
+    """A Stripe event which says that one of a payment's refunds has changed."""
 
     payment: str
 
 
 class DisputeEvent(msgspec.Struct, frozen=True):
-    """A hint that one of a payment's disputes has changed."""
+    """A Stripe event which says that one of a payment's disputes has changed."""
 
     payment: str
 
@@ -178,9 +179,9 @@ class StripeApi(Protocol):
         """
 
     def create_session(self, session: NewSession) -> Deferred[Session]:
-        """Create a session under a new idempotency key.
+        """Create a Checkout Session, with a new idempotency key for every attempt.
 
-        Stripe would answer a used key with its saved response, even after an error.
+        If a key were reused, Stripe would repeat its earlier response, even an error.
         """
 
     def get_session(self, session: str) -> Deferred[Session]: ...
@@ -202,8 +203,9 @@ class StripeApi(Protocol):
     ) -> Deferred[StripeRefund]:
         """Refund a part of a payment, and label it with the shop's id ``refund``.
 
-        Stripe carries out only the first request with an idempotency ``key``, and
-        repeats its response, even after an error. It forgets the key after a day.
+        Stripe carries out only the first request with a given idempotency ``key``.
+        Later requests get the same response, even if that was an error. Stripe forgets
+        the key after a day.
         """
 
     def list_refunds(self, payment: str) -> Deferred[Sequence[StripeRefund]]:

@@ -10,7 +10,7 @@ from typing import Final
 from zoneinfo import ZoneInfo
 
 _NO_PLACE: Final = frozenset({"localtime", "posixrules", "factory"})
-"""The files that stand for a host's own setting, or for none."""
+"""Time zone files that name no place, such as the one for the host's own zone."""
 
 
 def is_installed(name: str) -> bool:

@@ -1,7 +1,8 @@
 """Reads and checks the gettext catalogues (``.po`` files) of the shop's languages.
 
 A file is named after its language, as in ``de.po`` or ``pt-BR.po``. The owner's files
-override the built-in ones message by message, as a region's file does its language's.
+override the built-in ones message by message. In the same way, a regional file such as
+``de-CH.po`` overrides the language's general file.
 """
 
 from __future__ import annotations
@@ -48,7 +49,8 @@ class Translation(NamedTuple):
 class Catalogue(NamedTuple):
     """Translations, which are plain text and never markup.
 
-    :ivar messages: the translations by English singular, after its context if any.
+    :ivar messages: the translations. The key is the English singular, preceded by the
+        message's context if it has one.
     :ivar problems: a sentence on each translation that was left out as unusable.
     :ivar server_only: the messages that no script uses, going by the file's comments.
     """
@@ -98,7 +100,7 @@ def closest_translation(tag: str) -> str:
 
 @lru_cache(32)
 def catalogue_for(tag: str) -> Catalogue:
-    """Return the translations for a tag such as ``de-CH``, which may be none."""
+    """Return the translations for a tag such as ``de-CH``. The result may be empty."""
     paths = [p for p in catalogue_files() if _is_within(tag, _tag_of(p))]
     merged = Catalogue({})
     for path in sorted(paths, key=lambda path: len(path.stem)):
@@ -131,7 +133,9 @@ def read_catalogue(path: Path) -> Catalogue:
         if problem := _translation_problem(sources, forms):
             problems.append(f"{path}, line {message.lineno}, is ignored: {problem}")
             continue
-        if "%" not in "".join(sources):  # No caller will fill in this text.
+        # No caller applies the % operator to a text without placeholders, so unescape
+        # its percent signs here.
+        if "%" not in "".join(sources):
             forms = tuple(form.replace("%%", "%") for form in forms)
         context = message.context + CONTEXT_SEPARATOR if message.context else ""
         key = context + sources[0]
@@ -147,7 +151,8 @@ def read_po_file(path: Path, locale: Locale) -> Catalog:
     from babel.messages.pofile import PoFileError, read_po
 
     text = _decode(path.read_bytes())
-    if "nplurals=INTEGER" in text:  # msginit does not know every language.
+    # msginit leaves this placeholder for a language that it does not know.
+    if "nplurals=INTEGER" in text:
         raise ValueError("fill in the Plural-Forms header, or delete that line")
     try:
         po = read_po(io.StringIO(text, newline=None), locale, abort_invalid=True)

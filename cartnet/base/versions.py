@@ -72,7 +72,7 @@ IDLE_SESSIONS: Final = Capability(V6)
 """Sessions can have an idle timeout."""
 
 RELEASE_GATE: Final = Capability(V7)
-"""A group can shut out the processes of older releases."""
+"""A group can refuse to work with processes that run an older release."""
 
 SHARD_MAP: Final = Capability(V7)
 """The directory lists the shards, and the inventory knows their names."""
@@ -122,7 +122,7 @@ REFUND_FAILURES: Final = Capability(V8)
 """A refund records why Stripe refused it, and whether the payment is disputed."""
 
 REFUND_SPLITS: Final = Capability(V8)
-"""A refund that is split in two keeps its former amount for the order's past events."""
+"""When a refund is split in two, the order's past events keep its former amount."""
 
 REFUND_CANCELS: Final = Capability(V8)
 """A full refund in Stripe's dashboard cancels the order."""
@@ -134,7 +134,7 @@ UNPAID_LIMIT: Final = Capability(V8)
 """The state machine enforces the limit on unpaid units."""
 
 SHIPPING_TAXED_LIKE_ITEMS: Final = Capability(V8)
-"""Shipping is taxed also where only the items have rates."""
+"""Shipping is taxed even if tax rates are set only on the items."""
 
 PICKUP_WITH_ADDRESS: Final = Capability(V8)
 """A shop that only offers pickup accepts an address."""

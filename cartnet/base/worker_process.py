@@ -96,7 +96,8 @@ class WorkerProcess:
         child, self._child = self._child, None
         if child is None:
             return None
-        with suppress(BrokenPipeError), child:  # Leaving closes the pipes and waits.
+        # Leaving the block closes the child's pipes and waits for it to exit.
+        with suppress(BrokenPipeError), child:
             child.kill()
         return child.wait()
 

@@ -67,9 +67,9 @@ class Offsite:
     A secret is None if neither the file nor the environment has it, so that commands
     that do not use the bucket work without the server's environment.
 
-    :ivar hours: the interval between bases.
-    :ivar seconds: the interval between rounds.
-    :ivar days: the age at which a chain is deleted.
+    :ivar hours: the interval between full backups, which are called bases.
+    :ivar seconds: the interval between uploads of new changes, which are called rounds.
+    :ivar days: the age at which a chain (a base and its rounds) is deleted.
     """
 
     bucket: Annotated[str, Setting(_bucket)]

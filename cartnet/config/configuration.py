@@ -121,7 +121,9 @@ def _engine(section: Section, key: str) -> str | None:
 def _tls(section: Section, key: str) -> TlsSettings | None:
     mode = section.choice(key, ("off", "offered", "required"))
     if mode == "off":
-        return None  # Release 0.1.0 accepts the TLS file keys but never encrypts.
+        # Ignore the settings for TLS files. Release 0.1.0 accepted them without ever
+        # encrypting, so they must not turn TLS on.
+        return None
     for file_key in _TLS_KEYS:
         if section.optional_text(file_key) is None:
             raise ConfigurationError(
@@ -220,7 +222,7 @@ class Configuration:
     :ivar pictures: the folder in which earlier releases kept item pictures.
     :ivar picture_cache_mib: the size of the console's picture cache on disk.
     :ivar tls: the TLS settings, or None if TLS is off. The three ``tls_`` fields keep
-        the file names as written, even then.
+        the file names as written, even if TLS is off.
     :ivar engine: a PostgreSQL connection URI, or None to store data in replicas.
     :ivar lossless_failover: whether a crash or failover of PostgreSQL keeps every
         commit, so that the series of invoice numbers can continue.

@@ -62,7 +62,8 @@ class ProcessPlan:
     :ivar overridden_group: the name of the group whose members came from ``--peers``.
     :ivar runs_added_shards: whether the process also runs this host's replicas of the
         shards that the configuration lacks.
-    :ivar added_shards: those shards, by name. They are entered while the process runs.
+    :ivar added_shards: the shards that the configuration lacks, by name. The mapping is
+        filled in while the process runs.
     """
 
     configuration: Configuration
@@ -96,7 +97,7 @@ class ProcessPlan:
 
     @property
     def added_replicas(self) -> tuple[str, ...]:
-        """The names of this host's replicas of the shards that it found in the map."""
+        """The names of this host's replicas of shards that only the shard map lists."""
         return tuple(
             member.name
             for group in self.added_shards.values()
@@ -232,7 +233,8 @@ def _added_shards(
     """Return the shards that the options name and the configuration lacks."""
     given = [] if options.added_shard is None else [_added_shard(options.added_shard)]
     known = {group.name for group in (*configuration.topology.shards, *given)}
-    # Each shard's name, and the name under which to ask for it.
+    # Maps each named shard to the name (a replica's or the console's) under which this
+    # process connects to ask for that shard's addresses.
     named = {
         match[1]: name
         for name in options.replicas
@@ -349,7 +351,7 @@ def _shard_name(option: str) -> str:
 
 
 def _advise_on_added_shard(name: str, configuration: Configuration) -> str:
-    """Return the end of an error for a shard that no balancer has reported."""
+    """Return advice to append to the error about a shard that no balancer knows."""
     if configuration.engine is not None or not SHARD_NAME.fullmatch(name):
         return ""
     return (

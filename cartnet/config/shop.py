@@ -83,7 +83,8 @@ def _timezone(section: Section, key: str) -> str:
     standard = timezones.standard_name(name)
     if not timezones.is_installed(standard):
         section.reject(key, "expected a time zone such as Europe/Zurich")
-    if standard != name:  # Earlier releases started with such a name.
+    # Only warn, because earlier releases accepted names that are not standard.
+    if standard != name:
         section.warn(
             key,
             f"browsers do not know this time zone, so the shop uses {standard}. Name"

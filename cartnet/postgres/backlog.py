@@ -36,7 +36,8 @@ CREATE_STATEMENTS: Final = (
     f"CREATE TABLE IF NOT EXISTS {_IT}.backlog (group_id text, log_index bigint,"
     " event bigint, items text[], code text, uses bigint,"
     " PRIMARY KEY (group_id, log_index))",
-    # An older process ignores these columns, so its sales count as changes of pages.
+    # Ordinary sales are those that change nothing on the shop's pages. An older process
+    # does not set these columns, so all its sales count as changing the pages.
     f"ALTER TABLE {_IT}.backlog"
     " ADD COLUMN IF NOT EXISTS is_ordinary boolean NOT NULL DEFAULT false",
     f"ALTER TABLE {_IT}.counters"
@@ -45,8 +46,9 @@ CREATE_STATEMENTS: Final = (
     " (item text PRIMARY KEY, revision bigint NOT NULL)",
     "CREATE INDEX IF NOT EXISTS stock_revisions_by_revision"
     f" ON {_IT}.stock_revisions (revision)",
-    # These are not in `places`, because an older process would pair them with the wrong
-    # orders: it expects a shard's events in the sequence of their numbers.
+    # The feed offsets of drained events get their own table. In `places`, an older
+    # process would pair them with the wrong orders, because it expects each shard's
+    # events in the sequence of their numbers.
     f"CREATE TABLE IF NOT EXISTS {_IT}.drained_places"
     " (place bigint PRIMARY KEY, group_id text NOT NULL, event bigint NOT NULL)",
 )
@@ -69,11 +71,16 @@ class Entry:
     uses: int = 0
 
     def take_from(self, changes: ObjectChanges) -> None:
-        """Move the items' new revisions and an unlimited code's use into this entry."""
+        """Take over the changes that would otherwise update shared counters.
+
+        These are the items' new revisions, and the use of a discount code that has no
+        limit. They are removed from ``changes``.
+        """
         items = changes.get(ItemRow, [])
         for at, (old, new) in enumerate(items):
             self.items.append(new.item)
-            # While an import is merged, the stored row may not be what pages showed.
+            # While an import is being merged, pages may have shown the imported values
+            # instead of the stored row. Assume then that the change is visible.
             self.is_shown |= is_shown(old, new) or bool(changes.get(ImportedItemRow))
             revision = MERGED_REVISION if old is None else old.revision
             items[at] = old, replace(new, revision=revision)

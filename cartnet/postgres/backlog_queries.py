@@ -45,9 +45,10 @@ DRAW_REVISION: Final = (
     f"SELECT pg_advisory_xact_lock({_LOCK_ID})",
     f"UPDATE {_IT}.counters SET revision = revision + {_STOCK_CHANGES} + 1",
 )
-"""The statements that advance the counter to a new revision, for a change by staff.
+"""The statements that advance the catalogue's revision for a change by staff.
 
-The lock keeps sales from raising the revision past that one before the change commits.
+They take a lock that holds up sales until the change commits. Otherwise a sale could
+commit a higher revision first.
 """
 
 IS_IN_USE: Final = f"(SELECT minimum_version >= {versions.V7} FROM {_IT}.machine)"
@@ -58,7 +59,10 @@ INSERT INTO {_IT}.stock_revisions
 SELECT unnest(?::text[]), revision FROM {_IT}.counters WHERE {IS_IN_USE}
 ON CONFLICT (item) DO UPDATE SET revision = excluded.revision
 """
-"""The statement that stores the drawn revision for some items, after their rows."""
+"""The statement that records the counter's current revision for some items.
+
+It runs after the items' rows have been written.
+"""
 
 _CHANGED: Final = "(SELECT item FROM {} WHERE revision > $1 ORDER BY revision LIMIT $2)"
 

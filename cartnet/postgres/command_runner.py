@@ -54,8 +54,9 @@ _NEXT_FEED_OFFSET: Final = """
 INSERT INTO order_counts (id, numbers, places) VALUES (1, 0, 1)
 ON CONFLICT (id) DO UPDATE SET places = order_counts.places + 1
 """
-# An older process reads only `places`, and would skip the drained events if a later
-# offset appeared there. So after the first drain, every offset joins the drained ones.
+# An older process reads only `places`. If a later offset appeared there, that process
+# would skip the events in `drained_places`. So once the backlog has been drained for
+# the first time, every new offset goes into `drained_places` too.
 _INSERT_FEED_OFFSET: Final = """
 WITH "new" AS (
   SELECT places, ?::text AS group_id, (SELECT MAX(number) FROM "{0}".order_events

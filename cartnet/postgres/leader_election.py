@@ -77,10 +77,10 @@ WHERE locktype = 'advisory' AND (classid::bigint << 32) + objid::bigint = {_LOCK
     END
   )
 """.encode()
-"""Disconnects a leader whose writes are rejected because its release is too old.
+"""The SQL that disconnects a leader whose release is too old to be allowed to write.
 
-It could not record which mails and webhooks it has sent. It waits longer than the other
-processes before it tries again.
+Such a leader could not record which mails and webhooks it has sent. After the
+disconnect, it waits longer than the other processes before it tries to lead again.
 """
 
 _IDLE_SESSION_TIMEOUT_SINCE: Final = 14_00_00

@@ -139,7 +139,8 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
             cursor.execute(_LOCK_CATALOGUE)
         case Lock.DISCOUNT:
             cursor.execute(_LOCK_TERMS)
-            backlog.queue_drain(cursor.transaction)  # It may hold uses of the code.
+            # Drain the backlog first, because it may hold uncounted uses of the code.
+            backlog.queue_drain(cursor.transaction)
             tables.queue_get(DiscountRow, command.code, lock=True)()
         case Lock.UNMATCHED_PAYMENT:
             key = command.order, command.reference
@@ -218,8 +219,9 @@ def _lock_items(tables: TransactionObjects, items: Iterable[str]) -> None:
     fetch_catalogue = tables.queue_get(CatalogueRow, 1)
     _lock_by_id(tables, ids)
     fetch_catalogue()
-    # An imported item may have no row to lock yet. If another transaction has created
-    # it just now, its import row says so. If that happens later, the insert here fails.
+    # An imported item may have no row to lock yet. If another transaction has just
+    # created the row, the item's import row shows that, and the new row is locked here.
+    # If another transaction creates it later, this transaction's insert fails.
     for item in ids:
         catalogue = view.merge_pending(tables, item)
         if catalogue is not None and tables.get(ItemRow, item) is None:
@@ -268,10 +270,10 @@ def prefetch(tables: TransactionObjects, command: Command) -> None:
 def _queue_documents(
     tables: TransactionObjects, command: FinishDocuments
 ) -> list[Callable[[], object]]:
-    """Read the documents, and queue the locking reads of their orders.
+    """Read invoices and credit notes, and queue the locking reads of their orders.
 
-    A document records the first change of its order that shows its number, so the order
-    must not change meanwhile.
+    When a document is numbered, it records from which change of its order onwards the
+    number is shown. The order must therefore not change meanwhile.
     """
     keys = [documents.parse_id(each.id) for each in command.numbers]
     rows = [fetch() for fetch in [tables.queue_get(DocumentRow, key) for key in keys]]

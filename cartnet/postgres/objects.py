@@ -43,8 +43,9 @@ _FILL_EVENT_NUMBER: Final = (
     f"CASE {{}} WHEN {NEXT_EVENT_NUMBER} THEN {_COUNTER_VALUE} ELSE {{}} END"
 )
 
-# The database decides this under the counter's lock, because older releases may have
-# been shut out since the command began.
+# The SQL for an item's revision, which depends on whether the backlog is in use. The
+# database checks that under the counter's lock, because the backlog may have come into
+# use since the command began.
 _ITEM_REVISION: Final = f"""CASE WHEN revision = {MERGED_REVISION} THEN revision
   WHEN {backlog_queries.IS_IN_USE} THEN COALESCE(
     (SELECT items.revision FROM items WHERE items.item = new.item), {MERGED_REVISION})

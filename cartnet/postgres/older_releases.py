@@ -72,7 +72,7 @@ def create_statements(group: str, tables: Iterable[Table]) -> Iterator[str]:
 
 
 def require_version(group: str, version: int, transaction: Transaction) -> None:
-    """Raise a group's minimum version, after the older writes that are under way."""
+    """Raise a group's minimum version, once older releases' current writes end."""
     cursor = GroupCursor(transaction, group)
     cursor.execute(f"SELECT pg_advisory_xact_lock({_LOCK_ID})")
     cursor.execute(

@@ -58,7 +58,8 @@ _SETTINGS: Final = (
 _SETTINGS_FOR_READS: Final = b"SELECT set_config('enable_seqscan', 'on', true)"
 
 _LIMIT_NEXT_STATEMENT: Final = (
-    # It gets what is left of the transaction's time, but enough for a quick look-up.
+    # The next statement gets what is left of the transaction's time limit, but at least
+    # 50 ms, which is enough for a quick look-up.
     b"SELECT set_config('statement_timeout', greatest(50, 1000 * ($1::float8"
     b" - date_part('epoch', clock_timestamp() - now())))::int::text, true)"
 )
@@ -92,7 +93,9 @@ class DatabaseIndex:
             self._reject_older_releases(sql)
 
         await self.write(prepare)
-        return False  # Whatever replaces the catalogue's tables replaces these too.
+        # The catalogue is never replaced without the index, because both are in the
+        # same database.
+        return False
 
     def _create(self, sql: Sql) -> None:
         if sql.rows(
@@ -127,9 +130,10 @@ class DatabaseIndex:
             )
 
     def _reject_older_releases(self, sql: Sql) -> None:
-        """Keep a process that is shut out from indexing items without their new fields.
+        """Create a trigger that rejects index updates from releases that are too old.
 
-        Every change to the index writes its state, so one trigger is enough.
+        Such a release would index items without their newer fields. Every change to the
+        index also writes the table ``search_state``, so a trigger there is enough.
         """
         if not sql.rows(
             "SELECT 1 FROM pg_trigger WHERE tgrelid = to_regclass(:state)"
@@ -237,7 +241,10 @@ class _Sql:
                 self.write(f"ANALYZE {', '.join(TABLES)}", [()])
 
     def candidates(self, *wanted: Sequence[Text]) -> tuple[str, dict[str, Any]]:
-        """Select by the words only. The planner uses the index of categories itself."""
+        """Return the SQL and parameters that select the texts with the wanted words.
+
+        Categories are left out, because PostgreSQL's planner uses their index itself.
+        """
         names: dict[str, str] = {}
 
         def contains(text: Text) -> str:

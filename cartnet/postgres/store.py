@@ -277,8 +277,9 @@ class DatabaseStore:
         if self.group.kind == "shard":
             now = self.now()
             due = await self.read(lambda t: orders.due_for_restock(t, time_at(t, now)))
-            # The command also finishes one pending restock of an order that it does not
-            # cancel. Only a shop that was copied from replicas can have those.
+            # If an order is already cancelled, ExpireOrder finishes one of its pending
+            # restocks instead. Pending restocks exist only in a shop that was copied
+            # from replicas.
             for each in due:
                 with suppress(ApiError):  # The next clean-up tries again.
                     await self.propose(ExpireOrder(each.order))
@@ -338,7 +339,8 @@ class DatabaseStore:
             objects.flush()
 
         await self._pool.sync_clock(connection)
-        # A key that is reused meanwhile causes a conflict, so it is not deleted.
+        # If an expired idempotency key is reused meanwhile, this transaction fails with
+        # a conflict. The key is then kept, as it should be.
         with suppress(*_CONFLICTS, errors.LockNotAvailable):
             await Transaction(BEGIN_CLEANUP).run(connection, body)
 

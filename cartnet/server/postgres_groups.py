@@ -146,7 +146,8 @@ class DatabaseGroups:
         self.directory = self._stores[topology.balancers.name]
         self.balancers = self._calls[topology.balancers.name]
 
-        # Every process's inventory acts as a leader, so these need their own election.
+        # On PostgreSQL, every process acts as the inventory's leader. These jobs must
+        # run in only one process, so they have an election of their own.
         jobs = make_leader_jobs(
             configuration,
             settings,
@@ -223,7 +224,9 @@ class DatabaseGroups:
             except Exception as error:
                 # The database may still be starting, or another process may be creating
                 # the tables.
-                if isinstance(error, ShardMismatch):  # Other errors may name hosts.
+                # The reason is public, so only these two errors are shown in it. Other
+                # errors may contain host names.
+                if isinstance(error, ShardMismatch):
                     self._pool.not_ready_reason = f"configuration mismatch: {error}"
                 elif isinstance(error, LostSchema):
                     self._pool.not_ready_reason = str(error)

@@ -277,9 +277,10 @@ class Process(Service):
         print_line(f"serving after {seconds:.1f} s: {' '.join(leaders)} {verb}")
 
     async def _wait_for_leader(self, group: str) -> str | None:
-        """Return a group's leader, or None for a shard that may never have one.
+        """Wait for a group's leader, and return its name.
 
-        That is a lost shard, or an unused one on other hosts.
+        Return None for a shard that may never get a leader: one that was declared lost,
+        or an unused one if this process runs no replicas.
         """
         while (leader := await self._cluster.leader(group)) is None:
             if any(

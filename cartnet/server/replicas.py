@@ -99,7 +99,8 @@ class ReplicaFactory:
             hasher or Argon2Hasher(), environment.in_thread, environment.token_bytes
         )
         self._scrub_lock = DeferredLock()
-        # If the whole data folder is deleted, nothing else remembers these replicas.
+        # The replicas whose files have vanished. They are remembered in memory, because
+        # no record remains on disk if the whole data folder is deleted.
         self._with_lost_files: set[str] = set()
 
     def assemble(self, name: str) -> HostedReplica:
@@ -206,7 +207,8 @@ class ReplicaFactory:
             clients.stop()
 
         def ask_other_groups() -> Deferred[str | None]:
-            # Most of these connections are never needed again.
+            # Use temporary clients, because most of their connections are never needed
+            # again.
             asking = group_clients(
                 configuration, environment, name, membership=self._membership
             )
@@ -215,8 +217,9 @@ class ReplicaFactory:
                 asking.stop()
                 return outcome
 
-            # A finally block would also run when an abandoned search is collected as
-            # garbage, and resume the search by failing its calls.
+            # Disconnect in a callback, not in a finally block. Such a block would also
+            # run when an abandoned search is garbage-collected. Disconnecting would
+            # then fail the search's calls, and so resume it.
             return ensureDeferred(
                 find_witness(group, configuration.topology, asking, environment.clock)
             ).addBoth(disconnect)
@@ -234,7 +237,8 @@ class ReplicaFactory:
             store: Store, on_fatal_error: Callable[[Failure], None]
         ) -> RequestHandler:
             reset_mailer = leader_jobs = None
-            # Mails read one logo, which needs no connections of its own.
+            # Mails read only the logo from the picture store, so the store can share
+            # the inventory client's connections.
             logos = ReplicatedStore(inventory, self._membership, environment)
             if group.kind == "shard":
                 reset_mailer = make_reset_mailer(

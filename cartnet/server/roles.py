@@ -239,7 +239,8 @@ def _make_process_health(
         schedule = BackupSchedule(configuration, reactor, environment, logger)
         folders.append(configuration.backups.folder)
     if may_lead:
-        # The host's web server may run in another process, which sends no alerts.
+        # Check the web server's certificate here too. The web server may run in another
+        # process of this host, and that process sends no alerts.
         plan = replace(plan, console=plan.console or configuration.console_listen)
     return ProcessHealth(
         environment,

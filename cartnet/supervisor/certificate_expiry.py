@@ -31,7 +31,8 @@ Kind = Literal["replica", "authority", "console", "admin"]
 
 WARNING_DAYS: Final[dict[Kind, int]] = {
     "replica": CERTIFICATE_DAYS_MIN,
-    # Replacing an authority takes three rounds over all hosts.
+    # Warn early, because replacing the certificate authority takes three steps, each of
+    # which must be done on every host.
     "authority": 90,
     # ACME clients renew 30 days ahead, so an earlier warning would be a false alarm.
     "console": 14,

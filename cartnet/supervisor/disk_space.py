@@ -91,7 +91,8 @@ def _try_measuring(folder: Path) -> DiskStatus | None:
         name = bytes(folder.absolute()).decode(errors="replace")
         return DiskStatus(name, *measure_disk(folder))
     except OSError:
-        return None  # The replica or the backup that uses the folder reports that.
+        # The replica or the backup that uses the folder reports the error itself.
+        return None
 
 
 def _format(size: int) -> str:

@@ -97,11 +97,13 @@ class ProcessHealth:
         now = self.environment.clock.seconds()
         if now - self._read_at >= CERTIFICATES_CACHED_SECONDS:
             self._read_at = now
-            # A file that has become unreadable has not been renewed.
+            # Start from the previous results, so that a certificate whose file has
+            # become unreadable keeps its old expiry date and its warning.
             found = {
                 (each.kind, each.name): each
                 for each in self._certificates
-                if each.kind != "authority"  # Its replacement has another name.
+                # A new authority has another name, so the old entry would never go.
+                if each.kind != "authority"
             }
             for each in self.read_expiries():
                 found[each.kind, each.name] = CertificateStatus(
@@ -143,6 +145,7 @@ class ProcessHealth:
         """
         assert self.cluster is not None
         status = self.add_to_status(Status("console", "", "", "alive"))
-        # Replicas report the same disks, together with their host.
+        # If this process has replicas, leave out the disks. The replicas report the
+        # same disks, and also name the host.
         disks = () if self.cluster.local_names else status.disks
         return replace(status, certificates=self.certificates(), disks=disks)

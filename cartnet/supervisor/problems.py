@@ -30,8 +30,9 @@ class Kind(NamedTuple):
     """The texts that all problems of one kind share.
 
     :ivar title: a part of a mail's subject.
-    :ivar is_notice: such a problem may last for ever, as after the loss of a shard. The
-        pings therefore continue, so that they can still report an outage.
+    :ivar is_notice: whether such a problem may last for ever, as after the loss of a
+        shard. It does not stop the pings to the monitoring URL, so that missing pings
+        can still reveal an outage.
     """
 
     title: str
@@ -95,7 +96,8 @@ class ShopProblem(msgspec.Struct, frozen=True):
         shop has only one such thing.
     :ivar text: sentences that say what is wrong.
     :ivar advice: what to do about any problem of this kind; empty if ``text`` says so.
-    :ivar reporter: the replica that reported it, if only its host can tell its end.
+    :ivar reporter: the replica that reported the problem. It is set if only that
+        replica's host can tell when the problem has ended.
     """
 
     kind: str
@@ -140,7 +142,7 @@ def find_problems(
 ) -> Findings:
     """Return the problems at the Unix time ``now``.
 
-    :param statuses: those of all members, and the asking process's own.
+    :param statuses: the statuses of all replicas, and that of the calling process.
     """
     unused = {shard.name for shard in shards if not shard.in_use}
     members = [each for each in statuses if each.group and each.group not in unused]
@@ -272,7 +274,8 @@ def _check_stripe(findings: Findings, statuses: Sequence[Status]) -> None:
     for status in statuses:
         if status.stripe_refusals:
             findings.add("stripe", "", " ".join(status.stripe_refusals), status.name)
-    # Most processes never call Stripe, so one that has done so is enough.
+    # Most processes never call Stripe. The state of the key is unknown only if no live
+    # process has had an answer from Stripe.
     if all(each.stripe_refusals is None for each in statuses if each.state == "alive"):
         findings.undecided.add(("stripe", ""))
 

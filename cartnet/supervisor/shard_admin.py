@@ -59,9 +59,9 @@ class ShardSummary(msgspec.Struct, frozen=True):
 class ChangedShard(ShardSummary, frozen=True):
     """A shard after a command.
 
-    :ivar taken_usernames: after ``open``, the names of the shard's accounts that were
-        registered again while it was last lost. Null if they are not known yet: repeat
-        the command.
+    :ivar taken_usernames: set by ``open`` on a shard that had been lost. It lists the
+        usernames of the shard's accounts that were registered again on other shards in
+        the meantime. Null if they are not known yet: repeat the command.
     """
 
     taken_usernames: tuple[str, ...] | None = ()
@@ -122,7 +122,7 @@ class ShardAdmin:
         )
 
     async def fetch(self) -> Sequence[ShardSummary]:
-        """Return the shards, with the newest states and counts that can be had."""
+        """Return the shards, with the newest available states and numbers of users."""
         self._require_map()
         with suppress(ApiError):
             await self._call_directory("get_shard_map")
@@ -131,7 +131,7 @@ class ShardAdmin:
         return self.known()
 
     def count_users(self) -> Deferred[list[None]]:
-        """Count the users of the shards whose turn it is.
+        """Count the users of each shard that is due for a recount.
 
         Counting scans a shard's accounts, so a large shard is counted less often.
         """
@@ -213,8 +213,9 @@ class ShardAdmin:
     async def change(self, verb: str, name: str, *, wait: bool = True) -> ChangedShard:
         """Run ``close``, ``open`` or ``lose`` on a shard.
 
-        :param wait: whether to give a lost shard some time to open again. A shard from
-            which usernames were taken always gets a moment, so that they can be listed.
+        :param wait: whether to give a lost shard some time to open again. Even if
+            false, this waits briefly when some of the shard's usernames may have been
+            registered again elsewhere, so that the result can list them.
         :raises ApiError: ``not_found``, or ``conflict`` if its state forbids that.
         """
         shard_map = self._require_map()
@@ -228,7 +229,10 @@ class ShardAdmin:
         return ChangedShard(**msgspec.structs.asdict(shard), taken_usernames=taken)
 
     async def _list_taken(self, shard: ShardSummary) -> tuple[str, ...] | None:
-        """Return the names that a shard gave up when it returned, if it can say yet."""
+        """Return the usernames that were registered again while a shard was lost.
+
+        Return None if the shard is not open yet, or does not respond.
+        """
         if shard.state != "open":
             return None
         names: list[str] = []

@@ -81,7 +81,8 @@ class ShardLauncher:
         """Start the shards that ran here before; return those that serve users."""
         if shards_with_files(self._plan.configuration.data) <= self._configured:
             return []
-        with suppress(ApiError):  # They start later, when the map can be read.
+        # If the shard map cannot be read now, the shards start once it can.
+        with suppress(ApiError):
             await self._shard_map.refresh(None)
         await self._on_change()
         here = {self._plan.group_of(name).name for name in self._supervisor.names}
@@ -100,7 +101,8 @@ class ShardLauncher:
                 continue
             launched = self._plan.added_shards.get(row.name)
             if row.state == "joining" and row.group_id is None:
-                if launched != row.group:  # add-shard may correct the addresses.
+                # Launch again if a repeated add-shard has corrected the addresses.
+                if launched != row.group:
                     await self._launch(row.group)
             elif launched is None:
                 if row.name in shards_with_files(self._plan.configuration.data):
@@ -169,7 +171,8 @@ class ShardLauncher:
             discard_if_unformed(plan.database(name), owner)
         plan.added_shards[group.name] = group
         supervisor.host(group, names)
-        # The supervisor logs a replica that fails to start, and `start` tries again.
+        # The supervisor logs a replica that fails to start, so ignore the error here.
+        # The admin command `start` can try again.
         starts = [supervisor.start(name) for name in names]
         for start in starts:
             start.addErrback(lambda failure: failure.trap(ApiError))

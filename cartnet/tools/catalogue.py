@@ -50,7 +50,7 @@ if TYPE_CHECKING:
 
 
 class CatalogueFile:
-    """A catalogue file to import, which is read for the currency of a shop."""
+    """A catalogue file to import. Its prices are read in the shop's currency."""
 
     def __init__(self, path: Path, options: ImportOptions) -> None:
         """Open the file.
@@ -84,7 +84,9 @@ class CatalogueFile:
         try:
             run_blocking(read_plan(plan, progress))
             report = run_blocking(plan.run(ImportPlan.report, str(self._path)))
-            # Only the shop's items can tell whether a missing column is the real cause.
+            # Report errors now only if the file has both a name and a price column.
+            # Otherwise the missing column may be their real cause, and that depends on
+            # which items the shop already has.
             if {"name", "price"} <= {each.field for each in report.columns}:
                 _raise_errors(report)
         except UnreadableFile as error:
@@ -173,8 +175,9 @@ def import_catalogue(
 
     with closing(CatalogueFile(parsed.file, options)) as file:
         if parsed.url is None and configuration.shop.decimals is not None:
-            # Report errors in the file without waiting for the shop, unless they may
-            # come from a currency that the saved settings have replaced.
+            # Report errors in the file without waiting for the shop. The exception is a
+            # shop whose saved settings have another currency than cartnet.ini, because
+            # reading prices in the wrong currency may have caused the errors.
             configured = Currency(
                 configuration.shop.currency, configuration.shop.decimals
             )
@@ -199,7 +202,8 @@ def _parse_options(parsed: Namespace) -> ImportOptions:
         heading_categories=parsed.heading_categories,
         heading_names=parsed.heading_names,
     )
-    # As with any other option, the last value counts, unless each sheet has its own.
+    # With several sheets, each has its own --columns. Otherwise the last --columns
+    # counts, as with any repeated option.
     columns = parsed.columns if len(parsed.sheet) > 1 else parsed.columns[-1:]
     try:
         return with_layout(

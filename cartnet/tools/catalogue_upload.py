@@ -87,7 +87,11 @@ async def call_directly(function: Callable[..., T], *args: object) -> T:
 
 
 def fetch_page(client: OperatorClient, after: str | None) -> tuple[bytes, bool]:
-    """Return a page of items as JSON, and whether the inventory cannot import them."""
+    """Return a page of items as JSON, and whether the inventory is an old one.
+
+    An old inventory cannot list items by page or import them atomically. All its items
+    are returned at once.
+    """
     args = {} if after is None else {"after": after}
     try:
         return bytes(client.call("list_items", args, msgspec.Raw)), False
@@ -207,7 +211,8 @@ class CatalogueUpload(Importer):
             try:
                 return await super()._upload(summary)
             except ApiError as error:
-                # Do not give up atomicity for a file that needs an upgrade anyway.
+                # Fall back to sending items one by one only if the inventory has an
+                # older format, and the file is within that format's limits.
                 if not is_upgrading(error) or summary.exceeds_old_limits:
                     raise
             self.is_one_by_one = True

@@ -69,7 +69,8 @@ class HttpInventory:
         try:
             inventory = await self._console.call("get_inventory", {})
         except ApiError as second:
-            # A shop with a large catalogue is not that old, so the first error stands.
+            # A shop with a large catalogue must be newer than release 0.1.0. Its
+            # refusal of the first call was therefore real, so raise that error.
             raise (refusal if second.code == "too_large" else second) from None
         for fields in inventory["items"]:
             if fields.pop("id") == item:

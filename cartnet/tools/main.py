@@ -32,7 +32,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
         # For ``check``, status 1 is reserved for a broken guarantee.
         return CANNOT_CHECK if parsed.run is run_check else status
     except BrokenPipeError:
-        # The reader has gone. Keep Python from failing again when it flushes at exit.
+        # The program that read our output has exited. Redirect the output, so that
+        # Python does not fail again when it flushes at exit.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return 1
     except KeyboardInterrupt:

@@ -107,7 +107,10 @@ class OperatorClient:
         self._is_interrupted = True
 
     def check_interrupt(self) -> None:
-        """Raise an exception after :meth:`interrupt`; only once, to allow tidying."""
+        """Raise an exception if :meth:`interrupt` has been called.
+
+        It is raised only once, so that the job can still make calls to clean up.
+        """
         if self._is_interrupted:
             self._is_interrupted = False
             raise _Interrupted
@@ -270,7 +273,8 @@ def run_as_operator(
 
         def stop() -> Deferred[None]:
             client.interrupt()
-            return ended  # The thread needs the reactor until then.
+            # Delay the shutdown until the thread ends, because it needs the reactor.
+            return ended
 
         reactor.addSystemEventTrigger("before", "shutdown", stop)
         try:

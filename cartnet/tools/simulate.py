@@ -95,8 +95,8 @@ def _print(line: str) -> None:
     try:
         sys.stdout.write(f"{line}\n")
     except BrokenPipeError:
-        # The reader has gone. Exit at once, so that simulated code never sees the
-        # error.
+        # The program that read our output has exited. Exit at once, so that simulated
+        # code never sees the error.
         os._exit(1)
 
 

@@ -172,7 +172,8 @@ class ConsoleDispatcher:
             )
         result = await self._router.call(request, caller)
         if request.call == "create_guest":
-            # The rate limits would otherwise ask the shard at the guest's next calls.
+            # Cache the new session's user. Otherwise the rate limiter would have to ask
+            # the shard for it when the guest makes further calls.
             guest = msgspec.json.decode(msgspec.json.encode(result), type=Session)
             self._users.put(guest.session, guest.user)
         elif request.call == "logout":

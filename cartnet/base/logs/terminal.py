@@ -29,7 +29,8 @@ def _escape(error: UnicodeError) -> tuple[str | bytes, int]:
     assert isinstance(error, UnicodeEncodeError)
     character = error.object[error.start]
     if "\udc80" <= character <= "\udcff":
-        # This stands for a byte of a file name that the locale cannot decode.
+        # Python uses this surrogate character for a byte of a file name that the locale
+        # cannot decode. Write the original byte.
         return character.encode("ascii", "surrogateescape"), error.start + 1
     return json.dumps(character)[1:-1], error.start + 1
 

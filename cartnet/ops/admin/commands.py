@@ -217,7 +217,7 @@ class AdminCommandRunner:
         return _text_reply(leader)
 
     async def _read_items(self, item: str | None) -> tuple[Item, ...]:
-        """Read all items; of a large catalogue, only the given one."""
+        """Read all items, or only ``item`` if the catalogue is too large to list."""
         inventory = self._cluster.inventory
         try:
             # Release 0.1.0 has no other way to read an item.
@@ -269,7 +269,8 @@ class AdminCommandRunner:
         )
         password = msgspec.json.decode(response)["password"]
         if password is None:
-            # Keep this text: in JSON it is all that tells the reply from a password.
+            # Do not change this text. In JSON mode, it is the only way for a client to
+            # tell this reply from a new password.
             return _text_reply("the operator's password is the configured one again")
         return AdminReply((f"the operator's new password: {password}",), password)
 

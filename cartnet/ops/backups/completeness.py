@@ -24,7 +24,8 @@ def needed_shards(rows: Collection[ShardRow], in_use: Iterable[str] = ()) -> set
     :param in_use: the shards that the directory's or the inventory's rows refer to.
     """
     opened = {row.name for row in rows if row.state in ("open", "closed")}
-    # A returning shard still has its orders, even if all its names were taken.
+    # A lost shard that is rejoining still has its orders, even if all its usernames
+    # have since been registered on other shards.
     opened |= {row.name for row in rows if row.is_suspended}
     return opened.union(in_use) - {row.name for row in rows if row.state == "lost"}
 
@@ -72,8 +73,9 @@ def groups_in_copy_order(
 ) -> tuple[Group, ...]:
     """Return the groups in the order in which a running shop must be copied.
 
-    A group that is copied later may refer to data in the earlier ones. With this order,
-    those references are never older than the earlier groups' copies.
+    The shards come first, then the inventory, then the balancers' directory. Each group
+    refers to data in the groups before it, and this order ensures that its copy is at
+    least as new as theirs.
 
     :param shards: the names of the shards to include, if not all.
     """

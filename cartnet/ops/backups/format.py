@@ -22,7 +22,11 @@ PICTURES: Final = "pictures"
 """The folder of pictures, inside a backup or beside those that share their pictures."""
 
 OMISSION: Final = "the backup lacks"
-"""The beginning of the warnings that the schedule passes on from ``cartnet backup``."""
+"""The prefix of warnings that a backup is incomplete.
+
+The backup schedule looks for it in the output of ``cartnet backup``, and passes those
+warnings on.
+"""
 
 MISSING_PICTURES: Final = f"{OMISSION} pictures"
 

@@ -33,7 +33,7 @@ RETRY_SECONDS: Final = 1.0
 """The delay before the next check if the inventory group did not respond."""
 
 FIRST_BACKUP_SECONDS: Final = 600.0
-"""The time after a start during which it is no problem that there is no backup yet."""
+"""For this long after a start, the lack of any backup is not reported as a problem."""
 
 
 class BackupFailed(Exception):
@@ -134,7 +134,7 @@ class BackupSchedule:
                 self._sleep = None
 
     async def _check(self, inventory_id: str, *, is_leader: bool) -> None:
-        """Run ``cartnet backup`` in a child process, to keep the server responsive."""
+        """List the backups. On the leader, make one if due, and prune old ones."""
         failure = None
         try:
             await self._list(inventory_id)

@@ -128,10 +128,12 @@ def _copy_once(
         if not copy.exists():
             break
         if _older_databases(copy) == databases:
-            sync_folder(data)  # The earlier start may have ended before this.
+            # The start that made this copy may have ended before it synced the folder.
+            sync_folder(data)
             return
     newest = max(databases.values(), key=lambda state: state.version)
-    release = newest.meta.get("release", "0.1.0")  # That release did not record it.
+    # Release 0.1.0 did not record its version in the database.
+    release = newest.meta.get("release", "0.1.0")
     _require_space(data, sum(_database_bytes(data / name) for name in databases))
     announce(f"copying the data of cartnet {release} to {copy}")
     draft.mkdir(mode=0o700)
@@ -142,7 +144,8 @@ def _copy_once(
     for path in (*draft.iterdir(), draft):
         sync_folder(path)  # This works on files too.
     _require_space(data, 0)
-    # A crash at this point repeats the advice. After the rename, it would lose it.
+    # Print the advice before the rename. If the process crashes here, the next start
+    # copies again and repeats the advice. Once the copy is renamed, no start prints it.
     announce(f"to go back, stop cartnet, install cartnet {release}, and {advice}")
     announce(f"delete {copy} once you are happy with cartnet {__version__}")
     draft.rename(copy)

@@ -322,7 +322,8 @@ class MemberLinks:
             return  # A member that cannot serve a heartbeat cannot be the leader.
         status = msgspec.json.decode(reply.ok, type=LeaderStatus)
         now = self._clock.seconds()
-        # Ignore a learner's claim: it predates a recovery, or our membership is stale.
+        # Ignore a learner's claim to be leader. Either the claim dates from before a
+        # recovery, or our list of members is out of date.
         if status.role == "leader" and link.name not in self._group.learners:
             self._leader_hint.record_claim(link.name, status.term, now)
             self._wake()

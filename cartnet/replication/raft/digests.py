@@ -89,8 +89,8 @@ class DigestTracker:
             known.keys() >= {self._name, *awaited}
         ):
             return
-        # A new term brings a new index. Keep the old dispute until all its voters have
-        # reported on the new one.
+        # A new term compares the digests at a new log index. Keep the old dispute until
+        # every voter in it has reported a digest for the new index.
         if self.dispute is None or known.keys() >= self.dispute.digests.keys():
             self.dispute = Dispute(self._unresolved_index, dict(known))
 

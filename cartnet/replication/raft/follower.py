@@ -86,8 +86,9 @@ class Follower:
             self.leader = None
             self.elapsed_ticks = 0
             self.timeout_ticks = self.raft.preference.crash_ticks(without=leader)
-            # A replica that noticed the crash earlier has already asked. Answer it now,
-            # because its next request would come after this replica has campaigned.
+            # A replica that noticed the crash earlier may already have asked for a
+            # pre-vote. Answer it now, because its next request would come only after
+            # this replica has started its own campaign.
             for sender, request in self._deferred_pre_votes.items():
                 handle_pre_vote(self.raft, sender, request)
             if self.timeout_ticks == 0:

@@ -383,7 +383,9 @@ class Leader:
             return
         if progress.next_index <= log.base_index and progress.may_send:
             if self.raft.digests.in_doubt:
-                return  # Do not copy tables that may be the wrong ones.
+                # Send no snapshot while digests disagree: our tables may be the wrong
+                # ones.
+                return
             progress.become_snapshot()
             self.raft.output.snapshots.append(voter)
         while progress.next_index <= last_index and progress.may_send:

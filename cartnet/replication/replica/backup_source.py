@@ -90,7 +90,7 @@ class BackupSource:
         if self._failure is not None:
             reason = self._failure.getErrorMessage()
             self.stop()
-            # After `unavailable`, the client would silently start the next attempt.
+            # Raise `conflict`, because the client would silently retry `unavailable`.
             raise ApiError("conflict", f"the tables cannot be copied: {reason}")
         snapshot = self._snapshot
         if snapshot is None:

@@ -146,7 +146,8 @@ class BootstrapGuard:
         if (witness := await self._find_witness()) is None:
             self._is_new = True
             return None
-        # The witness may be down at the next start.
+        # Record on disk that this group once had data, because the group that told us
+        # so may be down at the next start.
         await self._storage.write_data_marker()
         return f"{witness} knows that it once had data"
 

@@ -433,8 +433,8 @@ class Driver:
         write = Write(
             ready.hard_state,
             ready.entries,
-            # Otherwise the next flush stores the commit index, which saves syncing a
-            # page.
+            # Store the commit index only if there are entries to apply. Otherwise leave
+            # it to the next flush, which saves syncing a page.
             ready.commit_index if ready.commit_index > raft.applied_index else 0,
             ready.must_sync,
             compact_through=compact_through,

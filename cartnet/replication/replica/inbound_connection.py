@@ -449,7 +449,8 @@ class InboundConnection(protocol.Protocol):
         server_tls = self._listener.server_tls
         if server_tls is None or not server_tls.required or self._is_secure:
             return False
-        # A local client that connects to this machine's own address comes from it too.
+        # A local client that connects to one of this machine's addresses has that same
+        # address as its source, so it counts as local too.
         is_own_address = self.address == self._stream.getHost().host
         return not (is_own_address or is_loopback(self.address))
 

@@ -209,8 +209,8 @@ class Listener:
         """Adjust a host's total of buffered incomplete lines, and enforce its limit."""
         self._partial_bytes[host] += delta
         if self._partial_bytes[host] > PARTIAL_LINE_BYTES_PER_ADDRESS_MAX:
-            # Reject the largest, not the latest: a member may share an attacker's
-            # address.
+            # Reject the connection with the most buffered bytes, not the one that sent
+            # last. That one could be a group member that shares an attacker's address.
             longest = max(
                 (
                     each

@@ -147,7 +147,9 @@ class PeerSessions:
         name, config = identity.replica, self._config
         local = self.identity()
         if local.supersedes(identity) and identity.speaks >= versions.V6_MEMBERSHIP:
-            return None  # Our reply will fence it, whatever its name and release.
+            # Accept a peer from an earlier epoch, whatever its name and release. Our
+            # reply tells it that it has been superseded, which fences it.
+            return None
         if identity.supersedes(local):
             return self.mismatch_reason(identity, None)
         known = self.peer_set.address(name) or name in self._bootstrap.founders
@@ -184,8 +186,9 @@ class PeerSessions:
             and identity.file_incarnation is None
             and identity.speaks >= versions.V6_MEMBERSHIP
         ):
-            # This is a brief hello. Go on, so that our proof can fence the peer. Its
-            # full hello is checked next.
+            # This is the brief first hello. Continue the handshake, so that our proof
+            # of a newer epoch can fence the peer. The peer's full hello is checked
+            # next.
             return difference
         return difference or self._upgrader.too_old_reason(identity)
 
@@ -326,7 +329,8 @@ class PeerSessions:
     def _log_bootstrap_wait(self) -> None:
         missing = self._bootstrap.waiting_for
         if self._bootstrap.stopped_reason is not None:
-            return  # That is logged as an error.
+            # The reason for the stop is logged elsewhere, as an error.
+            return
         if missing != self._logged_wait_reason:
             self._logged_wait_reason = missing
             self._logger.info(

@@ -369,7 +369,8 @@ class RequestDispatcher:
         try:
             watch.subscribe(result)
         except Exception:
-            # Success was already reported, and only closing the connection retracts it.
+            # The client was already told that the subscription succeeded. The only way
+            # to report the failure now is to close the connection.
             self._to_api_error(Failure(), request.call)
             self._connection.abort()
 

@@ -261,7 +261,8 @@ def check_member_names(cursor: Cursor, owner: Owner, path: str) -> None:
         return
     if names == dict(owner.members).keys():
         return
-    # The others can change the members alone, but only once every member has upgraded.
+    # A mismatch is allowed if the other replicas may have changed the members without
+    # this one. That requires other replicas, and a format that supports such changes.
     if len(names) == 1 or int(meta["format"]) < versions.V6_MEMBERSHIP:
         raise _members_mismatch(path, meta, owner)
 

@@ -72,7 +72,8 @@ def reject_additions(cursor: Cursor, path: str) -> None:
     )
     objects = cursor.fetchall()
     for _, name in objects:
-        if not isinstance(name, str):  # No statement creates such a name.
+        # No SQL statement creates a name that is not text, so the file is damaged.
+        if not isinstance(name, str):
             raise Damaged.bad_definition(str(name))
     # SQLite ignores the case of names.
     added = [

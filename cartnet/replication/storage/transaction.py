@@ -373,11 +373,13 @@ def perform(
     effects = _Effects(flush=write.flush)
     if flush is None and (write.uses_objects or write.flush):
         if write.uses_objects:
-            # Use this write's commit index, not the stored one. The caller of another
-            # kind of write would drop the results and admissions.
+            # Apply only up to this write's commit index, not the stored one. Otherwise
+            # a write of another kind could apply entries, and its caller would discard
+            # their results and admissions.
             _apply_through(writer, write.commit_index, machine, fence, effects)
         tables = writer.tables
-        # A search may have flushed some changes. Then the rest must be flushed too.
+        # A query may already have flushed some changed objects to the tables. In that
+        # case the remaining changes must be flushed too.
         if (
             effects.flush
             or tables.digest_delta
@@ -515,7 +517,8 @@ def _apply(
         case Admission(admit=name, file=file_id):
             owner.admit(writer.cursor, name, file_id)
             effects.admitted.append(AppliedAdmission(entry.term, name, file_id))
-            effects.flush = True  # It must not be replayed.
+            # Flush, so that the admission is not replayed from the log at a restart.
+            effects.flush = True
         case ClusterConfiguration() as configuration:
             owner.save_configuration(writer.cursor, configuration)
             effects.flush = True

@@ -1,7 +1,8 @@
 """Mails the owner when a problem begins and ends, and pings while there is none.
 
-The inventory's leader does this, and stores what it has mailed in the inventory. While
-that group is down, nothing is mailed, and the missing pings are the alert.
+The inventory's leader does this, and stores what it has mailed in the inventory.
+While that group is down, nothing is mailed. The pings to the monitoring URL stop too,
+so the service behind that URL can raise the alarm.
 
 Read in this order::
 

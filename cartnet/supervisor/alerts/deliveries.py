@@ -14,7 +14,10 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 MAIL_LATE_SECONDS: Final = 3600
-"""A deferred mail counts as late after this time. Greylisting takes less."""
+"""A mail that the mail server keeps deferring counts as late after this time.
+
+Delays that are caused by greylisting are shorter than this.
+"""
 
 LATE_ORDERS_MIN: Final = 3
 """Late mails to customers are a problem once they concern this many orders. Fewer are
@@ -35,7 +38,8 @@ def failing_deliveries(tables: Tables, now: int) -> tuple[DeliveryFailure, ...]:
 
 
 def _why_late(tables: Tables, name: str, before: int) -> str | None:
-    # A provider that has closed the shop's account defers each mail by itself.
+    # If the mail provider has closed the shop's account, the only sign may be that it
+    # defers every single mail.
     reasons: dict[str, str | None] = {}
     for mail in undelivered.deferred(tables, name):
         if mail.first_tried_at <= before:

@@ -46,8 +46,9 @@ T = TypeVar("T")
 class AlertJob:
     """Looks for problems while this process leads the inventory group.
 
-    A mail is recorded after it was sent, so a leader that dies in between causes a
-    repeat. If the alerts cannot be stored, they are still mailed and kept in memory.
+    A mail is recorded only after it has been sent. If the leader dies between the two
+    steps, the next leader sends the mail again. If the alerts cannot be stored, they
+    are still mailed and kept in memory.
 
     :param send_mail: None if no address gets alerts. They are then only logged.
     """
@@ -77,7 +78,8 @@ class AlertJob:
         self._stored: tuple[AlertRow, ...] | None = None
         self._mail_failure: DeliveryFailure | None = None
         self._checks = self._mail_due = 0
-        # A server that crashes soon after each start must not ping.
+        # Delay the first ping, so that a server that crashes soon after each start does
+        # not appear healthy.
         self._ping_due = CHECKS_PER_MINUTE
 
     def on_elected(self) -> None:
@@ -101,7 +103,9 @@ class AlertJob:
             except CancelledError:
                 raise
             except ApiError:
-                continue  # The store cannot be read, so nothing has ended. Do not ping.
+                # The store cannot be read. Skip this check, so that no alert ends and
+                # no ping is sent.
+                continue
             except Exception:
                 self._logger.failure("the check for problems has failed")
 
@@ -140,7 +144,8 @@ class AlertJob:
         statuses = [*await observe(querying), health.own_status()]
         shards = cluster.shards.known()
         findings = find_problems(statuses, shards, self._environment.wall())
-        # No mail can report this. The alerts that wait for it stop the pings.
+        # A failure to send alert mails cannot itself be reported by mail. It stops the
+        # pings instead.
         findings.present.pop(("mail", ALERT_MAIL), None)
         return findings
 

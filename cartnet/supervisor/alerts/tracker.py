@@ -15,16 +15,18 @@ if TYPE_CHECKING:
     from cartnet.supervisor.problems import Findings, Key
 
 CHECKS_TO_BEGIN: Final = 18
-"""An alert begins once this many more checks have found its problem than have not.
+"""The score at which a problem becomes an alert.
 
-So an election or a restart is not mailed, but a replica that keeps crashing is.
+Each check that finds the problem adds one, and each check that does not subtracts one.
+A brief election or restart therefore causes no mail, but a replica that keeps crashing
+does.
 """
 
 CHECKS_TO_END: Final = 30
 """An alert ends once this many checks in a row have ruled its problem out."""
 
 _CHECKS_EARLY: Final = 3
-"""A change that is this close to being due shares the mail of one that is due."""
+"""An alert may begin or end this many checks early, to share another alert's mail."""
 
 _TEXT_CHARACTERS_MAX: Final = 2000
 
@@ -73,7 +75,8 @@ class AlertTracker:
     def _end(self, findings: Findings, now: int) -> Iterable[AlertRow]:
         for key, alert in self._alerts.items():
             if key in findings.present:
-                # It may be back before its end was mailed, or be on another host now.
+                # The problem may have returned before its end was mailed, or another
+                # host may report it now.
                 reporter = findings.present[key].reporter
                 self._alerts[key] = replace(alert, ended_at=None, reporter=reporter)
             if alert.ended_at is None and findings.rules_out(key, alert.reporter):
@@ -88,7 +91,7 @@ class AlertTracker:
     def unmailed(self) -> list[AlertRow]:
         """Return the alerts whose beginning or end is due to be mailed.
 
-        If a problem goes before its beginning can be mailed, only its end is.
+        If a problem ends before its beginning could be mailed, only its end is mailed.
         """
         return [
             alert

@@ -69,9 +69,10 @@ def undo_allocation(inventory: GroupCopy, allocation: AllocationRow) -> None:
 def undo_restock(
     inventory: GroupCopy, restock: RestockRow | PartialRestockRow
 ) -> Withdrawal:
-    """Delete a restock that its shard lacks, and return the units to take again.
+    """Delete a restock that the order's shard has no record of.
 
-    The refund itself is not recreated. The inventory does not know its amount, and a
+    Return the units that must therefore be taken from stock again. The refund that
+    caused the restock is not recreated. The inventory does not know its amount, and a
     new refund could pay the customer a second time.
     """
     objects = inventory.objects
@@ -127,7 +128,10 @@ def reallocate(
 
 
 def _is_restocked_in_full(shard: GroupCopy, order: OrderRow) -> bool:
-    """Return whether an order was cancelled without a refund that does the restock."""
+    """Return whether an order was cancelled, with no refund up to that point.
+
+    Such a cancellation returns all units to stock. Otherwise the refunds do that.
+    """
     changes = order_events.changes(shard.objects, order, None)
     for count, change in enumerate(changes, 1):
         if change.what == "cancelled":
@@ -185,10 +189,11 @@ def withdraw(inventory: GroupCopy, withdrawal: Withdrawal) -> str:
 
 
 def recount_codes(inventory: GroupCopy) -> list[str]:
-    """Set each discount code's count from the allocations, and report lost codes.
+    """Recount each discount code's uses from the stock allocations.
 
-    A lost code gets the row of a removed one, so that its uses still count if staff
-    create it again.
+    Return a note on each code that orders have used but that the copy lacks. Such a
+    code is stored as a removed code, so that its uses still count if staff create it
+    again.
     """
     objects = inventory.objects
     objects.flush()

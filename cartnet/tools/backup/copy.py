@@ -1,7 +1,8 @@
 """``cartnet copy``: copies a shop from replica files to PostgreSQL, or back.
 
-The copy of a stopped shop lacks nothing, and continues its invoice numbers. A running
-shop goes on issuing those numbers itself, so its copy starts a new series.
+If the shop is stopped, the copy is complete and continues the shop's series of invoice
+numbers. If the shop is running, it goes on issuing numbers from that series, so the
+copy starts a new one.
 """
 
 from __future__ import annotations
@@ -140,7 +141,8 @@ def into_files(
         with open_shop(url, topology) as database:
             if was_running or database.is_in_use():
                 return [*interrupt_invoice_series(shop.inventory, now), _STILL_RUNNING]
-            # The database may have been restored, with no process left to notice.
+            # The database may have been restored from a backup since cartnet last ran.
+            # No server has then had the chance to start a new invoice series.
             if database.suggests_loss():
                 return interrupt_invoice_series(shop.inventory, now)
         return []

@@ -14,10 +14,10 @@ if TYPE_CHECKING:
 
 @contextmanager
 def keeping_owners(*folders: Path) -> Iterator[None]:
-    """Afterwards, give root's files in each folder to the folder's owner.
+    """When the block ends, give root's files in each folder to the folder's owner.
 
-    Otherwise the service could not open what root has restored. systemd corrects the
-    owners only if that of the folder itself is wrong.
+    Otherwise the service could not open what root has restored. systemd does not help:
+    it corrects the owners of the files only if the folder itself has the wrong owner.
     """
     try:
         yield
@@ -32,7 +32,8 @@ def _give_to_owner(folder: Path) -> None:
     owner = folder.stat()
     if owner.st_uid == 0:
         return
-    # The owner controls these entries, so no link may lead root out of the folder.
+    # The folder's owner could plant a link to a file elsewhere, to make root hand that
+    # file over. So follow no symbolic link, and skip files with several hard links.
     for _, folders, files, parent in os.fwalk(folder):
         for name in (*folders, *files):
             with suppress(FileNotFoundError):

@@ -102,9 +102,11 @@ def _undo_later_allocations(inventory: GroupCopy, shard_id: str, index: int) -> 
 def _undo_lost_restocks(
     shard: GroupCopy, shard_id: str, inventory: GroupCopy
 ) -> Iterator[allocations.Withdrawal]:
-    """Undo the restocks that the shard lacks, unless a cancellation can repeat them.
+    """Undo the inventory's restocks that the shard's copy has no record of.
 
-    A cancellation that needs a refund is not repeated, because Stripe would pay it.
+    The restock of a whole order is kept if the order can simply be cancelled again. It
+    is undone if cancelling needs a refund, because Stripe would pay that refund out a
+    second time.
     """
     objects = inventory.objects
     for restock in objects.select(
@@ -163,7 +165,8 @@ def _finish_checkouts(
     for begun in orders.pending(shard.objects):
         decision = inventory.apply(messages.allocate_command(shard_id, begun, 0, terms))
         if not isinstance(decision, Decision):
-            # Another order has its number, so this one can never be allocated.
+            # Another order already has this order's number, so the inventory can never
+            # allocate stock to this one.
             decision = AlreadyFinished()
         shard.apply(messages.finish_command(begun, decision, terms))
 
@@ -181,7 +184,7 @@ def _cancel_restocked_orders(
 
 
 def _resolve_matched_payments(shard: GroupCopy, inventory: GroupCopy) -> None:
-    """Resolve the unmatched payments that have since paid for their order."""
+    """Mark unmatched payments as resolved if their order now records them as paid."""
     for payment in inventory.objects.select(UnmatchedPaymentRow, "status = 'due'"):
         order = orders.by_id(shard.objects, payment.order_id)
         paid = None if order is None else shard.objects.get(PaymentRow, order.log_index)

@@ -20,7 +20,7 @@ EXAMPLES_MAX: Final = 10
 
 
 def pictures_in_use(inventory: GroupCopy) -> dict[str, str]:
-    """Map the name of each uploaded picture in use to the first of its users."""
+    """Map each uploaded picture in use to its first use, such as an item or logo."""
     tables, after = inventory.objects, ""
     users: dict[str, str] = {}
     tables.flush()
@@ -50,7 +50,7 @@ def describe_missing_from_backup(
 
 
 def describe_users(users: Mapping[str, str]) -> str:
-    """Return the end of a warning: the number of pictures, and the first few."""
+    """Return the end of a warning, which counts pictures and lists the first few."""
     examples = [f"{name} ({users[name]})" for name in list(users)[:EXAMPLES_MAX]]
     more = ", ..." if len(users) > EXAMPLES_MAX else ""
     return f"that are in use, {len(users):,} in all: {', '.join(examples)}{more}"

@@ -76,11 +76,13 @@ def after_restore(
     _skip_order_numbers(inventory, now, made_at)
     notes += settle_orders(shop, terms, withdrawals)
     notes += interrupt_invoice_series(inventory, now)
-    # A backup has no sessions, and guests cannot log in again.
+    # End the guests' sessions properly. A backup has no sessions, and a guest has no
+    # password with which to log in again.
     for shard in shop.shards:
         for guest in shard.objects.select(AccountRow, "username LIKE '~%'"):
             on_session_ended(shard.objects, guest.username)
-    # The backup may have been made while older processes were being shut out.
+    # Give all groups the same minimum format version. The backup may have been made
+    # while that minimum was being raised, one group after another.
     minimum = max(groups.minimum_version(copy.objects) for copy in shop.groups.values())
     for copy in shop.groups.values():
         groups.require_version(copy.objects, minimum)
@@ -112,8 +114,9 @@ def after_recovery(inventory: GroupCopy, now: int) -> list[str]:
 def interrupt_invoice_series(inventory: GroupCopy, now: int) -> list[str]:
     """Start a new series of invoice numbers, and return a warning about it.
 
-    Customers may hold numbers that this copy lacks. A gap, as in the order numbers,
-    would look like missing invoices.
+    Customers may hold invoices that this copy lacks, so their numbers must not be
+    reused. Skipping ahead, as is done for order numbers, would leave a gap that looks
+    like missing invoices.
     """
     objects = inventory.objects
     if group_id(objects) is None or not keeps_books(objects):
@@ -177,7 +180,8 @@ def _request_reload(inventory: GroupCopy) -> None:
     if size.may_be_large(objects):
         objects.put(ReloadRow(1, inventory.index))
     else:
-        # Older releases only notice new item revisions. The catalogue is still small.
+        # Older releases reload only items with a new revision, so give one to every
+        # item. While such releases may run, the catalogue is small enough for that.
         for item in objects.select(ItemRow, "TRUE"):
             objects.put(replace(item, revision=inventory.index))
     objects.flush()
@@ -205,7 +209,8 @@ def _reconcile_orders(
     withdrawals: list[Withdrawal] = []
     for shard in shards:
         shard_id = shard_id_of(shard)
-        # Later allocations belong to orders placed during the backup, not lost ones.
+        # Consider only allocations up to the log index of the shard's copy. Later ones
+        # belong to orders placed during the backup, which do not count as lost.
         allocated = inventory.column(
             "SELECT order_index FROM takings WHERE group_id = ? AND order_index <= ?",
             shard_id,

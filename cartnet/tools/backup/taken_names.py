@@ -1,4 +1,4 @@
-"""Settles the usernames that two shards of a copied shop have held."""
+"""Resolves usernames that have had accounts on two shards of a copied shop."""
 
 from __future__ import annotations
 
@@ -14,11 +14,12 @@ if TYPE_CHECKING:
 
 
 def release_taken_names(shop: ShopCopy) -> list[str]:
-    """Erase the accounts whose names were taken while their shard was lost.
+    """Erase the accounts whose names were registered again while their shard was lost.
 
-    A shard still has them if it was copied before it finished its return. The directory
-    is copied last, so it knows every name's newest owner. Call this while the copy
-    still has its shard map.
+    A lost shard erases these accounts itself when it rejoins the shop, but it may have
+    been copied before it finished doing so. The username directory is copied last, so
+    it knows every name's newest owner. Call this while the copy still has its shard
+    map.
 
     :return: A note on each account.
     """

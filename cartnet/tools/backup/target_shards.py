@@ -69,7 +69,8 @@ def update_shard_map(shop: ShopCopy) -> list[str]:
         if row.state == "lost":
             objects.put(replace(row, addresses=""))
         else:
-            # Its replicas may have gained data since, which no other group would know.
+            # This shard was still joining, so leave it out. Its replicas may have
+            # gained data since the copy, and no other group would know of that data.
             objects.remove(row)
             notes.append(
                 f"Shard {row.name} was still joining, and is left out. Delete its "
@@ -91,6 +92,7 @@ def remove_shard_map(shop: ShopCopy, configuration: Configuration) -> None:
     for row in all_shards(shop.directory.objects):
         shop.directory.objects.remove(row)
     for shard in shop.shards:
-        # Without the map, every assignment has the epoch 0.
+        # Delete the shard's epoch too. Without a shard map, every assignment of a
+        # username to a shard has the epoch 0.
         if epoch := released_names.epoch(shard.objects):
             shard.objects.remove(EpochRow(1, epoch))

@@ -41,7 +41,8 @@ def run(configuration: Configuration) -> None:
     require_settings(configuration.offsite)
     bucket = open_bucket(configuration.offsite)
     threading.Thread(target=_exit_with_parent, daemon=True).start()
-    # Ctrl-C and systemd signal the server too, which is about to end this process.
+    # An interrupt is not an error. Ctrl-C and systemd also signal the server, which is
+    # then about to end this process anyway.
     with suppress(LeaderChanged, KeyboardInterrupt):
         command_reactor.run_reactor(partial(_upload, configuration, bucket))
 
@@ -49,7 +50,9 @@ def run(configuration: Configuration) -> None:
 def _exit_with_parent() -> None:
     while os.read(sys.stdin.fileno(), 4096):
         pass
-    os._exit(0)  # A request to the bucket may hang, and a chain can end at any moment.
+    # Exit without cleaning up, because a request to the bucket may hang. The backup
+    # stays valid wherever its upload is cut off.
+    os._exit(0)
 
 
 async def _upload(configuration: Configuration, bucket: Bucket, reactor: Any) -> None:
@@ -70,7 +73,11 @@ def _print(progress: UploadProgress) -> None:
 
 
 class DatabaseSource:
-    """Implements ``Source`` for PostgreSQL. It may block, since there are no rounds."""
+    """Reads a shop on PostgreSQL for the off-site backup. Implements ``Source``.
+
+    Its methods may block. Such a shop uploads only full backups, so there are no
+    periodic uploads of log entries to delay.
+    """
 
     def __init__(self, url: str, configuration: Configuration) -> None:
         self._url = url

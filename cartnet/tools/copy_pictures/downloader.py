@@ -33,7 +33,7 @@ row.
 
 _RETRY_SECONDS: Final = (1, 2, 4)
 _BUSY_FACTOR: Final = 15
-"""A busy server that names no pause gets this many times the usual one."""
+"""If a busy server does not say how long to wait, multiply the usual pause by this."""
 
 _REDIRECTS: Final = (301, 302, 303, 307, 308)
 _BUSY: Final = (429, 503)

@@ -144,7 +144,8 @@ class _Body(Protocol):
     def connectionLost(self, reason: Failure = connectionDone) -> None:
         if self.result.called:
             return
-        # Without a length, only the upload can tell whether the picture is complete.
+        # PotentialDataLoss only means that the response gave no length. Accept it,
+        # because the shop checks on upload whether the picture is complete.
         if not reason.check(ResponseDone, PotentialDataLoss):
             cause = "the connection was lost during the download"
             self.result.errback(ServerFailure(cause))

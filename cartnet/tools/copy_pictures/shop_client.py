@@ -27,7 +27,11 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
 
 _RESPONSE_SECONDS: Final = 180.0
-"""An upload may wait for others, and each may take 45 seconds to process."""
+"""The timeout for a response from the shop.
+
+It is long because an upload may queue behind other uploads, each of which may take 45
+seconds to process.
+"""
 
 
 class ShopClient:

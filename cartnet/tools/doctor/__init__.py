@@ -1,4 +1,4 @@
-"""``cartnet doctor``: tries what the configuration names.
+"""``cartnet doctor``: tests the services and folders that the configuration names.
 
 A check is a blocking generator of findings, which runs in a thread of its own. Mail,
 Stripe, the bucket and the database are reached through the server's own code.

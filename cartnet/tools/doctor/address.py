@@ -65,7 +65,8 @@ class _Site(NamedTuple):
         if self.scheme == "http":
             return connection
         context = ssl.create_default_context()
-        context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # Browsers are not as strict.
+        # Relax Python's strict certificate checks, which browsers do not make.
+        context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         return context.wrap_socket(connection, server_hostname=self.name)
 
 
@@ -162,7 +163,8 @@ def check_expiry(connection: ssl.SSLSocket, where: str) -> Finding:
         f" {datetime.fromtimestamp(end, UTC):%Y-%m-%d}"
         f" ({count(int(left // seconds), f'more {unit}')})."
     )
-    # A short-lived certificate is renewed only when a third of its life is left.
+    # A short-lived certificate is renewed only when a third of its life is left, so do
+    # not warn about one until only a quarter is left.
     if left < min(WARNING_DAYS["console"] * DAY_SECONDS, (end - start) / 4):
         return warning("certificate", f"{text} {_RENEW}")
     return ok("certificate", text)

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from cartnet.ops.backups.offsite.bucket import Bucket
 
 PROBES: Final = "doctor"
-"""The folder of the probe objects, which no shop's id can be mistaken for."""
+"""The bucket's folder for test objects. Its name can never be a shop's id."""
 
 
 def check_bucket(configuration: Configuration) -> Iterator[Finding]:
@@ -140,7 +140,10 @@ def _check_newest(reader: BucketReader, hours: int) -> Finding:
 
 
 def _newest_chains(bucket: Bucket) -> Iterator[tuple[float, str]]:
-    """Yield the time and path of each shop's newest complete chain, without the key."""
+    """Yield the time and path of each shop's newest complete backup chain.
+
+    This does not need the encryption key.
+    """
     for shop in filter(layout.SHOP.fullmatch, bucket.folders("")):
         for name in filter(layout.CHAIN.fullmatch, reversed(bucket.folders(shop))):
             path = f"{shop}/{name}"

@@ -98,7 +98,7 @@ def list_secrets(configuration: Configuration) -> list[str]:
 
 
 def hide_secrets(finding: Finding, secrets: list[str]) -> Finding:
-    """Mask secrets in a failure. Other findings quote no server."""
+    """Mask secrets in a failed check's text. Only failures quote a server's reply."""
     if finding.level is not Level.FAILED:
         return finding
     text = finding.text

@@ -26,7 +26,7 @@ class Finding(NamedTuple):
     text: str
 
     def line(self) -> str:
-        """Format it as one line, without the control characters of a quoted server."""
+        """Format the finding as one line, without any control characters."""
         text = "".join(c if c.isprintable() else " " for c in self.text)
         return f"{self.level.value:<8} {self.subject:<12} {' '.join(text.split())}"
 

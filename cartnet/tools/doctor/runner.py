@@ -66,7 +66,8 @@ def _start(reactor: Any, check: Check) -> DeferredQueue[Finding | None]:
         try:
             for finding in check.run():
                 put(finding)
-        except Exception as error:  # It must not hide the other checks' findings.
+        except Exception as error:
+            # Report a crash as a finding, so that it does not hide the other findings.
             put(failed(check.subject, f"The check ended unexpectedly: {error!r}"))
         put(None)
 

@@ -68,7 +68,7 @@ def check_stripe(configuration: Configuration, reactor: Any) -> Iterator[Finding
         yield skipped("stripe", "There is no [stripe] section, so no card payments.")
         return
     try:
-        # The log would quote a part of the key.
+        # Discard the log, because it would quote a part of the secret key.
         stripe = open_stripe(configuration, reactor, Logger(observer=lambda _: None))  # type: ignore[arg-type]
     except StartError as error:
         text = str(error).removeprefix(f"{configuration.source}: ")

@@ -46,7 +46,7 @@ class ErrorResponse(msgspec.Struct):
 
 
 class Identity(NamedTuple):
-    """The ids of a web server and of its shop. The shop's is None during an outage."""
+    """The ids of a web server and its shop. The shop's id is None during an outage."""
 
     server: str
     shop: str | None

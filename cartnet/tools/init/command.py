@@ -194,7 +194,8 @@ def _create(path: Path, content: bytes) -> None:
             file.flush()
             os.fsync(descriptor)
     except BaseException:
-        path.unlink()  # The next run would keep a partial file.
+        # Delete the partial file, or the next run would keep it as it is.
+        path.unlink()
         raise
 
 

@@ -9,7 +9,7 @@ from typing import Final
 from cartnet.replication.cluster.address import is_loopback, join, split
 
 HOSTS_MIN: Final = 3
-"""The fewest hosts of which a majority survives the loss of one."""
+"""The fewest hosts that still have a majority after one of them is lost."""
 
 HOSTS_MAX: Final = 9
 

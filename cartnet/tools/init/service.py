@@ -50,7 +50,7 @@ _START_CARTNET: Final = (
     "systemctl restart cartnet",
 )
 
-# Caddy's own file may have other sites, so it gets only an import.
+# The main Caddyfile may define other sites, so only this import line is added to it.
 _IMPORT: Final = "import cartnet.caddyfile"
 _START_CADDY: Final = (
     f"install -Cb -m 644 {FOLDER}/Caddyfile {CADDYFILE.parent}/cartnet.caddyfile",

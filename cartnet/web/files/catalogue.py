@@ -93,7 +93,8 @@ class CatalogueFileHandlers:
             _parse_flag(query, each) for each in ("check", "replace", "progress")
         )
         name, clock = query.get("name") or "the file", self._environment.clock
-        # An import outlives its connection, but a preview would be of no use.
+        # An import continues if the client disconnects. A preview stops, because nobody
+        # would see its result.
         status = _ImportStatus(request, clock, needs_client=check)
         with _take_body(request) as file:
             await require_catalogue_permission(self._calls, clock, request)

@@ -106,6 +106,7 @@ class ResponseStream:
             writable.callback(None)
 
     def stopProducing(self) -> None:  # noqa: N802 (Twisted's name)
-        # On a disconnect this comes first, while the request still has its producer.
+        # On a disconnect, Twisted calls this first, while the request still has its
+        # producer.
         self.closed = True
         self.resumeProducing()

@@ -103,7 +103,8 @@ def _find_cells(rows: Iterable[tuple[int, Row]]) -> Iterator[_Cells]:
                 titles = words
                 continue
             if not _is_address(cells[filled[0]]):
-                continue  # A heading, or titles in another language.
+                # Skip a heading, or column titles in a language that is not recognised.
+                continue
             if len(filled) < 2 or not _is_address(cells[filled[1]]):
                 yield _Cells(number, cells[filled[0]], "")
                 continue

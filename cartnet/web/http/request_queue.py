@@ -75,7 +75,8 @@ class RequestQueue:
         self._clock = clock
         # The start times of the active requests, oldest first.
         self._active: dict[object, float] = {}
-        # A heap of places, serial numbers and the functions that start the requests.
+        # A heap of (arrival time minus head start, serial number, function that starts
+        # the request).
         self._waiting: list[tuple[float, int, Callable[[], None]]] = []
         self._serials = itertools.count()
         # The times at which the latest slow calls have ended.

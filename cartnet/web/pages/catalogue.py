@@ -288,7 +288,8 @@ class CatalogueReader:
             return response
         if not 0 <= response.revision < self._caching.items.revision:
             return response
-        # The replica is behind this process's feed.
+        # The replica that answered is older than the changes that this process has
+        # already received from the feed.
         if (body := self._without_hidden(call, response.body)) is None:
             raise ApiError("not_found", "the item is no longer for sale")
         return response._replace(body=body)
@@ -305,7 +306,8 @@ class CatalogueReader:
             return await outcome
 
         def store(response: Response) -> Response:
-            # The settings belong to the generation, so they need no revision.
+            # A change of the settings starts a new cache generation, so the response of
+            # get_shop needs no check of its revision.
             if request.call == "get_shop" or response.revision >= generation.shown_at:
                 response = response._replace(is_current=True)
                 generation.responses.put(key, response, len(response.body))

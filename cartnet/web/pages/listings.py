@@ -91,7 +91,8 @@ async def category_page(
     is_first = is_home and not visit.query.get("after")
     has_hero = is_first and bool(visit.shop.headline or visit.shop.home_picture)
     heading = _("Products") if has_hero else title
-    # In another order, a later page shows products that the plain pages show too.
+    # With filters or another sort order, every page names the first unfiltered page as
+    # canonical, because the unfiltered pages show the same products.
     canonical = with_query(path, after=None if filters else visit.query.get("after"))
     return Page(
         "listing.html",

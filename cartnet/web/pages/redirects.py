@@ -61,7 +61,8 @@ async def or_redirect(
     try:
         return await page
     except ApiError as error:
-        # An old address need not be a valid item id or the like.
+        # An old address may contain an invalid item id, for example, so bad_request
+        # also counts as a missing page.
         is_missing = error.code in ("not_found", "bad_request")
         if is_missing and (moved := await find_redirect(request, catalogue)):
             return moved

@@ -139,7 +139,8 @@ class Storefront:
         try:
             self._caching.rate_limits.admit(page.calls, HttpCaller(request))
         except ApiError:
-            return False  # The page's calls report this.
+            # The visitor gets this error when the page is rendered and makes its calls.
+            return False
         return True
 
     async def home(self, request: HttpRequest, _params: Mapping[str, str]) -> bytes:
@@ -279,7 +280,9 @@ class Storefront:
         if rendered is None or rendered.inputs != inputs:
             file = self._render(page, visit, is_stale=False)
             if rendered and generation and rendered.generation >= generation.number:
-                return file  # A late or rate-limited visit must not evict that page.
+                # The cached page is at least as new as this visit's data. A late or
+                # rate-limited visit must not replace it.
+                return file
             rendered = RenderedPage(inputs, file, route, tuple(catalogue.call_names))
             self._rendered.put(address, rendered, rendered.size)
         if generation and catalogue.is_current:

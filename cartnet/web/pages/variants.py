@@ -121,7 +121,8 @@ class VariantChoice:
         own = None if position in self._open else self._values[self._item.id][position]
         values = []
         for value in sorted(everything, key=option_key) if self._names else everything:
-            # A value that conflicts with the other chosen values reopens those options.
+            # If no variant combines this value with the other chosen values, its link
+            # lets the customer choose the other options again.
             matches = available.get(value) or everything[value]
             still_open = self._open if value in available else set(self._positions)
             in_stock = [each for each in matches if each.stock]

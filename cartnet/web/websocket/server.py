@@ -251,8 +251,8 @@ class _UpgradeResource(WebSocketResource):
             address, session
         )
         if error is None:
-            # render() builds the protocol synchronously, so this cannot apply to
-            # another client.
+            # render() builds the protocol synchronously, so no other client's
+            # connection can pick up these values.
             self._factory.next_client = address, secure, session
             result: bytes | int = super().render(request)
             return result

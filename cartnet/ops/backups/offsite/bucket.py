@@ -131,7 +131,8 @@ class FolderBucket:
                 if entry.is_dir():
                     found += self.objects(name)
                     continue
-                with suppress(FileNotFoundError):  # A draft has just been renamed.
+                # A temporary file may have been renamed since it was listed.
+                with suppress(FileNotFoundError):
                     stat = entry.stat()
                     found.append(StoredObject(name, stat.st_size, stat.st_mtime))
         return found
@@ -156,7 +157,8 @@ class FolderBucket:
     @contextmanager
     def _using_folder(self) -> Iterator[None]:
         try:
-            # Creating it would hide that a share is not mounted.
+            # Do not create a missing folder, because that would hide the fact that a
+            # network share is not mounted.
             if not self._path.is_dir():
                 raise BucketError(
                     f"There is no folder {self._path}. Create it, or mount its share."

@@ -1,4 +1,7 @@
-"""Writes one chain: its base, its pictures, its rounds and its contents."""
+"""Writes one chain of the off-site backup, together with its pictures.
+
+A chain is a full backup (the base), followed by batches of log entries (the rounds).
+"""
 
 from __future__ import annotations
 
@@ -92,7 +95,9 @@ class RetryingBucket:
 
 
 class Chain:
-    """One chain. It can be restored after :meth:`begin` and :meth:`complete`.
+    """A full backup in the bucket (the base), and the log entries that follow it.
+
+    The chain can be restored once :meth:`begin` and :meth:`complete` have run.
 
     :ivar path: the chain's ``SHOP/CHAIN``.
     :ivar uploaded_at: the chain has every write that was acknowledged before this Unix
@@ -129,7 +134,8 @@ class Chain:
             self._holding = Deferred.fromCoroutine(self._logs.keep_holding_logs())
             self._holding.addErrback(lambda failure: failure.trap(CancelledError))
         try:
-            # A replica serves one copy at a time, so it must not wait for the bucket.
+            # Copy into a temporary file first. A replica serves only one copy at a
+            # time, so a slow bucket must not keep it busy.
             with SpooledTemporaryFile(BASE_PART_BYTES) as file:
                 await self._copy_into(file)
                 file.seek(0)
@@ -154,7 +160,8 @@ class Chain:
 
         :raises ApiError: if a later attempt may succeed.
         """
-        # Even a no-op that only the previous chain has would make that one a rival.
+        # Upload no-op entries too. If the previous chain had any entry that this one
+        # lacks, a restore could not tell which of the two chains is the right one.
         await self.add_round(even_no_ops=True)
         cluster = self._configuration.topology.cluster
         pictures = tuple(sorted(self._pictures))

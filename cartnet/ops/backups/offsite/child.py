@@ -95,7 +95,11 @@ class UploaderProcess:
         return _LeaderTask(self)
 
     def status(self) -> OffsiteStatus | None:
-        """Return the state of the uploads. A leader's takes precedence over others."""
+        """Return the state of the uploads.
+
+        A process that does not lead reports that nothing is uploaded. When statuses are
+        merged, the leader's status takes precedence over such a report.
+        """
         if self._leader is not None:
             return self._status
         if not self._has_visible_leader:
@@ -115,7 +119,8 @@ class UploaderProcess:
             self._timer.cancel()
         child, self._child, self._leader = self._child, None, None
         if child is not None:
-            child.kill()  # A chain can end at any moment.
+            # Killing is safe: the backup stays valid wherever its upload is cut off.
+            child.kill()
 
     def _new_backoff(self) -> Backoff:
         random, longest = self._environment.random, UPLOADER_RESTART_SECONDS_MAX
@@ -155,7 +160,8 @@ class UploaderProcess:
 
     def _on_ended(self, errors: str) -> None:
         self._child = None
-        if errors:  # Without any, it has ended because of an election.
+        # A child that printed no errors has ended because of an election.
+        if errors:
             self._logger.error("the uploader has failed: {errors}", errors=errors)
             reason = errors.splitlines()[-1].removeprefix("cartnet: ")
             failure = f"The uploader has failed: {reason}"

@@ -139,7 +139,8 @@ class BucketReader:
             try:
                 found = self.read_round(path, number)
             except UnreadableObject:
-                return None  # A replay reports it, if it gets that far.
+                # A restore reports the damaged round, if it needs that round.
+                return None
             if found.time is not None:
                 return found
         return None
@@ -163,7 +164,8 @@ class BucketReader:
                 f"{where} has no complete backup. Check the address, and [backup]"
                 " endpoint."
             )
-        if until is not None:  # A shop that began later cannot be meant.
+        # Leave out the shops whose backups all begin after the requested time.
+        if until is not None:
             shops = {each.shop for each in chains if each.may_begin_by(until)}
             chains = [each for each in chains if each.shop in shops] or chains
         if len({each.shop for each in chains}) > 1:

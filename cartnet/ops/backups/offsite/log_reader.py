@@ -162,7 +162,9 @@ class LogReader:
     async def _hold_logs(self) -> None:
         async def hold(tail: _Tail, member: str) -> None:
             args = {"reader": self._id, "after": tail.end}
-            with suppress(ApiError):  # At worst, the chain breaks.
+            # Ignore a failure. At worst, unread entries are compacted away, and a new
+            # chain has to be started.
+            with suppress(ApiError):
                 await tail.client.call_member(
                     member, "hold_log", args, timeout=READ_LOG_SECONDS_MAX
                 )
@@ -210,7 +212,9 @@ class LogReader:
             or last.silent != silent
             or any(tail.has_writes for tail in self._tails.values())
         ):
-            # The directory was read last, and perhaps after a successor had read it.
+            # Check that the inventory has had no election. If it has, this round may
+            # contain directory entries that the new leader's uploader lacks, because
+            # the directory was read last.
             if (await read_log(inventory.client, self._clock)).term != self._term:
                 raise LeaderChanged
             await upload(self._cut(time, silent))
@@ -233,7 +237,8 @@ class LogReader:
             if tail.client is self._shop.inventory and part.term != self._term:
                 raise LeaderChanged
             tail.extend(part)
-            # A busy group would never be caught up with, so the first end counts.
+            # Read only as far as the log reached at the first read. Otherwise this loop
+            # might never catch up with a busy group.
             return tail.end < ends.setdefault(tail, part.end)
 
         while tails:

@@ -33,10 +33,11 @@ class Source(Protocol):
 
 
 class ReplicaSource:
-    """Implements :class:`Source` for a single term of the inventory's leader.
+    """Reads a shop on replicas for the uploader. Implements :class:`Source`.
 
-    An uploader that outlives its parent's leadership therefore never adds anything to
-    its chain that the next leader's chain lacks.
+    It works for only one term of the inventory's leader. An uploader that is still
+    running after an election therefore cannot upload entries that the new leader's
+    backup chain lacks.
     """
 
     def __init__(self, shop: RunningShop) -> None:

@@ -135,7 +135,9 @@ class Uploader:
     async def _switch_to(self, chain: Chain) -> bool:
         """Complete a chain and end the previous one, if all groups answer."""
         try:
-            await chain.add_round()  # It may be long, so the old chain still goes on.
+            # This first round may take long. Do it outside the lock, so that the old
+            # chain keeps getting its rounds meanwhile.
+            await chain.add_round()
             async with self._one_round:
                 await chain.complete()
                 if self._chain is not None:
