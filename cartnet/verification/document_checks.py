@@ -115,7 +115,7 @@ def _document_problems(documents: Sequence[dict[str, Any]]) -> Iterator[str]:
 
 
 def _by_rate(total: int, tax: int | None, taxes: Sequence[dict[str, Any]]) -> Amounts:
-    """Divide a total by rate. Whatever the rates leave over has no rate."""
+    """Split a total into amounts by tax rate. Any remainder is listed with no rate."""
     amounts = _sum(taxes)
     amounts[None, "tax"] = (tax or 0) - sum(each["tax"] for each in taxes)
     amounts[None, "net"] = total - amounts.total()

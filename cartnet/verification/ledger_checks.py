@@ -55,7 +55,7 @@ def check(
 
 
 def _series_in_use(inventory: ReplayedGroup) -> str | None:
-    """Return the series of the next document, unless that starts a new one."""
+    """Return the current series of document numbers, or None if it was interrupted."""
     rows = inventory.rows("SELECT series FROM books WHERE interrupted_at IS NULL")
     return rows[0][0] if rows else None
 
@@ -99,7 +99,8 @@ def _check_series(
         "SELECT count, number, day FROM ledger WHERE series = ? ORDER BY count, day",
         series,
     )
-    # The numbers of test payments mean nothing, and continue after a restore.
+    # Test payments have numbers of no legal meaning, and their series continues after a
+    # restore. So its problems are only notes.
     problems = section.notes if series == TEST_SERIES else section.problems
     prefix = "TEST-" if series == TEST_SERIES else series
     if entries != len(rows):
@@ -117,7 +118,8 @@ def _check_series(
         if day < latest_day:
             problems.append(f"{number} is dated before the number that precedes it")
         latest_day = day
-    # A loss of data can leave gaps, but it also ends the series.
+    # A loss of data can leave gaps in a series, but it also ends that series. So a
+    # series that is still in use must have none.
     gaps = problems if series == _series_in_use(inventory) else section.notes
     for low, high in _gaps(first, last, (at for at, _, _ in rows)):
         missing = f"{prefix}{low}" + (f" to {prefix}{high}" if high > low else "")

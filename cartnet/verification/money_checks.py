@@ -26,7 +26,9 @@ def check_orders(shard: ReplayedGroup, section: ReportSection) -> None:
             " ORDER BY log_index"
         ):
             name = f"order {index} of {shard.name}"
-            tables = Tables(shard.cursor)  # A shared cache would keep every order.
+            # Use a new cache for each order, because a shared one would keep them all
+            # in memory.
+            tables = Tables(shard.cursor)
             with section.reading(name):
                 order = tables.get(OrderRow, index)
                 assert order is not None, "the query just returned this order"

@@ -98,7 +98,8 @@ def _check_duplicate_orders(shard: ReplayedGroup, section: ReportSection) -> Non
 def check_stock(inventory: ReplayedGroup, section: ReportSection) -> int:
     """Check that each item's stock adds up. Return the number of allocations.
 
-    Stored rows add up by themselves, even while an import is being merged.
+    Imports can be ignored, because an item's stored row adds up both before and after
+    an import is merged into it.
     """
     problems = section.problems
     unbalanced = inventory.cursor.connection.execute(
@@ -235,7 +236,10 @@ def _check_pair(
 
 
 def _before_books(allocation: _OrderRecord) -> _OrderRecord:
-    """Return an allocation as a shard below format version 8 stores it."""
+    """Return an allocation without the fields that format version 8 added.
+
+    A shard on an earlier format version stores its orders without them.
+    """
     *terms, encoded = allocation.terms
     breakdown = decode_breakdown(encoded) if isinstance(encoded, str) else None
     if breakdown is None:
@@ -362,7 +366,8 @@ def check_usernames(
     returning: set[str] = set()
     if directory is not None:
         homes = dict(directory.rows("SELECT username, shard FROM homes"))
-        # These shards give up the names that were taken from them before they open.
+        # A returning shard may still hold usernames that have moved to another shard.
+        # It gives them up before it opens.
         returning = {
             row.name
             for row in all_shards(Tables(directory.cursor))

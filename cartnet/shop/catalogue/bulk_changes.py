@@ -59,7 +59,8 @@ def _values_by_id(command: ChangeItems) -> dict[str, dict[str, Any]]:
     values: dict[str, dict[str, Any]] = {item: {} for item in command.add}
     for change in command.items:
         given = given_fields(change)
-        if change.description is not None:  # Both forms come from the same change.
+        # A new plain description also replaces the Markdown of any earlier change.
+        if change.description is not None:
             given["description_markdown"] = change.description_markdown
         for item in given.pop("ids"):
             own = values.setdefault(item, {})

@@ -80,7 +80,8 @@ class CatalogueCache:
         # for watches that resume, and to detect fetched values that are outdated.
         self._changed_at: dict[str, int] = {}
         self._tracked_since = 0
-        # The revisions that a full event skipped. The changes since them are unknown.
+        # The revisions that the cache jumped over when it received the whole catalogue.
+        # It cannot list the changes since any of them.
         self._skipped = range(0)
         self._resumed_from = 0
 
@@ -238,8 +239,8 @@ class CatalogueCache:
 
     def apply(self, event: InventoryEvent) -> None:
         """Apply an event, unless it is a duplicate or a keep-alive."""
-        # If a replica was given our revision and still starts afresh at an older one,
-        # the inventory has been recreated. Accept its state.
+        # The feed was asked to resume from our revision. If it sends everything anew at
+        # an older revision, the inventory has been recreated, so accept its state.
         is_fresh_start = event.full or event.reload
         rolled_back = is_fresh_start and event.revision < self._resumed_from
         is_newer = event.revision > self.revision
@@ -298,9 +299,10 @@ class CatalogueCache:
                 self._absent[item] = None
 
     def _announce(self, changed: Collection[str] | None) -> None:
-        """Call the listeners, and then evict what exceeds the limits."""
+        """Call the listeners, then evict entries until the cache fits its limits."""
         for listener in list(self._listeners):
-            if listener in self._listeners:  # An earlier one may have removed it.
+            # An earlier listener may have removed this one.
+            if listener in self._listeners:
                 listener(changed)
         while not self.complete and len(self.items) > self._capacity:
             self._ahead.pop(self.items.popitem(last=False)[0], None)

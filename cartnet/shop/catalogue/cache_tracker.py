@@ -78,7 +78,8 @@ class ItemTracker:
         self._clock = clock
         # The inner dicts serve as ordered sets, to keep callbacks deterministic.
         self._interests: dict[str, dict[Interest, None]] = {}
-        # The ids that have no value or one from before a reload, most urgent first.
+        # The ids to fetch, most urgent first. Each has no value yet, or a value from
+        # before the cache was reloaded.
         self._missing: OrderedDict[str, None] = OrderedDict()
         self._requested: set[str] = set()
         self._workers = 0
@@ -104,7 +105,8 @@ class ItemTracker:
                 self.values[item] = cached[item]
             self._interests.setdefault(item, {})[interest] = None
             if item not in self.values or item in self._missing:
-                # A caller is waiting, so go ahead of the refresh after a reload.
+                # A caller is waiting for this item, so fetch it before the items that
+                # are only being refreshed after a reload.
                 self._missing[item] = None
                 self._missing.move_to_end(item, last=False)
         self._schedule_fetches(0)
@@ -190,7 +192,8 @@ class ItemTracker:
     def _start_workers(self) -> None:
         self._timer = None
         for _ in range(FETCHES_IN_FLIGHT_MAX):
-            # A request costs more than its items, so only a full batch gets another.
+            # Most of a fetch's cost is per request, not per item. So while a request is
+            # in flight, start another only for a full batch.
             needed = ITEMS_PER_MESSAGE if self._workers else 1
             if (
                 self._workers == FETCHES_IN_FLIGHT_MAX
@@ -230,7 +233,8 @@ class ItemTracker:
                     resend=True,
                     deadline=self._clock.seconds() + FETCH_SECONDS_MAX,
                 )
-                # After a reload, revisions may belong to a recreated inventory.
+                # Drop the response if the cache was reloaded meanwhile. The inventory
+                # may have been recreated, so that its revisions cannot be compared.
                 if reloads == self._reloads:
                     self.cache.add_fetched(ids, _decode(response))
                 if self._missing.keys().isdisjoint(ids):

@@ -444,7 +444,8 @@ ADD_IMPORT_ITEMS: Final = Call(
     right="catalogue",
     group="inventory",
     command=AddImportItems,
-    # begin_import has shut out the releases that lack import jobs.
+    # begin_import has already shut out the releases that lack import jobs, so only
+    # fields that are newer than import jobs matter here.
     shuts_out_older=lambda args: required_version(args.items, above=BeginImport.since),
 )
 

@@ -23,7 +23,8 @@ _OPTIONAL_FIELDS: Final = (
     *(each.name for each in DETAILS),
 )
 
-# A struct can inherit fields from only one base, and would inherit their limits too.
+# A struct can inherit fields from only one base class, and would inherit their limits
+# too. So only the type checker sees this as a subclass of ItemChange.
 if TYPE_CHECKING:
 
     class _ItemCommand(ItemChange, StaffCommand, frozen=True): ...

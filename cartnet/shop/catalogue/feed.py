@@ -156,8 +156,9 @@ class CatalogueFeed(StoreFeed[_CatalogueSubscription]):
             [revision for revision in revisions if found[revision].is_behind(revision)]
         )
         if ahead and self._store.is_leader:
-            # A follower can apply an entry before the leader does. A revision is only
-            # invalid if a linearizable read on the leader has not reached it either.
+            # A subscriber may have its revision from a follower that applied an entry
+            # before the leader did. So the revision is invalid only if a linearizable
+            # read on the leader has not reached it either.
             found.update(await self._query(ahead, stale=False))
             for revision in ahead:
                 found[revision].is_linearizable = True

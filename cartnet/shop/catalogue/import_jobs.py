@@ -300,8 +300,9 @@ def reset(tables: Tables, index: int, now: int) -> CommandRejected | None:
 def _restoring(tables: Tables, sample: Item) -> StagedItem:
     """Return the change that restores a demo item, and clears its optional fields."""
     current = catalogue.find(tables, sample.id) or sample
-    # The change is stored, and older processes cannot read newer fields. If the item
-    # has such a field, those processes have been shut out.
+    # Clear only the newer fields that the item has. The change is stored, and processes
+    # of an older release cannot read newer fields. If the item has such a field, those
+    # processes have already been shut out.
     cleared = {
         each.name: each.empty
         for each in DETAILS
@@ -353,7 +354,10 @@ def step(tables: Tables, now: int) -> None:
 
 
 def _merge_rows(tables: Tables, job: ImportJobRow) -> None:
-    """Store the current values of the next items, which changes nothing for readers."""
+    """Merge a job's next items into the stored catalogue.
+
+    Readers see no change, because they have seen these values since the job's commit.
+    """
     row = size.stored(tables)
     assert row.merged_until is not None, "a merging job has a cursor"
     ids = view.next_ids(

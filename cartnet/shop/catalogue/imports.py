@@ -110,7 +110,8 @@ def _dry_run(
         new_size = new_size.with_change(None if command.replace else old, new)
         unchanged += catalogue.is_unchanged(tables, old, item)
     rejection = size.check(tables, new_size)
-    # A dry run must not cause older releases to be shut out.
+    # A dry run ignores a rejection that only asks for a newer format version, because
+    # acting on it would shut out older releases.
     if rejection and not (command.check and NEEDS_VERSION in rejection.details):
         return rejection
     matched = len(existing)

@@ -32,7 +32,7 @@ class PageRevision(msgspec.Struct, frozen=True):
     settings: Settings | None
 
     def has_same_pages(self, earlier: PageRevision) -> bool:
-        """Return whether pages show the catalogue as they did at an earlier reply."""
+        """Return whether the shop's pages are unchanged since an earlier response."""
         changes = self.revision - earlier.revision
         if self.history != earlier.history or changes < 0:
             return False

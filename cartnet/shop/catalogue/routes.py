@@ -134,7 +134,8 @@ class CatalogueRoutes:
         except ApiError as error:
             if error.code != "bad_request":
                 raise
-        # An older inventory does not know the call, but its catalogue is small.
+        # An inventory on an older release does not know this call. Its catalogue is
+        # always small, so read all of it instead.
         response = await self._shared_reads[hidden].get(context.deadline)
         inventory = msgspec.json.decode(response, type=Inventory)
         ids = set(context.args.ids)
@@ -204,8 +205,8 @@ class CatalogueRoutes:
                     context.request.session, "catalogue", deadline
                 )
             except ApiError as error:
-                # Ignore other errors, so that the watch survives an outage like a
-                # public one.
+                # Only a lost right ends the watch. Other errors are ignored, so that a
+                # staff watch survives an outage as a public watch does.
                 if error.code in ("unauthenticated", "forbidden"):
                     raise
 
@@ -222,7 +223,9 @@ class CatalogueRoutes:
         except ApiError as error:
             if error.code == "too_large":
                 raise too_large_to_watch() from None
-            return  # The subscriber then gets the full catalogue from the cache.
+            # The refresh failed, so the subscriber gets the full catalogue as it is
+            # cached.
+            return
         self._catalogue.advance(msgspec.json.decode(response, type=Inventory))
 
     async def _forward_staff_call(self, context: RequestContext) -> object:
@@ -245,7 +248,8 @@ class CatalogueRoutes:
         try:
             return await self._forward_staff_call(context)
         except ApiError as error:
-            # The arguments are valid, so only an older release responds like this.
+            # The arguments have been validated, so "bad_request" means that the
+            # inventory runs an older release.
             if error.code != "bad_request":
                 raise
             raise still_upgrading(

@@ -89,7 +89,7 @@ def items(tables: Tables, *, hidden: bool = True) -> Inventory:
 
 
 def some_items(tables: Tables, ids: Sequence[str], *, hidden: bool) -> Inventory:
-    """Return those of some items that exist, sorted by id, and the current revision."""
+    """Return the existing items among ``ids``, sorted by id, and the revision."""
     return _inventory(tables, view.get_many(tables, sorted(set(ids))), hidden)
 
 
@@ -281,7 +281,8 @@ def reset(tables: Tables, index: int) -> None:
 def sell(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> None:
     """Deduct sold units from stock. The caller has checked that there are enough.
 
-    Untracked stock is refilled at once as if by staff, so that it still adds up (S7).
+    If an item's stock is not tracked, the sold units are added back at once and counted
+    as a staff change, so that its stock still adds up (guarantee S7).
     """
     for item, quantity in lines:
         old = _existing_row(tables, item)
@@ -328,7 +329,8 @@ def _write(
     tables: Tables, old: ItemRow | None, item: ItemRow, *, only_stock: bool = True
 ) -> None:
     if (catalogue := view.merge_pending(tables, item.item)) is not None:
-        # The new row includes the import's changes, so the merge must skip it.
+        # The new row already includes the import's changes, so mark the item as one
+        # that the merge must skip.
         set_description(tables, item.item, view.description(tables, item.item))
         tables.put(ImportedItemRow(catalogue.number, item.item))
     tables.put(item)

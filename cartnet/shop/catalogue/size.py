@@ -173,7 +173,8 @@ def stored(tables: Tables) -> CatalogueRow:
 
 def record_change(tables: Tables, old: ItemRow | None, new: ItemRow) -> None:
     """Update the size for a change to an item that is about to be stored."""
-    # On PostgreSQL, the minimum version may have been read before it was raised.
+    # On PostgreSQL, may_be_large() may rely on a format version that another process
+    # has since raised. So also check whether the size is stored.
     if not may_be_large(tables) and tables.get(CatalogueRow, 1) is None:
         if CatalogueSize in tables.notes:
             tables.note(CatalogueSize, current(tables).with_change(old, new))

@@ -66,7 +66,8 @@ class Sweep:
 
     :ivar after: The id of the last item that has been read.
     :ivar gone: The weighted units that have left the stock of the items read. Later
-        sales of those items are added on trust, and the next sweep verifies them.
+        sales of those items are added without reading their stock again, and the next
+        sweep verifies them.
     """
 
     after: str = ""
@@ -191,5 +192,8 @@ def _read_items(cursor: Cursor, sweep: Sweep) -> Sweep:
 
 
 def _weight(item: str) -> int:
-    """Return an item's factor in the sums. Errors in two items do not cancel out."""
+    """Return the hash by which an item's units are multiplied in the sums.
+
+    Each item has its own weight, so that errors in two items do not cancel out.
+    """
     return int.from_bytes(blake2b(item.encode(), digest_size=8).digest())

@@ -47,17 +47,21 @@ since that revision, by id.
 """
 
 _EDITED_AT: Final = "items edited at"
-"""The key under which a revision is cached, after which only stock has changed."""
+"""The cache key for the latest revision that may have changed more than stock."""
 
 _SHOWN_AT: Final = "items shown at"
-"""The key under which a revision is cached, after which only stock that is not low has
-changed.
+"""The cache key for the latest revision that may have changed what pages show.
+
+Later revisions have changed only stock that is not low, which pages do not show.
 """
 
 ORDINARY_SALES: Final = "SELECT 0 AS ordinary_sales"
 LATEST_REVISION: Final = "SELECT COALESCE(MAX(revision), 0) FROM items"
 CHANGED_SINCE: Final = "revision > ? ORDER BY revision LIMIT ?"
-"""The SQL about revisions. :mod:`cartnet.postgres.backlog_queries` has its own."""
+"""The SQL about the catalogue's revisions.
+
+PostgreSQL uses the queries in :mod:`cartnet.postgres.backlog_queries` instead.
+"""
 
 decode_change = msgspec.json.Decoder(StagedItem).decode
 
@@ -79,7 +83,7 @@ def get(tables: Tables, item: str) -> ItemRow | None:
 
 
 def get_many(tables: Tables, ids: Sequence[str]) -> list[ItemRow]:
-    """Return those of some items that are in the catalogue, in the given order."""
+    """Return the items with the given ids that are in the catalogue, in that order."""
     tables.load(ItemRow, ids)
     _load_import_rows(tables, ids)
     return [row for item in ids if (row := get(tables, item)) and not row.removed]
@@ -135,8 +139,9 @@ def page(tables: Tables, after: str, limit: int) -> list[ItemRow]:
     merged = "removed = 0 AND item > ? AND item <= ? ORDER BY item LIMIT ?"
     found = tables.select(ItemRow, merged, after, catalogue.merged_until, limit)
     after = max(after, catalogue.merged_until)
-    # With `replaces`, every remaining item has an import row. Skipping the stored ones
-    # saves reading a large catalogue that a small one has replaced.
+    # If the job replaces the catalogue, every remaining item has an import row, so the
+    # stored rows can be skipped. That saves reading a large catalogue that a small one
+    # has replaced.
     while len(found) < limit and (
         ids := next_ids(
             tables, catalogue, after, limit - len(found), stored=not catalogue.replaces
@@ -240,7 +245,9 @@ def ordinary_sales(tables: Tables) -> int:
     which it discards after each transaction.
     """
     if isinstance(tables, CacheView):
-        return 0  # SQL would move the read to a thread, which lacks the notes.
+        # Running SQL here would move the read to a thread, where ``Tables.notes`` is
+        # not available.
+        return 0
     tables.cursor.execute(ORDINARY_SALES)
     return int(tables.cursor.fetchone()[0])
 

@@ -27,10 +27,18 @@ if TYPE_CHECKING:
     from cartnet.shop.search.schema import Draft, Sql, Text
 
 _STEPS_PER_SYNC: Final = 32
-"""One sync of a whole large file would hold up the replica's syncs on the same disk."""
+"""The number of steps between two syncs of the new index file.
+
+Syncing a large file only once, at the end, would delay the replica's own syncs on the
+same disk.
+"""
 
 _PAGES_PER_SEGMENT: Final = 8
-"""FTS5 writes a segment at each commit of texts, and must then merge those."""
+"""The number of pages of items whose texts are passed to FTS5 together.
+
+FTS5 writes a segment at each commit and must later merge the segments, so fewer commits
+are cheaper.
+"""
 
 _CREATE_OUTDATED: Final = "CREATE TABLE outdated (id TEXT PRIMARY KEY) WITHOUT ROWID"
 
@@ -69,8 +77,9 @@ class _Reading(NamedTuple):
 class Builder:
     """One bulk build. A step that fails to read the catalogue may be repeated.
 
-    :ivar state: The draft's state. If some changes could not be listed, it asks for a
-        pass. Starting again instead might never end.
+    :ivar state: The state of the new index. If some changes could not be listed during
+        the build, the state asks for a later pass over the whole catalogue. The build
+        is not restarted, because it might then never finish.
     """
 
     def __init__(
@@ -155,9 +164,11 @@ class Builder:
         return is_last
 
     def _follow(self, tables: Tables) -> tuple[State, list[str]]:
-        """Return the state at the current revision, and the ids changed on the way."""
+        """Return the current state, and the ids changed since the last step."""
         state, changed = read_changes(tables, self.state, self._changes_max)
-        if self.state.history:  # Nothing can be outdated before the first page.
+        # Before the first page is written, the new index has nothing that could be
+        # outdated.
+        if self.state.history:
             state.origin = self.state.origin
             if changed is None:
                 state.pass_after = ""

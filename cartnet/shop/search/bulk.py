@@ -32,10 +32,11 @@ if TYPE_CHECKING:
     from cartnet.shop.search.schema import Sql, State, Text
 
 PREPARE: Final = (
-    # The keys that an item's product has if that item stands for it.
+    # For each item, the keys that its product gets if the item is chosen to represent
+    # it.
     "CREATE TABLE bulk_keys (number INTEGER PRIMARY KEY, product_key, name_key)",
     "CREATE TABLE bulk_groups (product_key TEXT PRIMARY KEY, product) WITHOUT ROWID",
-    # The lists that an item of each category is in.
+    # For each category, the product lists in which its items appear.
     "CREATE TABLE bulk_paths (category TEXT, path TEXT, list, parent, sort_key,"
     " PRIMARY KEY (category, path)) WITHOUT ROWID",
 )

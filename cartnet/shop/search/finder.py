@@ -34,10 +34,10 @@ VARIANT_IDS_MAX: Final = 100
 """The most variants of a product whose ids a search result lists."""
 
 _TESTED_FIRST: Final = 200
-"""The number of products in the sort order that a plan tests at first."""
+"""The number of products, taken in sort order, that a search tests at first."""
 
 _TESTED_MAX: Final = 2_000
-"""The most products that a plan tests before the next plan is cheaper."""
+"""The most products that a search tests one by one before it uses another plan."""
 
 _EXACT_ID, _IN_TITLE, _ELSEWHERE = range(3)
 """The classes of relevance."""
@@ -113,7 +113,8 @@ class _Finder:
             rows = self._rows(f"SELECT i.id, i.product {self._items('i.id = :id')}")
             self._exact = rows[0] if rows else None
         if self._lists_variants:
-            # The cursor's own product may have no further variants.
+            # Fetch one more product, because the product at the cursor may have no
+            # variants left to list.
             hits = self._variants(self._products(limit + 2), limit + 1)
         else:
             hits = self._products(limit + 1)
@@ -124,7 +125,11 @@ class _Finder:
         return self._sql.rows(statement, **self._values, **values)
 
     def _numbers(self, query: str, **values: Any) -> list[int]:
-        """Run a query for a column ``number``. One row is far cheaper than many."""
+        """Run a query, and return the values of its column ``number``.
+
+        The values are fetched as one joined row, which is far cheaper than a row for
+        each.
+        """
         ((joined,),) = self._rows(
             f"SELECT group_concat(number) FROM ({query}) AS numbers", **values
         )
@@ -198,7 +203,7 @@ class _Finder:
     # --- Counting --------------------------------------------------------------------
 
     def _count(self) -> int:
-        """Count the results up to the limit, and keep the products if that is all."""
+        """Count the results up to the limit. If all fit, also keep their products."""
         limit = RESULTS_COUNTED_MAX + 1
         numbers = self._few_in_stock(limit)
         if numbers is None:
@@ -247,7 +252,8 @@ class _Finder:
     def _distinct_products(self, items: str, limit: int) -> list[int]:
         """Return the products of some items, up to a limit.
 
-        With ``DISTINCT``, PostgreSQL reads every item first, so that is tried last.
+        A query with ``DISTINCT`` is tried last, because it makes PostgreSQL read every
+        matching item before it applies the limit.
         """
         for count in (3 * limit // 2, 12 * limit):
             numbers = self._numbers(f"SELECT i.product AS number {items} LIMIT {count}")
@@ -326,7 +332,8 @@ class _Finder:
             beyond += "=" if self._lists_variants else ""
             condition += f" AND ({column}, p.product_key) {beyond} (:value, :key)"
         if condition.startswith("p.number IN"):
-            # An expression keeps the planner from scanning the sorted list for them.
+            # Sort by an expression and not the plain column. Otherwise the planner
+            # would scan the whole sorted list to find these few products.
             column += " + 0" if "price" in self._order else " || ''"
         return (
             f"FROM search_products p WHERE {self._product_filter()} AND {condition}"

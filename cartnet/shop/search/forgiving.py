@@ -1,9 +1,9 @@
 """Searches for other words if the typed ones find nothing.
 
 The text is rewritten into words that an item for sale really has, and those are then
-searched for as usual. The index has no dictionary, so this costs nothing when items are
-indexed. The rewriting ignores the order, the filters and the page, so that all of these
-show the results of the same words.
+searched for as usual. This needs no dictionary in the index, so it adds no cost to
+indexing. The rewriting does not depend on the sort order, the filters or the page, so a
+shopper who changes those still sees results for the same words.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ _CORRECTIONS_MAX: Final = 400
 """The most corrections that are tried for all words together. It bounds the query."""
 
 _OUTSIDE_TITLE: Final = 5
-"""The cost of a word that an item does not have in its names."""
+"""The extra cost of a reading that matches an item, but not in the item's names."""
 
 
 class Rewrite(NamedTuple):
@@ -108,7 +108,7 @@ def _literally(words: Sequence[str], *, in_title: bool) -> list[list[Reading]]:
 
 
 def _widen(sql: Sql, words: Sequence[Word]) -> Rewrite | None:
-    """Try the words without their endings, in order to find a product's name too.
+    """Search for the words without their endings, to match products' names as well.
 
     Otherwise "cups" would find a teapot that "makes four cups", but not a cup.
     """
@@ -147,10 +147,13 @@ def _correct(sql: Sql, words: Sequence[Word]) -> Rewrite | None:
         return found
     if len(unknown) > 1:
         return None
-    # One word may be too many, if the others name a product: "wooden stool".
+    # Try leaving out one word, if the others match a product's name. For example,
+    # "wooden stool" may become "stool".
     for omitted in unknown or sorted(words, key=lambda word: len(word.folded)):
         if omitted.folded in NEGATIONS or any(map(str.isdigit, omitted.folded)):
-            continue  # The other words alone would name another product.
+            # Without a negation or a number, the search would be for a different
+            # product.
+            continue
         rest = [word for word in words if word is not omitted]
         if any(len(word.folded) > 2 for word in rest) and (
             found := _choose(sql, [word.in_names() for word in rest])
@@ -177,7 +180,10 @@ def _choose(sql: Sql, words: Sequence[Sequence[Reading]]) -> Rewrite | None:
 def _read(
     sample: Sample, words: Sequence[Sequence[Reading]]
 ) -> tuple[int, tuple[str, ...]]:
-    """Return the cost and the letters of the cheapest readings that an item has."""
+    """Pick each word's cheapest reading that matches an item.
+
+    Return the total cost of those readings, and the letters that they match.
+    """
     best = [
         min(filter(None, (_match(sample, reading) for reading in readings)))
         for readings in words

@@ -142,7 +142,8 @@ class SearchHandlers(Listener):
             revision = await self._read(context, view.revision)
         (hits, has_more, total), is_current, searched_for = await self._search(context)
         ids = [item for hit in hits for item in (hit.item, hit.pictured) if item]
-        # Variants can be many, so they are only read if the index may be wrong.
+        # A product can have many variants, so they are read from the catalogue only if
+        # the index may be out of date.
         doubtful = [
             h.group for h in hits if not is_current and "variant_ids" in h.group
         ]

@@ -2,10 +2,10 @@
 
 Each step reads the items that have changed since the last one. If those cannot be
 listed, a pass compares the whole catalogue with the index, one page in each step. The
-index answers during every pass but its first.
+index answers searches during a pass, except during the first one.
 
-A bulk build takes the place of the first pass, and of any that would rewrite many
-items. The old index stays in its pass meanwhile, and only follows the changes.
+Instead of the first pass, or of one that would rewrite many items, a new index is built
+in bulk. Meanwhile the old index suspends its pass, and only applies new changes.
 """
 
 from __future__ import annotations
@@ -237,14 +237,16 @@ class Indexer:
             rest = self._on_failure(error)
             self._is_due = True
         else:
-            # However many searches wait, following changes takes half the time at most.
+            # Rest after each step, so that updating the index takes at most half of the
+            # time, however many searches are waiting.
             took = self._clock.seconds() - started_at
             rest = min(took, _REST_SECONDS_MAX)
             if state.pass_after is None:
                 self._failures = self._rewritten = 0
                 self._has_build_failed = False
             else:
-                # A query waits for the GIL at every row, so endless steps starve it.
+                # Pause while queries run. A query needs the GIL for every row, so steps
+                # without a pause would starve it.
                 rest = min(took, _BUSY_PAUSE_SECONDS) if self._queries else 0.0
                 self._is_due = True
         self._rests_until = self._clock.seconds() + rest
@@ -260,7 +262,8 @@ class Indexer:
 
     def _on_failure(self, error: Exception) -> float:
         """Handle a failed step, and return the number of seconds to pause."""
-        if isinstance(error, ApiError):  # The catalogue or the index is busy or away.
+        # The catalogue or the index is busy, or cannot be reached.
+        if isinstance(error, ApiError):
             return _BUSY_PAUSE_SECONDS
         self._failures += 1
         if isinstance(error, IndexDamaged):
@@ -317,7 +320,7 @@ class Indexer:
             self._wake_waiters()
 
     async def _write(self, job: Callable[[Sql], T]) -> T:
-        """Write to the index. If the disk is full, a bulk build gives up its space."""
+        """Write to the index. If the disk is full, drop a bulk build to free space."""
         try:
             return await self._index.write(job)
         except DiskFull as error:
@@ -381,7 +384,8 @@ def _read_step(
     """
     state, changed = read_changes(tables, before, INDEX_CHANGES_MAX)
     if before.origin not in ("", state.origin):
-        # Report this from the write, as a read of the catalogue must not fail.
+        # The index belongs to another shop. _write_step() raises that error, because a
+        # read of the catalogue must not fail.
         return _Step(state, {}, None, {})
     if changed is None or needs_pass:
         state.pass_after = ""
@@ -406,7 +410,8 @@ def _write_step(before: State, step: _Step, sql: Sql) -> tuple[State, int]:
     if before.origin not in ("", state.origin):
         raise IndexDamaged("it belongs to another shop")
     if (current := read_state(sql)) != before:
-        # Another process has taken this step. Leave a whole pass to that process.
+        # Another process has updated the shared index since this step was read. If that
+        # process is in a pass, let it finish the pass.
         if current.pass_after is None and current.revision >= state.revision:
             return current, 0
         raise ApiError("unavailable", "another process is updating the search index")
@@ -417,7 +422,8 @@ def _write_step(before: State, step: _Step, sql: Sql) -> tuple[State, int]:
             limit=INDEX_PAGE_ITEMS_MAX,
         )
         indexed = [item for (item,) in rows]
-        # Both lists are complete only up to the end of the shorter one.
+        # The catalogue's page and the index's page can be compared only up to the id at
+        # which the first of them ends.
         ends = [step.page[-1].id] if step.page else []
         ends += indexed[INDEX_PAGE_ITEMS_MAX - 1 :]
         end = state.pass_after = min(ends, default=None)

@@ -36,7 +36,10 @@ NEGATIONS: Final = frozenset(
         "frei",
     )
 )
-"""Folded words without which a search means the opposite, in all these languages."""
+"""The folded negations of all supported languages, such as "without".
+
+Dropping one from a search would reverse its meaning.
+"""
 
 _ENDINGS: Final = {
     "de": (("s", ""), ("een", "us"), ("een", "um")),

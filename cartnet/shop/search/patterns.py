@@ -36,9 +36,10 @@ class Pattern(NamedTuple):
 
     @property
     def hint(self) -> str:
-        """A few runs of letters that every match has, for the index to look up.
+        """The runs of letters that every match contains, for the index to look up.
 
-        They are the pattern's two ends, so that similar patterns share a hint.
+        They are taken from the pattern's two ends, so that similar patterns share a
+        hint.
         """
         text = " ".join(self.parts)
         if len(text) <= 2 * _HINT_LETTERS:

@@ -23,7 +23,7 @@ CORRECTED_WORD_CHARACTERS_MAX: Final = 24
 """The longest word that a forgiving search splits, or in which it corrects a letter."""
 
 _SHORT: Final = 3
-"""Up to this many letters are found by chance inside many words."""
+"""The length up to which a run of letters occurs by chance inside many words."""
 
 _CORRECTED_FORMS: Final = 2
 """The most inflections of a word, such as its singular, that are corrected too."""
@@ -131,7 +131,8 @@ class Word:
         if len(self.folded) > CORRECTED_WORD_CHARACTERS_MAX:
             return []
         if self._has_digits:
-            # Another digit is another product, but "40cm" is "40 cm".
+            # Never correct a word with a digit, because another digit means another
+            # product. It may still be split: "40cm" can be "40 cm".
             runs = re.findall(r"\d+|\D+", self.folded)
             patterns = tuple(map(_part_of_compound, runs))
             return [Reading(_COMPOUND, patterns)] if len(runs) == 2 else []

@@ -30,7 +30,8 @@ class SearchRoutes:
     async def _find_items(self, context: RequestContext[calls.FindItemsArgs]) -> object:
         if context.args.all:
             await self._require_right(context)
-        # Only from a dictionary can the client omit arguments for an older replica.
+        # Pass a dictionary, because only then can the client leave out the arguments
+        # that an older replica does not know.
         args = msgspec.to_builtins(context.args)
         if context.args.forgiving:
             args["language"] = (await self._settings.get()).language

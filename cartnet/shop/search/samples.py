@@ -20,10 +20,16 @@ if TYPE_CHECKING:
 _SAMPLE_ITEMS_MAX: Final = 30
 
 _TESTED_FIRST: Final = 400
-"""The number of items that are tested first, in the order of their hashes."""
+"""The number of items that are tested before the whole index is searched.
+
+They are taken in the order of their hashes.
+"""
 
 _ENOUGH: Final = 3
-"""If this many of those match, there are too many matches to read them all."""
+"""The number of matches among the items tested first that shows a search to be common.
+
+Such a search has too many matches to read them all.
+"""
 
 _BRANCHES: Final = 20
 
@@ -47,7 +53,8 @@ def take_sample(sql: Sql, words: Sequence[Sequence[Reading]]) -> list[Sample]:
     query = _Query(sql, words)
 
     def first_of(items: str) -> list[Sample]:
-        # The expression keeps the planner from going through all items in this order.
+        # The "+ 0" keeps the planner from scanning all items in the order of their
+        # hashes.
         rows = query.rows(
             "SELECT s.id, t.title, t.words FROM"
             f" (SELECT i.id, i.number {items} ORDER BY i.id_hash + 0, i.id"

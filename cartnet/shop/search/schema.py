@@ -15,10 +15,11 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 LAYOUT: Final = 2
-"""Increase this with any change to the tables or the tokens. Indexes then rebuild.
+"""The version of the index's tables and tokens.
 
-On PostgreSQL, two releases share the tables during an upgrade, and each would discard
-the other's. A new layout therefore needs new names for the tables too.
+Increase it with any change to them, which makes existing indexes rebuild. On
+PostgreSQL, two releases share the tables during an upgrade, and each would discard the
+other's index. A new layout therefore needs new names for the tables too.
 """
 
 TABLES: Final = {
@@ -79,7 +80,8 @@ INDEXES: Final = (
     "INDEX search_by_name ON search_products"
     " (list, name_key, product_key, availability)",
     "INDEX search_by_price ON search_products (list, price, product_key, availability)",
-    # These two change only when a product moves, sells out or is restocked.
+    # The next two indexes cover only products in stock. They change only when a product
+    # moves in a list, sells out or is restocked.
     "INDEX search_stocked_by_name ON search_products"
     f" (list, name_key, product_key, availability) WHERE {IN_STOCK}",
     "INDEX search_stocked_by_price ON search_products"

@@ -49,9 +49,10 @@ half of the free space at its start if that is less.
 """
 
 _WORK_CHECKS: Final = 100
-"""The number of checks before a search reaches its limit.
+"""The number of times that a search's work is checked before it reaches its limit.
 
-Each needs the GIL. But a statement that ends before its first check counts as no work.
+More checks would be slower, because each needs the GIL. Fewer would be less exact,
+because a statement that ends before its first check is not counted at all.
 """
 
 _RUN: Final = 3
@@ -162,7 +163,7 @@ class SqliteIndex:
         return await _run(self._writer, partial(_transact, job), writes=True)
 
     def remove_draft(self) -> Deferred[Any]:
-        """Try to delete the draft, in the writer's thread as a large one takes long."""
+        """Try to delete the draft, in the writer's thread because that can be slow."""
         path = draft_path(self._path)
         if self._writer is None or not self._disk.exists(path):
             return succeed(None)
@@ -248,9 +249,11 @@ class _Draft:
     async def install(self) -> None:
         async def rename(target: Path) -> None:
             def run(connection: Any) -> None:
-                # A simulated disk keeps this connection, which must roll back again.
+                # A simulated disk reuses this connection for the index, so turn the
+                # journal back on to allow rollbacks.
                 connection.cursor().execute("PRAGMA journal_mode = MEMORY").fetchall()
-                # After a stop, both paths may belong to the restarted replica.
+                # Do not rename after a stop, because a restarted replica may be using
+                # both paths.
                 if self._worker is not None:
                     self._disk.replace(self._path, target)
 
@@ -285,7 +288,9 @@ async def _run(worker: Worker | None, job: Callable[[Any], T], *, writes: bool) 
         raise
     except Exception as error:
         if writes and _FULL.search(str(error)):
-            raise DiskFull(str(error)) from error  # The replica needs the space more.
+            # A full disk is not damage. A bulk build then gives up its space to the
+            # replica.
+            raise DiskFull(str(error)) from error
         if writes or _DAMAGE.search(str(error)):
             raise IndexDamaged(str(error)) from error
         raise
@@ -316,7 +321,7 @@ def _create(connection: Any) -> None:
             indexes = [f"CREATE {index}" for index in INDEXES]
             run_all([*_CREATE_TABLES, *indexes, *_CREATE_STATISTICS], sql)
 
-    # A power cut may lose the last changes. The index then follows them again.
+    # A power cut may lose the last changes. The indexer then applies them again.
     connection.cursor().execute("PRAGMA synchronous = NORMAL")
     _transact(create, connection)
 
@@ -377,7 +382,8 @@ class _Sql:
             self._cursor.executemany(statement, rows)
 
     def index_texts(self, removed: dict[int, Text], added: dict[int, Text], /) -> None:
-        # FTS5 writes a segment whenever the row numbers stop ascending.
+        # Write in order of row number, because FTS5 starts a new segment whenever the
+        # numbers stop ascending.
         self.write(
             "INSERT INTO search_tokens (search_tokens, rowid, tokens)"
             " VALUES ('delete', ?, CAST(? AS TEXT))",

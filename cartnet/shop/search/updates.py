@@ -259,9 +259,10 @@ def _replace_items(
 def _name_groups(
     sql: Sql, products: Mapping[int, tuple[str, str]]
 ) -> dict[int, tuple[str, str]]:
-    """Return the groups among some products, with the sort keys of their titles.
+    """Return the products that are groups of variants, with their titles' sort keys.
 
-    Variants may disagree, so the title is that of the one that stands for the group.
+    The variants of a group may have different titles, so the title is taken from the
+    variant that represents the group in lists.
     """
     prefix = group_key("")
     groups = {n: key for n, (key, _) in products.items() if key.startswith(prefix)}

@@ -81,7 +81,9 @@ def guarantee_of(check: str) -> str:
     """Return the report section for a check, based on the start of its name."""
     first = check.split()[0]
     if first == "S11":
-        return "feeds"  # A live check adds no shard, but sees the orders that it lacks.
+        # S11 is about added shards. A live check adds none, but its S11 checks can
+        # still notice that a shard's orders are missing.
+        return "feeds"
     return first if first in TITLES else SECTION_BY_INVARIANT[first[0]]
 
 

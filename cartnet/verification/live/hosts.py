@@ -80,7 +80,8 @@ class LocalHosts:
             except error.ConnectionRefusedError:
                 continue
             except (error.ConnectError, OSError):
-                return False  # Another error does not prove that nothing is listening.
+                # Only a refused connection proves that nothing is listening.
+                return False
             assert connected.transport is not None
             connected.transport.loseConnection()
             return False

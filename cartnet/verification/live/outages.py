@@ -75,7 +75,8 @@ class Outages:
                 for group in needs:
                     response_times[group].append(each.ended)
             if each.rate_limited:
-                continue  # It waited for the shop's rate limit, not for a group.
+                # The operation waited for the shop's rate limit, not for a group.
+                continue
             if shard is None and each.user not in ("", "operator"):
                 self.unknown_shard_calls += not answered
                 continue  # Any shard could be the cause of this wait.

@@ -13,8 +13,10 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.release_adapter import Importer
 
 _ITEM_BYTES: Final = 200
-"""The simulated items count as 179 to 199 bytes, unless an owner adds fields to them.
-A limit of this many bytes for each item is therefore a limit on their number.
+"""A size in bytes that is just enough for one simulated item.
+
+An item counts as 179 to 199 bytes, unless an owner adds fields to it. So a limit of n
+times this size allows n items.
 """
 
 
@@ -23,7 +25,8 @@ class CatalogueLimits:
     """The limits of a run in which the catalogue becomes large and imports run.
 
     :ivar small_items: the most items of a small catalogue.
-    :ivar by_length: whether the limit on bytes enforces that, not the limit on items.
+    :ivar by_length: whether ``small_items`` is enforced through the limit on bytes, and
+        not through the limit on the number of items.
     :ivar step_rows: the rows that one log entry merges or discards.
     :ivar step_seconds: the shortest pause between two such entries.
     :ivar idle_seconds: the time after which an abandoned job is cancelled.
@@ -49,7 +52,7 @@ class CatalogueLimits:
         )
 
     def add_to(self, patches: MonkeyPatcher, module: Importer) -> None:
-        """Add the patches that put these limits into one release of the product."""
+        """Add the patches that put these limits into one release of cartnet."""
         cache, import_jobs, imports, merger, rules, size = (
             module(f"shop.catalogue.{name}")
             for name in ("cache", "import_jobs", "imports", "merger", "rules", "size")

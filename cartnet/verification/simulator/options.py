@@ -215,8 +215,9 @@ class SimulationOptions:
     def load_profile(self) -> LoadProfile:
         """The load that customers put on the cluster."""
         imports, is_upgrade = self.catalogue is not None, self.former is not None
-        # With a fifth item the operator alone can cross the limit. An older release
-        # would not, because only this release's limits can be changed.
+        # With a fifth item, the operator's edits alone can make the catalogue large.
+        # That is left out during an upgrade, because the simulator can shrink only this
+        # release's limits.
         has_fifth_item = imports and not is_upgrade
         return LoadProfile(
             self.users,

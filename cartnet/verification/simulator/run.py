@@ -136,8 +136,9 @@ class Simulation:
         if options.large_files and "flipped byte" not in options.faults:
             self.cluster.checked_first_bytes = 0
         self.cluster.has_member_changes = options.changes and old_release is None
-        # The customers' clients know the cluster's secret, so they count as processes.
-        # These features are refused while an older process is connected.
+        # The shop refuses these features while a process of an older release is
+        # connected. The customers' clients count as processes, because they know the
+        # cluster's secret. So runs with these features have no old clients.
         self.cluster.has_old_clients = not any(
             (options.settings, options.books, options.catalogue, options.shard_changes)
         )
@@ -276,7 +277,9 @@ class Simulation:
         if self.withdrawals is not None:
             self.withdrawals.start()
         if self.backup is not None:
-            # A picture shuts out old releases, and makes its item longer.
+            # Giving an item a picture shuts out old releases, and increases the item's
+            # size. So use no pictures during an upgrade, or if the catalogue is limited
+            # by bytes.
             limits = self._options.catalogue
             has_pictures = self.rollout is None and not (limits and limits.by_length)
             self.backup.start(self.workload.operator if has_pictures else None)

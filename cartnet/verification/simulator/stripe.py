@@ -46,8 +46,9 @@ WEBHOOK_SECONDS: Final = 0.5
 """The mean delay of a webhook. Random delays put webhooks out of order."""
 
 PAYMENT_SECONDS: Final = (0.0, 0.0, 0.3, 2.0, 60.0)
-"""The possible mean times that a shopper spends on Stripe's page. The last races with
-the order's deadline.
+"""The possible mean times that a shopper spends on Stripe's page.
+
+The last value is long enough for the payment to race with the order's deadline.
 """
 
 FAULT_PROBABILITY: Final = 0.2
@@ -69,8 +70,10 @@ DEBIT_FAILURE_PROBABILITY: Final = 0.4
 """The probability that a direct debit fails, even after faults are healed."""
 
 RETRY_SESSION_SECONDS: Final = 10.0
-"""After a failed debit, an order's deadline is days away, which is longer than a
-simulation waits. So its further sessions expire after this long, and lose no webhook.
+"""The lifetime of a Checkout Session that is opened after a failed direct debit.
+
+The order's deadline is then days away, which is longer than a simulation waits. So such
+a session expires after this time, and none of its webhooks is lost.
 """
 
 
@@ -201,7 +204,10 @@ class SimulatedStripe:
         return result
 
     def attempt(self, action: Callable[..., T], *args: object) -> T:
-        """Carry out a request, or fail with a server error and perhaps do so later."""
+        """Carry out a request, or fail with a server error.
+
+        A request that fails in this way may still be carried out later.
+        """
 
         def reconcile() -> None:
             with suppress(StripeRefusedError):

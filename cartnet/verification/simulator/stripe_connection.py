@@ -25,7 +25,7 @@ T = TypeVar("T")
 
 
 class StripeConnection:
-    """Implements ``StripeApi``. A response takes time, and dies with its process."""
+    """Implements ``StripeApi``. A response is delayed, and lost if the process dies."""
 
     livemode = True
 

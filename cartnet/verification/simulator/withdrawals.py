@@ -35,7 +35,7 @@ BOUNCING: Final = "nobody@example.org"
 
 
 class SimulatedWithdrawals:
-    """Makes statements once the owner offers the form, and receives their mails.
+    """Submits withdrawals once the owner offers the form, and receives their mails.
 
     :ivar accepted: the address of each statement that the shop has accepted, by id.
     :ivar delivered: the recipient and text of each mail that the server has accepted.
@@ -52,7 +52,7 @@ class SimulatedWithdrawals:
         self._customer: Deferred[None] | None = None
 
     def add_to(self, patches: MonkeyPatcher) -> None:
-        """Add the patches that give this mail server to the withdrawals' job alone."""
+        """Add the patches that make only the withdrawals' job use this mail server."""
         patches.addPatch(SubscriberList, "has_mail", True)
         patches.addPatch(background_jobs, "WithdrawalsJob", self._make_job)
         patches.addPatch(job, "RETRY_SECONDS_MAX", job.RETRY_SECONDS_MIN)
@@ -139,7 +139,9 @@ class SimulatedWithdrawals:
             )
             self._tally.require(
                 "W1 the owner hears of a withdrawal",
-                OWNER in recipients or email == BOUNCING,  # That reaches its limit.
+                # The bouncing address is used so often that it reaches its daily limit
+                # of mails.
+                OWNER in recipients or email == BOUNCING,
                 withdrawal,
             )
             self._tally.reached["two shards stored a withdrawal"] += len(copies) > 1

@@ -72,4 +72,5 @@ class CheckoutForm:
             if client.random.random() < 0.3:
                 await client.call(self._user, "check_payment", args)
             if order["payment_method"].get("dashboard"):
-                await client.pause(client.random.random())  # A debit may fail by then.
+                # Pause, so that a direct debit may fail before the next visit.
+                await client.pause(client.random.random())

@@ -21,7 +21,10 @@ THINK_TIME_FACTOR: Final = 4
 """The mean pause between the clerk's steps, as a multiple of a shopper's."""
 
 TRACKING_NUMBERS: Final = ("T0", "T1", "T2", "T3")
-"""The merchant uses some of these too, so an order may have one already."""
+"""The tracking numbers that the clerk gives to parcels.
+
+The merchant uses some of them too, so an order may already have the chosen one.
+"""
 
 
 class Clerk(WorkloadClient):

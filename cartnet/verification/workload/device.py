@@ -36,8 +36,9 @@ PURCHASE_FRACTION: Final = 0.25
 """The fraction of operations that buy an item at once, if an owner saves settings."""
 
 FORM_FRACTION: Final = 0.9
-"""The fraction of checkouts that follow a quote, if an owner saves settings. The others
-are sent as programs for earlier releases send them.
+"""The fraction of checkouts that follow a quote, if an owner saves settings.
+
+The other checkouts are sent as programs written for earlier releases send them.
 """
 
 SALE_TRIES_MAX: Final = 1_000

@@ -25,7 +25,8 @@ class Importer(InventoryOperator):
 
     def __init__(self, context: ClientContext, profile: LoadProfile) -> None:
         super().__init__(context, profile, None, name="importer")
-        # An older release has its own limits, so a job must first shut it out.
+        # An older release does not use the simulator's small limits. So during an
+        # upgrade, edit items only after an import job has shut that release out.
         self._may_edit = not profile.is_upgrade
 
     @override
@@ -80,7 +81,8 @@ class Importer(InventoryOperator):
     def _random_change(self, item: str) -> dict[str, Any]:
         random = self.random
         change: dict[str, Any] = {"item": item}
-        if random.random() < 0.9:  # Otherwise the item must exist.
+        # A change without a name and a price is valid only if the item exists.
+        if random.random() < 0.9:
             change |= {"name": item, "price": random.choice(PRICES)}
         if random.random() < 0.6:
             change["stock"] = random.randrange(self._stock)

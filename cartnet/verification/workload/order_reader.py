@@ -26,7 +26,10 @@ version 7.
 CONTACT_FIELDS: Final = frozenset(
     {"contact", "address", "billing_address", "billing_label", "vat_id"}
 )
-"""Order fields that every event shows as they are now, because staff correct them."""
+"""The order fields that staff can correct.
+
+Every event shows their current values, and not those at the time of the event.
+"""
 
 VARYING_REFUND_FIELDS: Final = frozenset({"reference", "failure", "disputed"})
 """Refund fields that an event shows only until the refund's status changes again."""

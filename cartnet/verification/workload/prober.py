@@ -18,8 +18,10 @@ COMMITTED_ERROR_CODES: Final = frozenset({"conflict", "not_found"})
 """Errors that the state machine returns, which prove that the write was committed."""
 
 RETRY_SECONDS: Final = 0.1
-"""The pause after a round of sign-ups that reached no new shard. Balancers avoid a
-shard for some seconds after it has been silent, and the names must last for longer.
+"""The pause after a round of sign-ups that reached no new shard.
+
+Balancers avoid a shard for some seconds after it has been silent. Without the pause,
+the prober would use up its usernames during that time.
 """
 
 
@@ -43,8 +45,9 @@ class Prober(WorkloadClient):
     async def _prove(self, shard_count: int, operator: InventoryOperator) -> None:
         most = self.scope.probes * shard_count
         names = (f"{self.name}{n}" for n in range(1, most + 1))
-        # Balancers choose a shard at random. One account at a time would often miss one
-        # of five shards for as long as the deadline allows.
+        # Create several accounts at once. Balancers choose a shard at random, so
+        # creating one at a time would often fail to reach all of five shards before the
+        # deadline.
         while len(self.unproven) > 1 and (batch := [*islice(names, shard_count)]):
             before = self.unproven
             if not all(await gather(map(self._prove_any_shard, batch))):

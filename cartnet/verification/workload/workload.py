@@ -33,7 +33,10 @@ if TYPE_CHECKING:
 ITEM_WATCHER: Final = "item-watcher"
 
 NEWCOMER_ACCOUNTS_MAX: Final = 20
-"""The most accounts to create in search of one on a shard, which may have closed."""
+"""The most accounts to create while trying to get one on a given shard.
+
+A limit is needed because that shard may have been closed.
+"""
 
 
 class HostProvider(Protocol):
@@ -54,9 +57,9 @@ class Workload:
 
     They are the shoppers' devices, an administrator who changes stock, inventory
     subscribers and a client that sends test writes. If the profile has ``terms``, a
-    merchant and an order feed reader are added. If it has ``settings``, so is an owner.
-    With ``imports``, an importer and a subscriber to single items are added, and with
-    ``books`` an accountant and a clerk.
+    merchant and an order feed reader are added. If it has ``settings``, an owner is
+    added. With ``imports``, an importer and a subscriber to single items are added, and
+    with ``books`` an accountant and a clerk.
 
     :ivar hosts: the names of the clients' hosts.
     :ivar scope: the accounts and items that the clients may use.

@@ -1,8 +1,9 @@
-"""Reduces a file's item to the fields that differ from the shop's.
+"""Reduces an item from a file to the fields that differ from the shop's item.
 
-The other fields, such as the stock, may change before the import is applied, and must
-not be overwritten. Leaving them out also keeps most imports free of the fields of
-newer format versions, whose first use shuts out older releases.
+The import must not send the equal fields. One of them, such as the stock, may change in
+the shop before the import is applied, and would then be overwritten. Leaving them out
+also means that most imports use no field of a newer format version. That matters
+because older releases can no longer run once such a field has been used.
 """
 
 from __future__ import annotations
@@ -33,7 +34,9 @@ def changed_fields(old: DescribedItem | None, new: StagedItem) -> dict[str, Any]
         if wanted is not None and _differs(name, wanted, current)
     }
     if "options" in changes and new.option is not None:
-        changes["option"] = new.option  # Otherwise the shop would derive it.
+        # Send the option even if it is unchanged, or the shop would derive a new one
+        # from the options.
+        changes["option"] = new.option
     if "description" in changes or "description_markdown" in changes:
         changes.pop("description_markdown", None)
         changes |= _description_changes(new)
@@ -47,10 +50,14 @@ def changed_fields(old: DescribedItem | None, new: StagedItem) -> dict[str, Any]
 
 
 def _description_changes(new: StagedItem) -> dict[str, str]:
-    """Return both forms of a description, since sending one changes the other."""
+    """Return the description fields to send for an item whose description has changed.
+
+    Sending only the plain text or only the Markdown makes the shop change the other, so
+    both are sent if the file has both.
+    """
     text, markdown = new.description, new.description_markdown
     if markdown:
-        # The shop derives a missing plain text.
+        # If the plain text is missing, the shop derives it from the Markdown.
         return {"description_markdown": markdown} | (
             {"description": text} if text else {}
         )
@@ -58,7 +65,7 @@ def _description_changes(new: StagedItem) -> dict[str, str]:
 
 
 def is_markdown_outdated(old: DescribedItem | None, new: StagedItem) -> bool:
-    """Return whether a file changes a description, but not the Markdown beside it."""
+    """Return whether a file changes the plain description but not the Markdown."""
     return (
         old is not None
         and bool(new.description and new.description_markdown)
@@ -69,7 +76,8 @@ def is_markdown_outdated(old: DescribedItem | None, new: StagedItem) -> bool:
 
 def is_stock_ignored(old: DescribedItem | None, new: StagedItem) -> bool:
     """Return whether the file gives a stock for an item that is left untracked."""
-    if new.stock in (None, STOCK_MAX):  # Untracked items are listed with the maximum.
+    # An export gives STOCK_MAX as the stock of an item whose stock is not tracked.
+    if new.stock in (None, STOCK_MAX):
         return False
     if new.track_stock is None:
         return not (old or _BLANK).track_stock
@@ -87,5 +95,6 @@ def _differs(name: str, wanted: Any, item: DescribedItem) -> bool:
         case "options" if current:
             return list(wanted.items()) != list(current.items())
         case "pictures" if len(wanted) <= 1 and len(current or ()) <= 1:
-            return False  # The field ``picture`` says it all.
+            # A single picture is already compared as the field ``picture``.
+            return False
     return bool((wanted or None) != (current or None))

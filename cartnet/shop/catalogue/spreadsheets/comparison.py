@@ -47,7 +47,7 @@ if TYPE_CHECKING:
 
 
 _LOOKUP_COST: Final = 20
-"""Looking up one item costs about as much as this many items in a page."""
+"""The cost of looking up one item by id, measured in items read as part of a page."""
 
 _LOOKUPS_AT_ONCE: Final = 32
 _ITEMS_PER_STEP: Final = 10_000
@@ -63,7 +63,8 @@ class Query(NamedTuple):
     :ivar after: the cursor of a page, or None for the first page.
     :ivar ids: the ids of some items, which are cheaper to look up than that page.
     :ivar compared: the number of the file's items that have been compared so far.
-    :ivar is_past_end: whether none are needed, because the catalogue has no more.
+    :ivar is_past_end: whether the end of the catalogue has been reached, so that there
+        is nothing to fetch.
     """
 
     after: str | None = None
@@ -78,7 +79,8 @@ class Summary(NamedTuple):
     :ivar counts: the expected changes. ``removed`` is known only for a dry run.
     :ivar to_send: the number of items that the import must upload.
     :ivar replaces: whether it removes the items that are not in the file.
-    :ivar is_first: whether it does so because the shop holds only the demo items.
+    :ivar is_first: whether it replaces the catalogue because the shop holds only the
+        demo items.
     :ivar field_versions: the format versions of the newer fields that it sets, sorted.
     :ivar exceeds_old_limits: whether it needs version 7 even without those fields.
     """
@@ -136,7 +138,8 @@ class Comparison:
         self._not_variants = Sample[int]()
         self._repriced_by_name = Sample[int]()
         self._renamed_demo_items = Sample[int]()
-        # Another table of the same file may have supplied a product of the same name.
+        # These items are matched by name alone. An existing item of the same name may
+        # be a different product, imported from another table of the same file.
         self._matches_chosen_names = any(
             "name" in table.options.columns
             and table.header.positions.keys().isdisjoint(("id", "sku", "chosen id"))
@@ -164,7 +167,8 @@ class Comparison:
         if page.next is None:
             return self.add_rest()
         self._after = page.next
-        # After a page that was not worth its cost, spend as much on single items.
+        # If the page had too few of the file's items to be worth reading, look up the
+        # next items by id instead, up to the cost of one page.
         cost = len(existing) // _LOOKUP_COST
         self._lookups_left = cost if self._compared - before < cost else 0
         return self._next_query()
@@ -220,7 +224,9 @@ class Comparison:
             old = existing.get(item.item)
             if isinstance(item, InvalidItem):
                 if old is not None and self.replaces:
-                    self._record(row, item.item, old, {})  # This keeps it in the shop.
+                    # List the item without changes, so that the replacement does not
+                    # remove it.
+                    self._record(row, item.item, old, {})
                 continue
             if old is None and (not item.name or item.price is None):
                 self._reject_incomplete(row, item)
@@ -258,7 +264,12 @@ class Comparison:
     def _keep_identity(
         self, row: int, old: DescribedItem, item: StagedItem
     ) -> StagedItem:
-        """Prevent a row without a name from making another product a variant."""
+        """Drop the fields inherited from the row above, if the id is another product's.
+
+        In a price list, a row without a name continues the product above it. If its id
+        belongs to a different product in the shop, that product must not become a
+        variant.
+        """
         if item.name == old.name or (item.group and item.group == old.group):
             return item
         if inherited := self._parsed.table.inherited_fields(row):
@@ -268,7 +279,7 @@ class Comparison:
     def _keep_tracking(
         self, row: int, old: DescribedItem | None, item: StagedItem
     ) -> StagedItem:
-        """Prevent another platform's export from making a tracked item unlimited."""
+        """Keep tracking an item's stock, even if another platform's export does not."""
         is_tracked = old is not None and old.track_stock
         if self._infers_tracking and is_tracked and item.track_stock is False:
             self._still_tracked.add(row, row)

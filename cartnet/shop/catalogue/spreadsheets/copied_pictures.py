@@ -1,7 +1,8 @@
 """Keeps an import from linking again to pictures that have been copied into the shop.
 
-Their old server may be gone by now. So before a file is compared with the catalogue,
-each of its addresses that has a copy is replaced with that copy.
+The server that first held those pictures may be gone by now. So before a file is
+compared with the catalogue, each picture link in it is replaced with the shop's copy of
+that picture, if there is one.
 """
 
 from __future__ import annotations
@@ -31,7 +32,11 @@ class CopiedPictures:
         scratch.execute("CREATE TABLE links (url TEXT PRIMARY KEY, copy TEXT)")
 
     def next_links(self, table: ItemTable, copies: Mapping[str, str]) -> list[str]:
-        """Take the copies of the previous links, and return the file's next ones."""
+        """Return the next batch of the file's picture links to look up in the shop.
+
+        ``copies`` maps the links of the previous batch to the shop's copies, and is
+        stored.
+        """
         update = "UPDATE links SET copy = ?2 WHERE url = ?1"
         self._scratch.executemany(update, copies.items())
         self._count += len(copies)

@@ -65,8 +65,9 @@ class ImportPlan:
     """The work of an import that needs no network, in short steps.
 
     The steps are to read the file, to compare it with pages of the catalogue, and to
-    hand out the changes in parts. All that grows with the file is kept in ``scratch``.
-    Arguments and results are small, so that the plan can live in another process.
+    hand out the changes in parts. All data that grows with the size of the file is kept
+    in ``scratch``. Arguments and results are small, so that the plan can live in
+    another process.
 
     :param today: the date that decides which sales are running.
     :param scratch: an empty database.
@@ -116,7 +117,10 @@ class ImportPlan:
         self._reader, self.parsed = reader, reader.parsed
 
     def next_links(self, copies: dict[str, str]) -> list[str]:
-        """Take the copies of the previous picture links, and return the next links."""
+        """Return the next batch of the file's picture links to look up in the shop.
+
+        ``copies`` maps the links of the previous batch to the shop's copies of them.
+        """
         return self._copies.next_links(self.parsed.table, copies)
 
     def begin_comparison(self, replace: bool, dry_run: bool) -> tuple[Query, int]:
@@ -135,15 +139,15 @@ class ImportPlan:
         return Query(), self.parsed.item_count
 
     def compare_page(self, page: bytes) -> Query | None:
-        """Take the response to ``list_items``, and return the next query, if any."""
+        """Compare a page from ``list_items``, and return the next query, if any."""
         return self._comparison.add_page(_decode_page(page))
 
     def compare_items(self, found: list[bytes]) -> Query | None:
-        """Take those of a query's ``ids`` that exist, and return the next query."""
+        """Compare the items found for a query's ``ids``. Return the next query."""
         return self._comparison.add_items([_decode_item(each) for each in found])
 
     def compare_rest(self) -> Query | None:
-        """Go on with the items that sort after all of the shop's."""
+        """Compare the file's last items, whose ids sort after all of the shop's."""
         return self._comparison.add_rest()
 
     def summary(self) -> Summary:
@@ -242,7 +246,10 @@ class ImportPlan:
             )
 
     def _missing_columns(self) -> tuple[Remark, Notice] | None:
-        """Explain a file that can only update items, although all of them are new."""
+        """Return an error if a file has only new items, but no name or price column.
+
+        Such a file could update existing items, but cannot create any.
+        """
         parsed = self.parsed
         if not self._lacks_columns() or self._comparison.valid_rows:
             return None
@@ -260,7 +267,9 @@ class ImportPlan:
         return (
             self._has_compared
             and bool(header.missing_fields)
-            and header.platform.structure != "locations"  # It has none to choose.
+            # Shopify's inventory export has no column of prices that the user could
+            # choose.
+            and header.platform.structure != "locations"
             and self._comparison.errors.count > self._comparison.valid_rows
         )
 

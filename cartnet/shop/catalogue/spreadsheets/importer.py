@@ -72,7 +72,7 @@ class Shop(Protocol):
 
 
 class PlanRunner(Protocol):
-    """Holds an :class:`ImportPlan` in a place where its work does not disturb."""
+    """Runs an :class:`ImportPlan`'s steps where they do not disturb the caller."""
 
     async def run(
         self,
@@ -165,7 +165,9 @@ class Importer:
             except ApiError as error:
                 is_unknown = error.code in ("bad_request", "not_found")
                 if is_unknown or "upgrading" in error.details:
-                    return  # A shop with older processes has no copies.
+                    # The shop still has processes of an older release, so it has not
+                    # copied any pictures.
+                    return
                 raise
             copies = msgspec.json.decode(found)["copies"]
 
@@ -306,7 +308,8 @@ class Importer:
 
 def _is_too_new(error: ApiError) -> bool:
     """Return whether an upload failed because a process has an older release."""
-    # An older process does not know about the upgrade, so only its text can tell.
+    # An older process does not set "upgrading" in its error, so its refusal can only be
+    # recognised by the message.
     return "upgrading" in error.details or (
         error.code == "bad_request" and "has no field" in error.message
     )

@@ -26,7 +26,10 @@ _COLUMNS: Final = (
 _VALUES: Final = "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
 _INSERT: Final = f"INSERT OR IGNORE INTO items {_VALUES}"
 _BY_SIGNS: Final = "UPDATE repeats SET id = id_with_token(source, lower(source))"
-"""Separates names such as "S24" and "S24+", which differ in signs that an id lacks."""
+"""SQL that gives different ids to names that differ only in punctuation.
+
+An example is "S24" and "S24+", since a derived id normally drops the plus sign.
+"""
 
 _RENAMINGS: Final = (
     ("UPDATE repeats SET id = derived_id(source)", False),
@@ -34,7 +37,10 @@ _RENAMINGS: Final = (
     (_BY_SIGNS, False),
     ("UPDATE repeats SET id = id_with_token(source, token || ignored_words)", True),
 )
-"""The new ids to try in turn, and whether each may well differ in the next file."""
+"""The SQL statements that give new ids to rows that share one, in the order tried.
+
+Each has a flag that says whether its ids are likely to change with the next file.
+"""
 
 _COPY: Final = (
     "SELECT b.row FROM repeats a, repeats b"
@@ -53,7 +59,7 @@ _decode = msgspec.msgpack.Decoder(StagedItem).decode
 
 
 class InvalidItem(StagedItem, frozen=True):
-    """Stands for the item of an invalid row, of which only the id is known."""
+    """A placeholder for the item of an invalid row. Only the item's id is known."""
 
 
 class ItemTable:
@@ -77,7 +83,8 @@ class ItemTable:
             " ".join(row.row.inherited_fields),
             *(row.row.ignored_hash, row.row.ignored_words),
             *(row.group if row.label else "", row.label.casefold()),
-            # A group that the file itself names may well have several brands.
+            # If the file names the group itself, ignore the brand: such a group may
+            # have several brands and still be one product.
             "" if row.row.text("group") else row.row.text("brand").casefold(),
         )
         if self._execute(_INSERT, values).rowcount:
@@ -93,7 +100,8 @@ class ItemTable:
 
     def namesakes(self) -> Iterator[int]:
         """Yield the rows that share their name and options, but not their id."""
-        # The source of a row without a name is empty, or starts with a hyphen.
+        # The condition skips rows without a name, whose ``source`` is empty or starts
+        # with a hyphen.
         for (row,) in self._execute(
             "SELECT row FROM items WHERE source"
             " IN (SELECT source FROM items WHERE source GLOB '[^-]*' GROUP BY source"
@@ -142,8 +150,9 @@ class ItemTable:
     def separate_products(self) -> Iterator[int]:
         """Split the groups that hold several products, and yield their rows.
 
-        Brands and categories tell the products apart. If an option is still repeated,
-        it is unknown which rows belong together, so each becomes a product.
+        A group is split by the brand and category of its rows. If two rows of a
+        resulting group still have the same option, it is unknown which rows belong
+        together. Each row of that group then becomes a product of its own.
         """
         is_mixed = f"{_HAS_REPEATED_OPTION} OR {_HAS_SEVERAL_BRANDS}"
         for row, item in self._variants(is_mixed):
@@ -157,7 +166,8 @@ class ItemTable:
     def _variants(self, condition: str) -> Iterator[tuple[int, StagedItem]]:
         """Yield the rows and items of the groups that meet an SQL condition."""
         groups = f"SELECT product {_VARIANTS} GROUP BY product HAVING {condition}"
-        # Sorting reads all rows first, so the caller may change them.
+        # ORDER BY makes SQLite read all rows before it returns the first, so the caller
+        # may change them while it iterates.
         query = f"SELECT row, item {_VARIANTS} AND product IN ({groups}) ORDER BY label"
         return ((row, _decode(data)) for row, data in self._execute(query))
 
@@ -188,16 +198,16 @@ class ItemTable:
         return votes > 0
 
     def item_at(self, row: int) -> tuple[StagedItem | None, str, int]:
-        """Return a row's item unless it is invalid, its token and its ``ignored_hash``.
+        """Return a row's item (None if it is invalid), ``token`` and ``ignored_hash``.
 
-        The row must be the first with its id.
+        The row must be the first in the file that has its id.
         """
         query = "SELECT item, token, ignored_hash FROM items WHERE row = ?"
         data, token, ignored_hash = self._execute(query, (row,)).fetchone()
         return None if data is None else _decode(data), token, ignored_hash
 
     def earlier_copy(self, row: int, *, is_exact: bool) -> int | None:
-        """Return another repeating row that gives the same item as this one.
+        """Among the rows with repeated ids, find another that gives the same item.
 
         :param is_exact: whether their headings and ignored cells must agree too.
         """
@@ -224,7 +234,8 @@ class ItemTable:
         """Return the name of a row's item, if its id was derived from that name."""
         query = "SELECT id, source, item FROM items WHERE row = ?"
         for item_id, source, data in self._execute(query, (row,)):
-            # A long id ends in a hash, which changes when the row is renamed.
+            # Compare only the beginning, because a long id ends in a hash that changes
+            # when the row gets a new id.
             stem = derive_id(source)[: ITEM_ID_CHARACTERS_MAX // 2]
             if stem and item_id.startswith(stem):
                 return str(source) if data is None else _decode(data).name

@@ -162,7 +162,9 @@ class ListRows:
             filter(None, (legend_warning(*each) for each in above)), None
         )
         self._merged = table.sheet.merged_cells()
-        self._heading_before_span = "", 0  # With the last row of that merged cell.
+        # The heading that applied before a cell that is merged across rows, and the
+        # number of that cell's last row.
+        self._heading_before_span = "", 0
         self._has_headings = False
         self._above: ProductRow | None = None
         self._named_cells: Row = ()  # The last product that had a name.
@@ -194,7 +196,8 @@ class ListRows:
                         row.notes += [_MERGED_PRICE] if row.text("price") else []
                 self._find_legend(row, own_cells)
                 if reason := self._reason_to_omit(number):
-                    # The rows below may still continue it, but it is not their heading.
+                    # The rows below may still be variants of this omitted row, but it
+                    # must not become their heading.
                     row.skip_reason, row.notes, self._heading = reason, [], heading
                 if self._header.variants and not (row.error or row.skip_reason):
                     yield from split_variants(row, moved or cells, self._header)
@@ -202,7 +205,10 @@ class ListRows:
                     yield row
 
     def _find_legend(self, row: ProductRow, cells: Row) -> None:
-        """Look for a legend in a row that is no product, or beside the table."""
+        """Look for a remark that explains colours, such as "Grey rows: sold out".
+
+        Only skipped rows and the cells of untitled columns are searched.
+        """
         titles = self._header.titles
         if self.legend is None and (row.skip_reason or not all(titles)):
             remarks = (
@@ -213,7 +219,7 @@ class ListRows:
             self.legend = legend_warning(row.row, remarks)
 
     def _move_name(self, cells: Row) -> Row | None:
-        """Return a row with its name moved in from an untitled neighbouring column."""
+        """Move a name from an untitled neighbouring column into the name column."""
         header = self._header
         if header.missing_fields:
             return None
@@ -226,7 +232,8 @@ class ListRows:
                 and not header.titles[at]
                 and has_word(cells[at])
                 and is_number(cells[price])
-                # A column that has words beside names holds sizes or the like.
+                # If the previous product had both a name and a word in this column, the
+                # column holds sizes or the like, and not misplaced names.
                 and not any(map(has_word, self._named_cells[at : at + 1]))
             ):
                 moved = list(cells)
@@ -241,12 +248,14 @@ class ListRows:
     def _fill_merged_cells(
         self, rows: Iterable[tuple[int, Row]]
     ) -> Iterator[tuple[int, Row, Row]]:
-        """Repeat the value of a cell that spans several products in each of them.
+        """Copy the value of a cell that is merged across products into each row.
 
-        Yield each row's number, its own cells, and its cells with those values.
+        Yield each row's number, its original cells, and its cells with the copied
+        values.
         """
         positions, merged = self._header.positions, self._merged
-        # A row with none of these is only a further line of the product above it.
+        # The columns that mark a row as a product. A row with no cell of its own in
+        # them only continues the product above it.
         names = ("id", "sku") if self._has_ids else ("name",)
         roles = ("price", "option", "name_suffix", *names)
         telling = [at for role in roles for at in positions.get(role, ())]
@@ -297,7 +306,8 @@ class ListRows:
         }
         texts = set(filled.values())
         has_no_amount = not (is_number(price) or is_number(row.text("stock")))
-        # An id with one more value, even 0 or the same text, updates an item.
+        # A row with an id and one more value updates an item, so it is no heading. That
+        # holds even if the value is 0 or equals the id.
         is_update = bool(label) and not row.skip_reason and price not in texts
         if self._is_header(row, cells):
             return
@@ -320,7 +330,10 @@ class ListRows:
                 row.notes = [_MAY_CONTINUE]
 
     def _last_row_spanned(self, row: ProductRow, filled: dict[int, str]) -> int:
-        """Return the last row of a merged cell in an ignored column with a title."""
+        """Return the last row that this row's merged cells reach, or else 0.
+
+        Only merged cells in ignored columns that have a title are considered.
+        """
         ends = (
             last
             for columns, last in self._merged.get(row.row, ())
@@ -340,7 +353,7 @@ class ListRows:
         return words[0] if is_heading else ""
 
     def _is_header(self, row: ProductRow, cells: Row) -> bool:
-        """Skip a row that repeats or continues the header, or heads a new table."""
+        """Skip a row that repeats or continues the header, or starts a new table."""
         header, titles = self._header, read_titles(cells)
         if header.subtitles and tuple(cells) == self._subtitles:
             row.skip_reason = "it belongs to the header"
@@ -373,12 +386,13 @@ class ListRows:
         elif (name := row.text("name")) and not (
             title_role(name) or same.intersection(header.positions["name"])
         ):
-            self._skip_heading(row, name)  # As in "Plates | Price".
+            # The row is both a heading and a header, as in "Plates | Price".
+            self._skip_heading(row, name)
         return True
 
     def _skip_heading(self, row: ProductRow, text: str) -> None:
         row.skip_reason, row.texts["name"] = "it is a heading or a note", text
-        # A long text right below a heading only explains it.
+        # A long text right below a heading explains that heading, and is not a new one.
         is_below_heading = self._has_headings and self._above is None
         if not (is_below_heading and len(text) > _REMARK_CHARACTERS_MAX):
             self._heading = text.rstrip(": ")
@@ -403,7 +417,8 @@ class ListRows:
             row.note("An invisible character in these names was replaced by a space")
         heading, last = self._heading_before_span
         if row.row <= last:
-            # A cell that reaches into a product, such as its supplier, is no heading.
+            # A merged cell that extends into a product's row, such as its supplier, was
+            # not a heading after all. Restore the earlier heading.
             self._heading = heading
         if row.text("name"):
             self._above, self._named_cells = row, cells
@@ -475,7 +490,7 @@ class ListRows:
 
 
 def _has_price(row: ProductRow) -> bool:
-    """Return whether a row's price cell is meant as one, unlike "(each)"."""
+    """Return whether a row's price cell has a digit, or means "on request"."""
     price = row.text("price")
     return any(map(str.isdigit, price)) or is_on_request(price)
 
@@ -525,6 +540,6 @@ def _without(cells: Row, columns: set[int]) -> Row:
 
 
 def _leave_out(row: ProductRow, reason: str) -> None:
-    """Skip a row that the owner may well expect in the shop."""
+    """Skip a row and warn about it, because the owner may expect it to be imported."""
     row.skip_reason = reason
     row.note(f"Left out, because {reason}", is_warning=True)

@@ -36,7 +36,10 @@ IMPORT_BAD_ROWS_SHOWN_MAX: Final = 1_000
 """The most invalid rows that an import lists when it skips them."""
 
 _NOTES_MAX: Final = 100
-"""The most different notes. Only those that quote a cell can be that many."""
+"""The most distinct notes that are kept for one file.
+
+Only notes that quote a cell can vary enough to reach this limit.
+"""
 
 _ROWS_PER_SHEET: Final = IMPORT_ROWS_MAX + 1
 
@@ -44,7 +47,7 @@ _EXAMPLE: Final = re.compile(r' \("[^"]*" in row \d+\)')
 """Matches the example that a notice gives, which differs from sheet to sheet."""
 
 _COLUMN_OF: Final = {"item": "id", "pictures": "more_pictures"}
-"""The item fields whose columns have another name."""
+"""The column field for each item field whose column has a different name."""
 
 
 class ParsedFile:
@@ -128,7 +131,7 @@ class ParsedFile:
         self._notices += notices
 
     def add_sheet_notices(self, table: Table, notices: Iterable[Notice]) -> None:
-        """Record notices about one sheet. A question is asked once for all sheets."""
+        """Record notices about one sheet, without repeating another's questions."""
         for notice in notices:
             if len(self.tables) == 1:
                 self._notices.append(notice)
@@ -171,7 +174,8 @@ class ParsedFile:
     def columns(self) -> tuple[Column, ...]:
         """The columns that are used, in the form that the report lists them.
 
-        Their fields are those of release 0.6.0, unless the user has named newer ones.
+        Each column is listed under a field name that release 0.6.0 knows, unless the
+        user's column mapping names a newer field.
         """
         columns = (
             Column(mapped_field(role, table.options.columns), table.header.titles[at])

@@ -1,4 +1,4 @@
-"""A file's first rows, on which the import page lets the user say what they mean."""
+"""A preview of a file's first rows, in which the user chooses the columns."""
 
 from __future__ import annotations
 
@@ -19,7 +19,10 @@ if TYPE_CHECKING:
 
 _CELL_CHARACTERS_MAX: Final = 80
 _CELLS_MAX: Final = 100_000
-"""The cells of all sheets together, beyond which only their first columns are shown."""
+"""The most cells in the preview of all sheets together.
+
+If the sheets have more, only their first columns are shown.
+"""
 
 
 class SheetPreview(msgspec.Struct, frozen=True):

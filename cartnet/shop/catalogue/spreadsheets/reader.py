@@ -120,7 +120,7 @@ class FileReader:
         parsed.item_count = len(parsed.table)
 
     def _rename_repeats(self) -> None:
-        """Give ids to the rows that share one, and warn of products of one name."""
+        """Give new ids to rows that share an id, and warn of repeated names."""
         parsed = self.parsed
         if parsed.header.is_platform_export:
             for position, is_unstable in parsed.table.rename_repeats(by_signs=False):

@@ -30,7 +30,7 @@ _LEAD_INS: Final = {
     "heading_categories": "to use headings as categories",
     "heading_names": "to put headings before the names",
 }
-"""The words that lead from a notice's text to its option, by the option's name."""
+"""For each import option, the words that introduce it at the end of a notice."""
 
 
 class Column(msgspec.Struct, frozen=True):
@@ -143,7 +143,7 @@ class Report(msgspec.Struct, frozen=True):
 
 
 class Sample(Generic[T]):
-    """Counts values that belong to rows, and keeps those of the first few rows."""
+    """Counts the rows that have some property, and keeps a value for the first few."""
 
     def __init__(self, size: int = IMPORT_SHOWN_ITEMS_MAX) -> None:
         self.count = 0
@@ -218,7 +218,7 @@ def format_report(report: Report) -> Iterator[str]:
         yield f"rows left out: {rows}{of_sheet}: {reason}"
     if report.rows_left_out_count > len(left_out):
         yield f"rows left out: {report.rows_left_out_count} in all"
-    # The warnings come last, where a long report leaves them on the screen.
+    # The warnings come last, so that they are still on the screen after a long report.
     for notice in sorted(report.notices, key=lambda each: each.warning):
         yield from format_notice(notice)
     yield from (f"skipped {format_remark(each)}" for each in report.bad_rows)

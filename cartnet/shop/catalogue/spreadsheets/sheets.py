@@ -23,7 +23,10 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.spreadsheets.formats.file_types import Row, Sheet
 
 _ROWS_BELOW_HEADER: Final = 30
-"""The rows that are kept below the lowest possible header, for the preview."""
+"""The number of extra rows that are read for the preview.
+
+They follow the last row that could be the header.
+"""
 
 _COLUMNS_NAMED: Final = 30
 _DIGIT: Final = re.compile(r"\d")
@@ -89,7 +92,7 @@ def find_table(sheet: Sheet, options: ImportOptions, currency: str | None) -> Ta
 
 
 def choose_tables(tables: Sequence[Table], options: ImportOptions) -> list[Table]:
-    """Return the tables to import. It remains to be checked that they can be."""
+    """Return the tables to import, without checking that they can be read."""
     if options.sheets:
         return [
             table
@@ -103,7 +106,8 @@ def choose_tables(tables: Sequence[Table], options: ImportOptions) -> list[Table
         if table.header.is_usable and not table.header.unmatched
     ]
     usable = [table for table in usable if table.is_recognised] or usable
-    # Beside a price list, a sheet with neither prices nor stock lists something else.
+    # If some sheets have prices or stock, the sheets that have neither do not list
+    # products.
     with_amounts = [
         table
         for table in usable

@@ -147,7 +147,7 @@ class TableReader:
             self._list_rows = ListRows(
                 table, self._sheet_name or "", self._reason_to_omit
             )
-        # Without SKUs, two rows of one name need not be the same product.
+        # Without SKUs, two rows with the same name may be different products.
         self._renames_repeats = (
             header.is_platform_export
             or table.options.keep_repeats
@@ -156,7 +156,7 @@ class TableReader:
         self._has_guessed_groups = (
             header.platform is PRICE_LIST and "group" not in table.options.columns
         )
-        # Ids only all end in ".0" when a program has written them as floats.
+        # Whether all ids end in ".0", which shows that a program wrote them as floats.
         self._has_float_ids = not header.is_own_export
         self._first_number: str | None = None
 
@@ -246,7 +246,8 @@ class TableReader:
     def _survey(self, row: ProductRow) -> None:
         if reason := self._reason_to_omit(row.row):
             if not (row.skip_reason or row.error):
-                self._completer.survey(row)  # Other variants may need its cells.
+                # The row is omitted, but other variants may inherit its cells.
+                self._completer.survey(row)
             row.skip_reason, row.notes = reason, []
         if row.skip_reason:
             self._leave_out(row)
@@ -265,7 +266,9 @@ class TableReader:
 
     def _leave_out(self, row: ProductRow) -> None:
         parsed, position = self._parsed, self._position(row)
-        if row.variant is None:  # Otherwise, the rest of its row may be imported.
+        # If only one variant of a row is skipped, the others may be imported, so the
+        # row is not listed as left out.
+        if row.variant is None:
             remark = parsed.remark(position, None, row.skip_reason)
             parsed.left_out.add(position, remark)
         for note in dict.fromkeys(row.notes):
@@ -280,7 +283,8 @@ class TableReader:
             return
         if self._has_float_ids and _NUMBER.fullmatch(item_row.id):
             item_row.id = item_row.id.removesuffix(".0")
-        # A malformed row still claims its id, so that no other id depends on the error.
+        # A malformed row still reserves its id, so that correcting it later changes no
+        # other row's id.
         item = None if row.error else self._item(item_row)
         if item and item.price == 0 and self._context.options.omit_zero_prices:
             row.skip_reason, row.notes = "its price is 0", [_FREE_OMITTED]
@@ -311,7 +315,9 @@ class TableReader:
     def _find_copy(
         self, item_row: ItemRow, item: StagedItem | None, first: int
     ) -> tuple[Note, int] | None:
-        """If a price list's row only repeats another, return a note and its position.
+        """Check whether a row of a price list is only a copy of an earlier row.
+
+        If it is, return a note for the report and the position of that earlier row.
 
         :param first: the position of the first row with the same id.
         """
@@ -345,7 +351,8 @@ class TableReader:
         """Reject a row that has the id of the row at the position ``first``."""
         parsed = self._parsed
         parsed.table.invalidate(position)
-        # Either row may be the wrong one, so skipping bad rows skips both.
+        # Either of the two rows may be the wrong one. So if the user chose to skip
+        # invalid rows, both are skipped.
         if item is not None:
             reason = f"{item_id} is already used in {parsed.place(first)}"
             if self._context.options.skip_bad_rows:

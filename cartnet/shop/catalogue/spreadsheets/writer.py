@@ -36,8 +36,9 @@ class CsvExport:
     Every part but the last ends inside a quoted cell. A file that was cut off after any
     part is therefore invalid, and cannot be imported in place of the whole catalogue.
 
-    A small catalogue gets the columns of a format version only if it uses one of them.
-    Its pages are held back until that is known.
+    The export of a small catalogue has the columns that a newer format version added
+    only if some item uses one of them. Pages are held back until it is known which
+    columns are needed.
     """
 
     def __init__(self, decimals: int, separator: str = ",", decimal: str = ".") -> None:
@@ -64,7 +65,7 @@ class CsvExport:
         return (f'{text}"\r\n' if page.next is None else text).encode()
 
     def _width_for(self, items: Sequence[DescribedItem]) -> int:
-        """Return the lowest of ``_WIDTHS`` beyond which some items are all blank."""
+        """Return the fewest columns in ``_WIDTHS`` that hold all the items' data."""
         blank = self._cells(DescribedItem("", "", 0, 0))
         rows = [self._cells(item) for item in items]
         return next(

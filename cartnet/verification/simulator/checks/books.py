@@ -78,7 +78,7 @@ class DocumentChecker:
 def _is_numbering(
     before: tuple[str, str | None], after: tuple[str, str | None]
 ) -> bool:
-    """Return whether a change only completes a document that had no date."""
+    """Return whether a change to a document only gives it its number and date."""
     old, new = json.loads(before[0]), json.loads(after[0])
     changed = {name for name in {*old, *new} if old.get(name) != new.get(name)}
     is_dated = "date" not in old and "date" in new
@@ -86,7 +86,7 @@ def _is_numbering(
 
 
 class LedgerChecker:
-    """Predicts each number that the inventory's log draws, and compares the ledger."""
+    """Predicts each document number from the inventory's log, and checks the ledger."""
 
     def __init__(self, tally: Tally) -> None:
         self._tally = tally

@@ -24,11 +24,11 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.workload import Workload
 
 _ITEMS_MAX: Final = 100
-"""More items than any simulation has."""
+"""A limit that is higher than the number of items in any simulation."""
 
 
 def current_items(cursor: Any) -> Table:
-    """Return the items as the product reads them, with any merging import applied."""
+    """Return the items as production code reads them, including a committed import."""
     rows = view.page(Tables(cursor), "", _ITEMS_MAX)
     return {row.item: (row.price, row.stock) for row in rows}
 

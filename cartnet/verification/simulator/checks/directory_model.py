@@ -17,7 +17,7 @@ class DirectoryModel(LogModel):
     :ivar homes: the shard of each username. It changes only if that shard is lost.
     :ivar states: the state of each shard in the map, which is empty at first.
     :ivar redirected: the shard that the last entry gave to a new username, if the
-        proposed shard was not open. The product chooses it.
+        proposed shard was not open. The production code chooses that shard.
     """
 
     def __init__(self) -> None:

@@ -62,7 +62,11 @@ def check_unmatched(stripe: SimulatedStripe, cursor: Any, tally: Tally) -> None:
 
 
 def _undisputed(stripe: SimulatedStripe, payment: str, total: int) -> int:
-    """Return the part of a payment that has not gone back, and that no bank claims."""
+    """Return the part of a payment that the shop may still have to pay back.
+
+    That is 0 during an open dispute. After a dispute, it is the total minus what was
+    lost or refunded. Without any dispute, it is the total.
+    """
     disputes, refunds = stripe.disputes.of(payment), stripe.refunds[payment].values()
     if any(each.status == "open" for each in disputes):
         return 0

@@ -1,7 +1,8 @@
 """A reference model of import jobs, in which a commit changes every item at once.
 
-It has no merge. It only takes from the product the entry at which a merge has ended,
-because until then another job is rejected.
+The model does not merge rows in the background, as the production code does. But a new
+job is rejected until that merge has ended, so the model reads the end of the merge from
+the production tables.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """A reference model of the inventory group, written without SQL or production code.
 
-It calculates flat shipping and tax itself. Under saved settings it accepts the
-product's amounts, which ``money.py`` checks.
+It calculates flat shipping and tax itself. Once the owner has saved settings, it
+accepts the amounts that the production code calculates, and ``money.py`` checks those.
 """
 
 from __future__ import annotations
@@ -111,7 +111,7 @@ class InventoryModel(LogModel):
         return self._tables[bisect_right(self._indexes, revision) - 1]
 
     def since(self, revision: int) -> list[Table]:
-        """Return the items at a revision, and after each later change."""
+        """Return the item table at a revision, and after each later change."""
         return self._tables[bisect_right(self._indexes, revision) - 1 :]
 
     def is_small(self, table: Table) -> bool:
@@ -263,7 +263,9 @@ class InventoryModel(LogModel):
         if not self._may_change(session) or key in self.keys:
             return
         table = self._changed(index, kind, command)
-        if self._may_grow_to(table):  # Otherwise the balancer tries the key again.
+        # A catalogue that may not grow yet stores no outcome, because the balancer
+        # retries the command with the same key.
+        if self._may_grow_to(table):
             self.table = table
             if key is not None:
                 self.keys[key] = kind
@@ -338,7 +340,7 @@ class InventoryModel(LogModel):
     def _accept_amounts(
         self, decision: dict[str, Any], lines: list[tuple[str, int, int]]
     ) -> Purchase | None:
-        """Return the purchase at the product's amounts, or None if it was refused."""
+        """Return the purchase at the production code's amounts, or None if refused."""
         if decision["type"] != "taken":
             return None
         self.sales.append(decision)

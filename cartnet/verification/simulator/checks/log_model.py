@@ -22,9 +22,9 @@ class LogModel:
     :ivar time: the replicated clock: the latest timestamp in the log, plus the recorded
         clock skew.
     :ivar version: the group's format version, which the caller keeps up to date.
-    :ivar outcome: the product's outcome for the entry that is applied next, which the
-        caller supplies. A model takes from it only what it does not predict: prices
-        under saved settings, refunds, and changes to a payment deadline.
+    :ivar outcome: the production code's outcome for the entry that is applied next,
+        which the caller supplies. A model takes from it only what it does not predict:
+        prices under saved settings, refunds, and changes to a payment deadline.
     """
 
     def __init__(self) -> None:

@@ -47,10 +47,11 @@ def check_confirmations(
     inventory_cursor: Any,
     tally: Tally,
 ) -> None:
-    """Check that every payment that was answered is on its order or listed as due.
+    """Check that the shop has a record of each payment that was confirmed to it.
 
-    Older releases only refuse a payment that does not fit. The check therefore begins
-    when the settings are first saved, since no such release runs after that.
+    The payment must be on its order, or be listed as owed back. Older releases refuse a
+    payment that does not fit its order, and do not record it. The check therefore
+    begins when the settings are first saved, since no older release runs after that.
     """
     known = _accounted_payments(shards, inventory_cursor)
     is_upgraded = False

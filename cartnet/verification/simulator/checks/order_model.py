@@ -211,7 +211,7 @@ class ShardOrdersModel:
         return True
 
     def accept_changes(self, name: str, kind: str, cursor: Any) -> None:
-        """Take from the product's tables the effects that this model does not predict.
+        """Copy from the production tables the effects that this model does not predict.
 
         These are an order's refunds with their events, and changes to its deadline. The
         order's status, delivery and payment remain as the model predicts them.
@@ -292,7 +292,8 @@ class ShardOrdersModel:
         if order.status == "unpaid" or (is_staff and order.status == "placed"):
             restock = command.get("restock", True) or not is_staff
             if order.has_refunds or (order.payment and order.payment.provider):
-                restock = False  # A refund of the remainder does that.
+                # The refund of the remaining amount restocks the items instead.
+                restock = False
             reason = command.get("reason")
             self._cancel(command["order"], order, date, by, reason, restock=restock)
 

@@ -50,5 +50,6 @@ def _connections_max(cluster: SimulatedCluster, name: str, other: str) -> int:
         # replica follows the shard map, which the balancers store.
         return 2 if other in cluster.topology.names else 1
     # Balancers and inventory replicas are also clients of their own group, for the
-    # directory and the settings. Each of two may last have seen the other as leader.
+    # directory and the settings. Two members may each believe that the other leads,
+    # which adds a client connection in each direction.
     return 4 if group.name in ("lb", "it") else 2

@@ -57,7 +57,7 @@ class ShardModel(LogModel):
             case "finish_documents" | "store_legacy_documents" | "erase_buyers":
                 pass  # Documents have checks of their own.
             case "store_withdrawal" | "finish_withdrawal_task":
-                pass  # So do withdrawals.
+                pass  # Withdrawals have checks of their own.
             case "found":
                 self.group_id = self.group_id or command["group_id"]
             case "create_account":

@@ -165,11 +165,13 @@ class DiskFaults:
     def lose_group(self) -> bool:
         """Start a whole group without its databases, and put them back a while later.
 
-        A shard that the directory knows may lose its markers too.
+        A shard that is in the balancers' shard map may lose its marker files too.
         """
         cluster, group = self._cluster, self._random.choice(self._victims.groups)
         disks = {name: cluster.world.hosts[name].disk for name in group.names}
-        # An old release would start empty. A changed group is held by its join markers.
+        # Skip this fault if an old release runs, because it would start with an empty
+        # database. Also skip it if members change, because join markers then keep the
+        # group from starting.
         if cluster.old_release is not None or cluster.has_member_changes:
             return False
         if not all(disk.markers and not disk.damaged for disk in disks.values()):
@@ -182,8 +184,9 @@ class DiskFaults:
             if loses_markers:
                 disk.markers.clear()
         cluster.start(*disks)
-        # If the balancers are out of reach for longer, the shard forms an empty Raft
-        # group. That takes no data, but the checks would compare its log with the old.
+        # Put the databases back in time. A shard that cannot reach the balancers for
+        # longer forms an empty Raft group. That group accepts no data, but the checks
+        # would compare its log with the old group's.
         seconds_max = 0.9 * WITNESS_WAIT_SECONDS if loses_markers else 4
         cluster.run_for(self._random.uniform(1, seconds_max))
         cluster.kill(*[name for name in disks if name in cluster.replicas])

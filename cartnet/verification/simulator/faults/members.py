@@ -123,7 +123,7 @@ class MemberChanges:
                 self._cluster.retire(member.name)
 
     def _may_be_mapped(self, group: str, address: str) -> bool:
-        """Return whether the shard map may still give an added shard this address."""
+        """Return whether the shard map may still list this address for a shard."""
         if group not in self._cluster.added_shards:
             return False
         if (leader := self._cluster.reachable_leader("lb")) is None:

@@ -198,7 +198,10 @@ class ProcessFaults:
                 self._cluster.world.hosts[name].resume()
 
     def _pick_favouring_leader(self) -> str | None:
-        """Pick a replica, preferably a leader, which may miss that it gets replaced."""
+        """Pick a replica, preferably a leader.
+
+        A leader is the better target, because it may not notice that it is replaced.
+        """
         leader = self._victims.leader() if self._random.random() < 0.5 else None
         return leader or self._victims.running()
 

@@ -117,7 +117,9 @@ class SimulatedBackup:
     def _on_change(self, name: str, data: bytes | None) -> None:
         try:
             self.checker.on_change(name, data)
-        except Exception:  # The uploader must not get it, since it may be dead.
+        except Exception:
+            # Record a failed check here. Raising it in the uploader would lose it if
+            # the uploader has been killed.
             self._cluster.logs.failures.append(Failure())
 
     @property

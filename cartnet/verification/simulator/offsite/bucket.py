@@ -159,7 +159,8 @@ class SimulatedBucket:
         return self._random.random() < self.failure_rate
 
     def _change(self, name: str, data: bytes | None) -> None:
-        # A base's bytes depend on the real time, which ZIP records.
+        # Do not record the data: a base backup is a ZIP file that contains the real
+        # time, so its bytes differ between runs.
         self._world.record("bucket", name, data is None)
         self.changes.append((name, data))
         if data is None:

@@ -81,7 +81,7 @@ class OffsiteOptions:
         )
 
     def add_to(self, patches: MonkeyPatcher) -> None:
-        """Add the patches that put these limits into the product."""
+        """Add the patches that put these limits into the production code."""
         patches.addPatch(log_reader, "ROUND_BYTES", self.round_bytes)
         patches.addPatch(driver, "APPEND_BYTES_MAX", self.read_bytes)
         patches.addPatch(chain, "BASE_PART_BYTES", self.part_bytes)

@@ -29,7 +29,8 @@ class SimulatedPictures:
         self.is_stopping = False
         self._cluster = cluster
         self._random = cluster.random("pictures")
-        self._add()  # No log entry mentions this one.
+        # Store one picture that no item ever uses, so that no log entry mentions it.
+        self._add()
 
     def _add(self) -> str:
         data = b"\x89PNG\r\n\x1a\n" + self._random.randbytes(16)

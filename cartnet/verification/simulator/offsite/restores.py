@@ -1,4 +1,4 @@
-"""Replays every chain that was ever complete, as ``cartnet restore`` does."""
+"""Restores every backup chain that was ever complete, as ``cartnet restore`` does."""
 
 from __future__ import annotations
 

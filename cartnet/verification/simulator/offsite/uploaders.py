@@ -138,7 +138,7 @@ class Child:
         ).run()
 
     def _wall(self) -> float:
-        """Return the wall time, and record the writes acknowledged by then."""
+        """Return the wall clock time, and record the writes acknowledged by then."""
         now = self._parent_wall()
         self._acknowledged[now] = self._parent.checker.acknowledged()
         return now

@@ -18,7 +18,10 @@ _INDIRECT_FIELDS: Final = (
     *("hidden", "track_stock", "options", "compare_at_price", "weight_grams"),
     *("visible", "sale_price"),
 )
-"""The fields that a platform's columns determine without holding their values."""
+"""The fields that a platform's export may give indirectly.
+
+For example, ``hidden`` may follow from a column that says whether an item is visible.
+"""
 
 
 def _locate_column(
@@ -63,7 +66,9 @@ def follow_chosen_table(
     located: Mapping[Field, list[int]],
     titles: Sequence[str],
 ) -> None:
-    """If tables stand side by side, take all columns from the one the user chose.
+    """If a sheet has tables side by side, take every column from the same table.
+
+    That is the table in which the user has chosen the column of names or of prices.
 
     :param positions: the columns of each role, which are changed in place.
     """
@@ -97,19 +102,22 @@ def apply_column_map(
     dropped = set(chosen)
     is_export = platform is not PRICE_LIST and platform is not CARTNET
     if chosen.get("id") and platform.structure != "handle":
-        # The file's own ids still link its rows.
+        # The chosen column gives the items' ids, but the file's own id column is still
+        # needed to link the rows of a product.
         positions["chosen id"] = chosen.pop("id")
         dropped.remove("id")
     if column_map.get("stock") == "" or ("stock" in chosen and is_export):
         dropped.add("track_stock")  # The named column alone decides the stock.
     is_usual_price = all(at in prices for at in chosen.get("price", ()))
     if not is_usual_price or column_map.get("price") == "":
-        dropped.add("compare_at_price")  # The sales belong to other prices.
+        # The file's compare-at prices belong to a price column that is not imported.
+        dropped.add("compare_at_price")
     taken = set(chain(*chosen.values()))
     for role, found in list(positions.items()):
         name = mapped_field(role, column_map)
         if name in _INDIRECT_FIELDS and not set(chosen.get(name, ())).isdisjoint(found):
-            # Naming a column such as Visible must not invert its meaning.
+            # Keep the column's recognised role. Otherwise, choosing a column such as
+            # Visible for ``hidden`` would invert its meaning.
             positions[role] = chosen.pop(name)
         elif name == "price" and role != "price":
             continue  # A currency also applies to a price column that the user names.

@@ -39,13 +39,17 @@ _VARIANT_SPREAD_MAX: Final = 10
 """The factor by which the prices of a product's variants are expected to differ."""
 
 _PACK_TITLE: Final = re.compile(r"\b(pack|case|box|size|caja|bulto|karton|gebinde)\b")
-"""Matches the title of a pack or its price, which belong to the same product."""
+"""Matches a column title about a pack, such as "Case price".
+
+Such a column describes the same products as its neighbours, so it is not part of a
+second table.
+"""
 
 _QUANTITY_TITLE: Final = re.compile(
     r"quantity|qty|menge|anzahl|stuck(zahl)?|quantite|qte|cantidad|quantita|quantidade"
     r"|aantal|antal|ilosc|mnozstvi|количество|miktar|数量"
 )
-"""Matches the titles of stock that suppliers also use for the size of a pack."""
+"""Matches column titles that may mean either the stock or the size of a pack."""
 
 _CODE: Final = re.compile(r"(?=.*\d\d)[A-Z\d./_-]+")
 
@@ -63,7 +67,7 @@ class _Column:
 
     @property
     def has_names(self) -> bool:
-        """True if many cells are words, and differ from each other."""
+        """True if many cells hold distinct words, as a column of names does."""
         words = set(filter(has_word, self.texts.values()))
         return not self.has_numbers and 2 * len(words) > len(self.texts)
 
@@ -117,7 +121,10 @@ class ColumnContents:
     def _untitled_numbers(
         self, explained: set[int]
     ) -> Iterator[tuple[Notice, set[int]]]:
-        """Name the ignored numbers that the report cannot list by a column's title."""
+        """Warn of ignored columns that hold numbers but have no title.
+
+        The report lists ignored columns by title, so it would not mention these.
+        """
         examples = {}
         for at, column in sorted(self._columns.items()):
             if at in self._used or at in explained or self._title(at):
@@ -230,7 +237,7 @@ class ColumnContents:
         return is_same or title_role(title) == "price"
 
     def _is_table(self, pair: _Pair) -> bool:
-        """Return whether an ignored column of numbers may be the prices of names."""
+        """Return whether two columns may be the names and prices of another table."""
         name, title = pair.name, self._title(pair.price)
         names, prices = self._columns[name].texts, self._columns[pair.price].numbers
         if len(prices.keys() & names.keys()) < _MOST * len(prices):
@@ -238,9 +245,11 @@ class ColumnContents:
         if _PACK_TITLE.search(normalise_title(f"{self._title(name)} {title}")):
             return title == self._title(self._own.price)
         if self._has_price_title(pair.price):
-            # Without titles, the price of one's own table is the chosen one.
+            # An untitled column beside the imported names is no further table, because
+            # the prices of those names have already been chosen.
             return bool(title) or name != self._own.name
-        # Another table would have no use for a title such as Stock.
+        # A column with a known title, such as Stock, does not hold the prices of
+        # another table.
         if name == self._own.name or title_role(title):
             return False
         return (
@@ -294,7 +303,11 @@ class ColumnContents:
         return next((names[row] for row in names if row in prices), "")
 
     def _other_prices(self) -> Iterator[tuple[Notice, set[int]]]:
-        """Find an ignored column that has no title, or looks like a selling price."""
+        """Warn of an ignored column of numbers that may hold the real selling prices.
+
+        That is a column whose amounts are somewhat above the imported prices, or an
+        untitled column to the right of them.
+        """
         prices = self._columns[self._own.price].numbers
         for at, column in sorted(self._columns.items()):
             rows = [row for row in column.numbers if row in prices]

@@ -206,12 +206,12 @@ LIST_ROLES: Final = frozenset(
 """The roles that take the cells of several columns as a list."""
 
 _TITLE_CHARACTERS_MAX: Final = 200
-"""Only this much of a title is compared, since no known title is longer."""
+"""The number of characters of a title that are compared. No known title is longer."""
 
 _BRACKETS: Final = re.compile(r"[(\[][^()\[\]]*[)\]]")
 _HYPHENATION: Final = re.compile(r"(?<=\w)-\s+(?=\w)")
 _NAME_OF: Final = re.compile(r"(наименование|наименування) \w+( (и |та )?услуг)?")
-"""Matches a normalised title such as "Наименование работ"."""
+"""Matches a normalised title for a column of names, such as "Наименование работ"."""
 
 _PUNCTUATION: Final = re.compile(r"[\W_]+")
 _CURRENCY: Final = re.compile(r" (in )?(eur|euro|chf|usd|gbp|pln|sek|dkk|nok|czk|huf)$")
@@ -219,7 +219,10 @@ _ANY_CURRENCY: Final = re.compile(rf" (in )?({'|'.join(sorted(CODES)).lower()})$
 _PRICE_UNIT: Final = re.compile(
     r" ((за|za) .+|(в )?(руб|грн)\w*( с ндс)?|с ндс|(?<=netto ).+|(?<=brutto ).+)$"
 )
-"""Matches what titles add to a price, as in "Цена за 1 м" or "Ceny netto od 1 maja"."""
+"""Matches the unit or date in a price column's title.
+
+Examples are the endings of "Цена за 1 м" and "Ceny netto od 1 maja".
+"""
 
 
 def normalise_title(title: str) -> str:
@@ -256,7 +259,8 @@ def role_of(title: str) -> tuple[str, int] | None:
             return _ROLES[name]
     found = _ROLES.get(_PRICE_UNIT.sub("", bare))
     if found and found[0] == "price":
-        return "price", len(_ROLES) + found[1]  # Any plain title is better.
+        # Rank this title below every price title that has no unit or date.
+        return "price", len(_ROLES) + found[1]
     if _NAME_OF.fullmatch(bare):
         return "name", len(_ROLES)
     # Lists that were cut out of Square's export have a stock column for each location.
@@ -280,7 +284,7 @@ def extra_field(title: str) -> Field | None:
 
 
 def mapped_field(role: str, named: Container[str]) -> Field:
-    """Return the field whose entry in a column mapping applies to a role.
+    """Return the field in the user's column mapping that governs a column role.
 
     For example, ``hidden=`` also ignores a column that says whether items are visible.
 

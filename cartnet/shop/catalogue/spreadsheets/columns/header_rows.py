@@ -45,7 +45,8 @@ class HeaderFinder:
         for number, row in self._candidates:
             if best is not None and (best.source is not None or _is_product(best, row)):
                 break
-            # A letter fits every row, so it says nothing about where the header is.
+            # A column that the user chose by its letter exists in every row, so it does
+            # not help to find the header.
             header = self._parse(number, width=None)
             most_columns = len(best.positions) if best else 0
             if header.is_usable and len(header.positions) > most_columns:
@@ -53,7 +54,10 @@ class HeaderFinder:
         return best.row if best else None
 
     def guess(self) -> int:
-        """Return the fullest row of words above the first row of data, or else 0."""
+        """Guess the number of the header row, or return 0 if there seems to be none.
+
+        The guess is the row with the most text cells above the first row of data.
+        """
         rows = [
             (number, cells, {at for at, cell in cells.items() if is_number(cell)})
             for number, row in self._candidates
@@ -65,7 +69,8 @@ class HeaderFinder:
         numeric = {at for at in columns if 2 * columns[at] > max(columns.values())}
         best, most_cells = 0, (usual_length - 1) // 2
         for number, cells, numbers in rows:
-            # A line of the supplier's address may have a number too.
+            # One number does not make a row of data: a line of the supplier's address
+            # may have a number too.
             if numbers & numeric and len(cells) >= min(usual_length, 3):
                 break
             if not numbers and len(cells) > most_cells:
@@ -95,7 +100,7 @@ class HeaderFinder:
 
 
 def _is_product(header: Header, row: Row) -> bool:
-    """Return whether a row has a name and a price, so that the table has begun."""
+    """Return whether a row has a name and a price, which makes it a product's row."""
     if header.missing_fields:
         return False
     cells = filled_cells(row)

@@ -59,7 +59,10 @@ _FIELDS_OF_ONE_ITEM: Final = (
     "compare_at_price",
     "group",
 )
-"""The fields that are not read from a row that holds several variants."""
+"""The fields that describe a single item.
+
+They are not read from a row that holds the prices of several variants.
+"""
 
 _Ranks = dict[str, dict[int, int]]
 """For each role, the positions of its candidate columns with their ranks."""
@@ -220,7 +223,8 @@ def parse_header(
     titles = [*titles, *padding]
     positions, prices, unknown = _assign_roles(titles, known_titles, currency, platform)
     if column_map.get("visible") or column_map.get("hidden"):
-        # The chosen column replaces these, which may hide other items.
+        # The column that the user chose replaces these columns. They may hide other
+        # items than it does, so keep them for a warning.
         for role in ("published", "status", "visible", "sellable", "hidden"):
             unknown |= dict.fromkeys(positions.get(role, ()), "visible")
     if platform is PRICE_LIST:
@@ -233,7 +237,8 @@ def parse_header(
             each for each in positions if FIELD_OF[each] in _FIELDS_OF_ONE_ITEM
         ]:
             del positions[role]
-        for at in variant_columns:  # The title of a size may be a stored number.
+        # A workbook may store a title such as the size 42 as a number, not as text.
+        for at in variant_columns:
             titles[at] = titles[at] or "".join(map(str, row[at : at + 1])).strip()
     used = set(chain(*positions.values()))
     untitled = frozenset(at for at in used if not titles[at])
@@ -256,7 +261,10 @@ def parse_header(
 
 
 def _variant_names(titles: Mapping[int, str]) -> tuple[str, ...]:
-    """Name variants after their columns, with the letter if titles are too alike."""
+    """Name each variant after the title of its price column.
+
+    If two titles are equal once normalised, the column's letter is added to each.
+    """
     counts = Counter(map(normalise_title, titles.values()))
     return tuple(
         title
@@ -279,13 +287,14 @@ def _assign_roles(
     for candidates in ranks.values():
         for position in chain(*own_ranks.values()):
             candidates.pop(position, None)
-    # Of the columns with common titles, only the best one is read.
+    # If several columns have a common title for one role, only the best ranked is read.
     positions = {role: [_best(each)] for role, each in ranks.items() if each}
     positions |= {role: _in_order(role, each) for role, each in own_ranks.items()}
     if prices := own_ranks.get("price") or ranks.get("price", {}):
         positions["price"] = _price_positions(prices, titles, currency, platform)
     elif sale := positions.pop("sale_price", None):
-        # Without a regular price, a sale counts only if it has no dates.
+        # Without a column of regular prices, the sale price becomes the price, unless
+        # the file gives dates for its sales.
         own_ranks.pop("sale_price", None)
         if positions.keys().isdisjoint(("sale start", "sale end", "sale period")):
             positions["price"] = sale
@@ -323,7 +332,7 @@ def _rank(patterns: str, name: str) -> int:
 
 
 def _common_roles(titles: list[str], platform: Platform, ignored: set[int]) -> _Ranks:
-    """Find the columns whose titles every file may use."""
+    """Find the columns with common titles, which are recognised in any kind of file."""
     ranks: _Ranks = {}
     has_extra_fields = platform is PRICE_LIST or platform is CARTNET
     for position, title in enumerate(titles):
@@ -338,7 +347,7 @@ def _common_roles(titles: list[str], platform: Platform, ignored: set[int]) -> _
 
 
 def _platform_roles(names: list[str], platform: Platform) -> _Ranks:
-    """Find the columns that a platform's table lists."""
+    """Find the columns whose titles are listed in a platform's ``columns``."""
     ranks: _Ranks = {}
     for role, patterns in platform.columns.items():
         for position, name in enumerate(names):
@@ -364,7 +373,8 @@ def _price_positions(
 ) -> list[int]:
     """Choose the price column, preferring one in the shop's currency.
 
-    In an export, other columns in the same currency stand in for its empty cells.
+    In a platform's export, an empty cell in that column is filled from another price
+    column in the same currency.
     """
     labels = {position: currency_in(titles[position]) for position in ranks}
     matching = {at: ranks[at] for at in ranks if can_mean(labels[at], currency)}
@@ -390,7 +400,11 @@ def _drop_unusable_roles(
     named: Container[str],
     platform: Platform,
 ) -> None:
-    """Drop the columns that mean something else here, or depend on a missing one."""
+    """Drop the columns that cannot be used in this file.
+
+    Either their title has another meaning in such a file, or they need a column that
+    the file lacks. For example, a currency column needs a price column.
+    """
     used_titles = {titles[at].lower() for at in chain(*positions.values())}
     if platform is PRICE_LIST and {"id", "name", "price"} <= used_titles:
         positions.pop("sku", None)

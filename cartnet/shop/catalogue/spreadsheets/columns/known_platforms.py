@@ -461,7 +461,8 @@ VENDURE: Final = Platform(
         "own picture": "variantassets",
     },
     structure="continuation",
-    # Only the facets named "category" count, as in "category:Lamps|brand:Lux".
+    # Only the facet (tag) named "category" is read from a cell such as
+    # "category:Lamps|brand:Lux".
     categories=Categories(_NEVER, r"\|", r"(?i)(?<![^|])\s*(category:|[^|]*)"),
 )
 
@@ -598,7 +599,7 @@ PLATFORMS: Final = (
     LIGHTSPEED_E_SERIES,
     PRODUCT_FEED,
 )
-"""A file belongs to the first of these whose titles it has.
+"""The recognised platforms. A file is an export of the first whose titles it has.
 
 WooCommerce translates its titles, so ``woocommerce.py`` recognises its exports.
 """

@@ -33,7 +33,9 @@ def explain_matrix(top: Sequence[tuple[int, Row]]) -> str | None:
             if len(labels) != 1 or not all(is_number(each.get(at, "")) for at in sizes):
                 return None
             if min(cells) < sizes[0] and not is_number(labels[0]):
-                return None  # These are products with several prices each.
+                # The rows start with names, so they are products with several prices
+                # each, and not a matrix.
+                return None
         return (
             f"seems to be a price matrix, with sizes or quantities across row {number}"
             f" and a price in each cell below. To import it, make row {number} the"

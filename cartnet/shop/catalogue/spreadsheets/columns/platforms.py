@@ -1,4 +1,4 @@
-"""The vocabulary in which ``known_platforms.py`` describes each platform's exports."""
+"""The types with which ``known_platforms.py`` describes each platform's exports."""
 
 from __future__ import annotations
 
@@ -12,10 +12,11 @@ Structure = Literal[
 """The way in which a file links the rows of one product. See ``structures.py``."""
 
 RowKind = Literal["item", "parent", "variant", "picture", "choice", "rule", "other"]
-"""The purpose of a row.
+"""The purpose of a row in a file.
 
-An ``item`` is for sale unless variant rows replace it, whereas a ``parent`` never is. A
-``choice`` is an option without a variant, and a ``rule`` changes some variants' prices.
+An ``item`` row is for sale itself, unless it has variant rows. A ``parent`` row is
+never for sale itself. A ``choice`` row offers an option but is not a variant. A
+``rule`` row changes the prices of some variants.
 """
 
 
@@ -35,7 +36,10 @@ class Categories(NamedTuple):
 
 
 class Exclusion(NamedTuple):
-    """Rows that cannot be sold here, because a cell matches a regular expression."""
+    """A rule that leaves out the rows in which a cell matches a regular expression.
+
+    It describes products that cannot be sold in cartnet.
+    """
 
     role: str
     pattern: str
@@ -55,7 +59,8 @@ class Platform:
     :ivar columns: for each role, regular expressions for its titles, joined by commas.
         They replace the titles that every file may use. Unless the role takes a list,
         the first of its cells that is filled in counts.
-    :ivar ignored: regular expressions for titles that only seem to matter.
+    :ivar ignored: regular expressions for the titles of columns that look relevant, but
+        can safely be ignored.
     :ivar product_role: the role of the cell that all rows of a product share.
     :ivar continued_without: a row without this role's cell extends the lists of the row
         above it.

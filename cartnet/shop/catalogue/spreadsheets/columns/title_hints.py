@@ -1,4 +1,4 @@
-"""The words that hint at the meaning of a title that is not known as a whole."""
+"""Words that hint at the meaning of a column title that is not recognised."""
 
 from __future__ import annotations
 
@@ -28,12 +28,18 @@ HARMLESS_TITLE: Final = re.compile(
     r"|\bek(\b|preis)|\brrp\b|\bmeta\b|\bseo\b|description|tax status|\bid\b|\bdate\b"
     r"|\blink\b|\burl\b"
 )
-"""Matches the titles of what the shop pays, and of texts, ids, dates and links."""
+"""Matches the titles of columns that can be ignored without a warning.
+
+They hold the shop's own costs, or texts, ids, dates and links.
+"""
 
 RETAIL_TITLE: Final = re.compile(
     r"\b(m?srp|rrp|uvp|evp|pvp|pvc|ppc|vk\w*|retail|ррц|мрц|розн\w*|роздр\w*)\b"
 )
-"""Matches a retail price. Beside it, a supplier's "Price" is what the shop pays."""
+"""Matches the title of a retail price.
+
+If a supplier's list has such a column, its column "Price" is what the shop pays.
+"""
 
 
 def rules_out_price(title: str) -> bool:

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.spreadsheets.formats.file_types import Cell, Row
 
 IDENTIFYING_ROLES: Final = ("id", "sku", "handle", "name")
-"""A header needs a column with one of these meanings, to identify each row's item."""
+"""The column roles that identify a row's item. A header must have one of them."""
 
 _NUMBER_CHARACTERS_MAX: Final = 40
 _NUMBERED_WORD: Final = re.compile(r"[A-Z]{3} ?\d+")
@@ -48,7 +48,7 @@ def has_word(cell: Cell) -> bool:
 
 
 def read_titles(row: Row) -> list[str]:
-    """Return the text of each cell as a title. A stored number is no title."""
+    """Return each cell's text as a column title, ignoring cells stored as numbers."""
     return [_clean_title(cell) if isinstance(cell, str) else "" for cell in row]
 
 

@@ -1,4 +1,4 @@
-"""Watches the ignored columns that may hold prices, or say what is for sale."""
+"""Warns of ignored columns that may hold prices, or say which items are for sale."""
 
 from __future__ import annotations
 
@@ -83,10 +83,14 @@ class UnknownColumns:
                 del self._flags[position]
 
     def _flag_examples(self) -> Iterator[tuple[int, str]]:
-        """Yield the columns that say no, or that mark only some rows, as with an x."""
+        """Yield each yes/no column that may exclude items, with an example cell.
+
+        Such a column says no in some row, or marks only some rows, as with an x.
+        """
         for position, answers in self._flags.items():
             yes, no = answers.get(True), answers.get(False)
-            # A column of nothing but 0, or of some 1, is rather a quantity.
+            # A column that has only 0, or only 1 and empty cells, is more likely a
+            # quantity than a yes/no column.
             if no and (yes or no[0].isalpha()):
                 yield position, self._example(position, *no)
             elif yes and yes[0].isalpha() and None in answers:
@@ -97,7 +101,10 @@ class UnknownColumns:
         return f"{title} ({quoted(text)} in row {number})"
 
     def notices(self, explained: Container[int]) -> Iterator[Notice]:
-        """Yield the warnings, except about columns that others have ``explained``."""
+        """Yield the warnings about ignored columns.
+
+        The positions in ``explained`` are skipped, because other warnings cover them.
+        """
         name_column = self._header.positions.get("name", [0])[0]
         if name_column not in explained and (title := self._repeated_title()):
             yield Notice(
@@ -120,7 +127,7 @@ class UnknownColumns:
         yield Notice(text, {"columns": f"{name}=TITLE"}, warning=True)
 
     def _repeated_title(self) -> str | None:
-        """Return the title of the names, if an ignored column has it too."""
+        """Return the name column's title, if an ignored column has the same title."""
         header = self._header
         title = header.title_of("name")
         is_repeated = header.source is None and title in header.left_out

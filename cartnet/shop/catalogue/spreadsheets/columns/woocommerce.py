@@ -105,7 +105,8 @@ def translate_titles(titles: Sequence[str], first_row: Sequence[object]) -> list
     """Return a header's titles as WooCommerce has them in English, where known."""
     english = [_translate(title) for title in titles]
     layout = _complete_layout(titles)
-    # Plugins add kinds of products, but the tax status always is one of WooCommerce's.
+    # Confirm the layout with the first row. Plugins can add unknown kinds of product,
+    # so the tax status "taxable" also counts as evidence.
     if layout and (any(map(_is_kind, first_row[1:2])) or "taxable" in first_row):
         english[: len(layout)] = layout
         _translate_attributes(english, titles, len(layout))
@@ -129,7 +130,8 @@ def is_woocommerce(
     return "regular price" in names and (
         any(map(_is_kind, kinds))
         or not _SPECIFIC.isdisjoint(names)
-        # As a price list, the file would have no prices.
+        # The title of the prices is known only as WooCommerce's, so a plain price list
+        # would have no price column.
         or role_of(titles[names.index("regular price")]) is None
     )
 
@@ -145,7 +147,11 @@ def _is_kind(cell: object) -> bool:
 
 
 def _complete_layout(titles: Sequence[str]) -> list[str] | None:
-    """Find the four columns that end in a unit, and return the layout around them."""
+    """Return the English titles of a complete export, or None if the file is not one.
+
+    The layout is recognised by the four adjacent columns for the weight and the
+    dimensions, whose titles end with a unit in brackets.
+    """
     for count in range(len(_ADDED_LATER) + 1):
         before = [each for each in _BEFORE_WEIGHT if each not in _ADDED_LATER[:count]]
         sizes = titles[len(before) : len(before) + 4]
@@ -158,7 +164,10 @@ def _complete_layout(titles: Sequence[str]) -> list[str] | None:
 def _translate_attributes(
     english: list[str], titles: Sequence[str], start: int
 ) -> None:
-    """Name the columns of each attribute, which are four or five with one number."""
+    """Give the columns of each product attribute their English titles.
+
+    An attribute has four or five adjacent columns whose titles contain its number.
+    """
 
     def number_of(position: int) -> list[str]:
         return [] if ":" in titles[position] else _NUMBER.findall(titles[position])

@@ -96,7 +96,10 @@ class Context:
     decimal_points: set[str] = field(default_factory=set)
 
     def parse_number(self, cell: Cell, decimals: int) -> ParsedNumber:
-        """Parse a number. In an export, 1.250 is a fraction if prices look like 8.59.
+        """Parse a number, using the file's prices to tell what a separator means.
+
+        In an export whose prices look like 8.59, the cell 1.250 means 1.25 and not
+        1250.
 
         :raises ValueError: if the cell is not a number.
         """

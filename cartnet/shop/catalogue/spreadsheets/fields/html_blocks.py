@@ -15,16 +15,19 @@ from typing_extensions import override
 from cartnet.shop.catalogue.spreadsheets.fields.html_text import BLOCKS, VisibleHtml
 
 _LIST_LEVELS_MAX: Final = 5
-"""Deeper lists are flattened."""
+"""The most levels of nested lists. Lists that are nested deeper are flattened."""
 
 _TABLE_COLUMNS_MAX: Final = 30
-"""The cells of a wider table become paragraphs."""
+"""The most columns of a table. The cells of a wider table become paragraphs."""
 
 _EMPHASES: Final = {"b": "bold", "strong": "bold", "i": "italic", "em": "italic"}
 _HEADINGS: Final = {f"h{level}": level for level in range(1, 7)}
 _SPACES: Final = re.compile(r"[^\S\n]+")
 _NORMAL_WEIGHT: Final = re.compile(r"font-weight:\s*(normal|400)")
-"""Google Docs wraps all copied text in a ``b`` element with this style."""
+"""Matches the style that cancels bold text.
+
+Google Docs wraps all copied text in a ``b`` element with this style.
+"""
 
 
 class Run(NamedTuple):
@@ -46,7 +49,7 @@ class HtmlList:
 
 @dataclass(eq=False)
 class ListItem:
-    """An item of a list. Only its identity tells it from the others."""
+    """An item of an HTML list. Items are compared by identity, not by value."""
 
     list: HtmlList
     number: int
@@ -180,7 +183,9 @@ class _BlockCollector(VisibleHtml):
                 return
             table = self._tables[-1] if self._tables else None
             if table is not None and table.column < 0:
-                table = None  # This is its caption.
+                # Text before a table's first cell is its caption, which is not part of
+                # the table.
+                table = None
             position = (table.row, table.column) if table else (0, 0)
             items = tuple(self._items)
             self.blocks.append(Block([], self._heading, items, table, position))

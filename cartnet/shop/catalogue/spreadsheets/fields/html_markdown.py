@@ -36,7 +36,8 @@ class Markdown(NamedTuple):
     is_shortened: bool = False
 
 
-@lru_cache(maxsize=1)  # The variants of a product repeat its description.
+# Cached, because the variants of a product all repeat the same description.
+@lru_cache(maxsize=1)
 def to_markdown(description: str, *, keeps_lines: bool = False) -> Markdown:
     """Convert a description, which may also be plain text.
 
@@ -46,7 +47,8 @@ def to_markdown(description: str, *, keeps_lines: bool = False) -> Markdown:
     if html is None or not _FORMATTING.search(html):
         return Markdown()
     blocks = read_blocks(html, keeps_lines=keeps_lines)
-    # Shorten the text, and not the Markdown, which could be cut inside its markup.
+    # If the result is too long, shorten the text and convert it again. Cutting the
+    # Markdown itself could break its markup.
     total = sum(len(run.text) for block in blocks for run in block.runs)
     length = min(total, 2 * DESCRIPTION_MARKDOWN_CHARACTERS_MAX)
     while True:
@@ -67,11 +69,14 @@ def _count_cells(lines: list[str]) -> int:
 
 
 def _first_characters(blocks: list[Block], length: int) -> Iterator[Block]:
-    """Yield the blocks up to a length of their text, and end with an ellipsis."""
+    """Yield the blocks that hold the first ``length`` characters of text.
+
+    If text is cut off, the last block ends with an ellipsis.
+    """
     for block in blocks:
         for index, run in enumerate(block.runs):
             if len(run.text) > length:
-                # A number that has lost digits would be wrong, so keep whole words.
+                # Cut between words, because a number that lost digits would be wrong.
                 words, _, rest = run.text[:length].rpartition(" ")
                 text = words if words or rest.isascii() else rest
                 last = run._replace(text=text), Run(_ELLIPSIS)
@@ -84,7 +89,7 @@ def _first_characters(blocks: list[Block], length: int) -> Iterator[Block]:
 class _Writer:
     """Collects the lines of some blocks.
 
-    :ivar has_markup: whether they say more than their plain text.
+    :ivar has_markup: whether the lines have any formatting that plain text lacks.
     """
 
     def __init__(self) -> None:
@@ -109,7 +114,8 @@ class _Writer:
             runs = (run._replace(is_bold=False) for run in block.runs)
             text = self._one_line(runs)
             self.has_markup |= bool(text)
-            # Closing number signs keep those of the text from being taken for such.
+            # Markdown drops a # at the end of a heading. If the text ends with one, add
+            # another for Markdown to drop.
             end = " #" if text.endswith("#") else ""
             return [f"{'#' * block.heading} {text}{end}"] if text else []
         text = "\n".join(self._format(block.runs)).strip()
@@ -172,6 +178,8 @@ def _marker(item: ListItem, sibling: tuple[ListItem, str] | None) -> str:
     sign = "."
     if sibling is not None and sibling[0].list.is_ordered:
         sign = sibling[1][-2]
-        if sibling[0].list is not item.list:  # Another sign restarts the numbers.
+        # Switching between "." and ")" makes Markdown start a new list with its own
+        # numbers.
+        if sibling[0].list is not item.list:
             sign = ")" if sign == "." else "."
     return f"{item.number}{sign} "

@@ -24,7 +24,10 @@ _INVISIBLE: Final = frozenset(
     "audio button iframe noscript object script select style svg template title video"
     " xml del s strike".split()
 )
-"""The elements whose text is left out. A struck-out price would look valid."""
+"""The HTML elements whose text is left out.
+
+They include struck-out text, because an old price would look valid as plain text.
+"""
 
 _INLINE: Final = frozenset(
     """
@@ -40,14 +43,14 @@ _MARKUP: Final = re.compile(
     rf"|(?:{'|'.join(sorted(_ELEMENTS - {'s', 'q'}))})\s*/?)>",
     re.IGNORECASE,
 )
-"""A tag that is certainly HTML, unlike the size in ``T-shirt <S>``."""
+"""Matches a tag that is certainly HTML, unlike the size in ``T-shirt <S>``."""
 
 _EXPONENT: Final = re.compile(r"\s*[-−+]?[0-9]+\s*")
 _SUPERSCRIPTS: Final = str.maketrans("0123456789+-−", "⁰¹²³⁴⁵⁶⁷⁸⁹⁺⁻⁻")
 _BULLET: Final = "\n- "
 _ENTITY: Final = re.compile(r"&#?\w{1,32};")
 _HUGE_ENTITY: Final = re.compile(r"&#[0-9]{20,};?")
-"""A character's number that is too long for Python to convert."""
+"""Matches a numeric character reference with too many digits for Python to convert."""
 
 _CONTROLS: Final = re.compile(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]")
 
@@ -116,7 +119,7 @@ class VisibleHtml(HTMLParser, ABC):
 
     @override
     def parse_marked_section(self, i: int, report: bool = True) -> int:
-        """Skip ``<![...>`` as browsers do, where the base class may raise."""
+        """Skip ``<![...>`` as browsers do, since the base class may raise an error."""
         end = self.rawdata.find(">", i)
         return end + 1 if end >= 0 else -1
 
@@ -168,7 +171,8 @@ def html_in(description: str) -> str | None:
     return _unescape(description) if "&lt;/" in description else None
 
 
-@lru_cache(maxsize=1)  # The variants of a product repeat its description.
+# Cached, because the variants of a product all repeat the same description.
+@lru_cache(maxsize=1)
 def plain_text(description: str) -> str:
     """Convert a description, which may also be plain text already."""
     html = html_in(description)

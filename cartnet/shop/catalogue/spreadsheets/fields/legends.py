@@ -38,7 +38,10 @@ _LEGEND: Final = re.compile(
     rf"|\b(in|en|em|na) {_COLOUR}\b|\b{_COLOUR}( {_PART}\b| ?=| ?[:–-] \w)"
     rf"|\b{_PART} {_COLOUR}\b"
 )
-"""A colour alone does not match, since "Red wines" is an ordinary heading."""
+"""Matches a remark that gives a colour a meaning, such as "Grey rows: sold out".
+
+A colour alone does not match, since "Red wines" is an ordinary heading.
+"""
 
 
 def legend_warning(number: int, cells: Iterable[Cell]) -> Notice | None:

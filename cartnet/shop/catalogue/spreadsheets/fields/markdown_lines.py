@@ -1,4 +1,4 @@
-"""Writes formatted text as lines of Markdown, in which all other text stays text."""
+"""Writes formatted text as lines of Markdown, escaping text that looks like markup."""
 
 from __future__ import annotations
 
@@ -15,12 +15,15 @@ if TYPE_CHECKING:
 
 _LINK_CHARACTERS_MAX: Final = 1_000
 _LINK: Final = re.compile(r"https?://|mailto:|tel:|/", re.IGNORECASE)
-"""The addresses that are safe, and do not depend on the address of the old page."""
+"""Matches the link addresses that are kept: those that are safe and not relative."""
 
 _SPACES: Final = re.compile(r"[\s\x00-\x1f\x7f-\x9f]+")
 _INLINE_MARKUP: Final = re.compile(r"[\\`*_\[\]<|]|&(?=#?\w{1,32};)")
 _BLOCK_MARKUP: Final = re.compile(r"\A(?:[0-9]{1,9}(?=[.)](?: |\Z))|(?=[-+=#>~:]))")
-"""Matches up to the character that would make a line more than a paragraph."""
+"""Matches the start of a line that Markdown would read as a list, heading or the like.
+
+The match ends just before the character that must be escaped.
+"""
 
 
 def format_lines(runs: Iterable[Run]) -> Iterator[tuple[str, bool]]:
@@ -64,7 +67,8 @@ def _format_line(runs: list[Run]) -> str:
         text = _emphasise(list(group))
         before, label, after = _split_spaces(text)
         if link and label:
-            if parts[-1].endswith("!") and not before:  # It would make a picture.
+            # An exclamation mark directly before a link would turn it into a picture.
+            if parts[-1].endswith("!") and not before:
                 parts[-1] = f"{parts[-1][:-1]}\\!"
             address = quote(link, safe="%/:=?#@!$+,;~&").replace("&", "\\&")
             text = f"{before}[{label}]({address}){after}"

@@ -75,7 +75,8 @@ def parse_number(cell: str | Decimal, decimals: int = 2) -> ParsedNumber:
     return _parse_text(cell, decimals)
 
 
-@lru_cache(maxsize=256)  # Stocks, weights and prices repeat a lot.
+# Cached, because the same stocks, weights and prices occur in many rows.
+@lru_cache(maxsize=256)
 def _parse_text(cell: str, decimals: int) -> ParsedNumber:
     if plain := _PLAIN.fullmatch(cell):
         if plain[1] is None:
@@ -187,7 +188,8 @@ def to_minor_units(
     places = 0 if is_cents else decimals
     exact = without_float_error(value.scaleb(places))
     amount = exact.to_integral_value(ROUND_HALF_UP)
-    # Round only the results of formulas, which have more decimals than are displayed.
+    # Round only numbers that seem to be the result of a formula. A spreadsheet stores
+    # those with more decimals than it displays.
     if amount != exact and (places < 2 or value * 100 % 1 == 0):
         raise ValueError(f"{quoted(cell)} is not a {_describe_price(places, is_cents)}")
     if amount < 0:

@@ -64,7 +64,9 @@ def option_values(row: ProductRow, header: Header) -> list[str]:
     """Return all texts in a row that tell it from the other variants of its product."""
     labels = [one_line(text) for text in map(row.text, _LABEL_ROLES) if text]
     if header.variants:
-        return labels  # Here, "Regular" is a real size.
+        # These labels are the titles of price columns, so "Regular" is a real size and
+        # not a placeholder.
+        return labels
     if header.is_platform_export:
         labels += (option.value for option in platform_options(row, header))
         labels = labels or [plain_line(row.text("variant title"))]

@@ -1,6 +1,7 @@
 """Reads what a product's packaging says: its GTIN and its net content.
 
-A product can be sold without them, so an invalid cell is only left out.
+A product can be sold without these fields, so an invalid cell is ignored and does not
+make its row invalid.
 """
 
 from __future__ import annotations
@@ -20,11 +21,16 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.spreadsheets.products.rows import ProductRow
 
 _AROUND_DIGITS: Final = re.compile(r"[\s'’\"=-]|[.,]0{1,2}\Z")
-"""The signs with which people group digits, and programs protect or pad them."""
+"""Matches the characters to remove from a GTIN.
+
+People use them to group its digits, and programs use them to protect or pad it.
+"""
 
 _RESTORABLE_LENGTHS: Final = (10, 11)
-"""The lengths of a UPC without leading zeros. One in ten numbers has a right check
-digit by chance, so shorter ones are more probably article numbers.
+"""The lengths that a UPC can have after a spreadsheet has dropped its leading zeros.
+
+Shorter numbers are not restored, because they are more probably article numbers. The
+check digit cannot settle that, since one in ten numbers passes it by chance.
 """
 
 _UNIT_NAMES: Final = {
@@ -60,7 +66,9 @@ def read_gtin(row: ProductRow, header: Header) -> str | None:
     """Return the GTIN; an empty text for an empty cell, and None for an invalid one."""
     text = row.text("gtin")
     if header.is_own_export and is_valid(text, Gtin):
-        return text  # The shop accepts any check digit.
+        # Skip the check digit: the shop accepts a wrong one, so its own export may have
+        # one.
+        return text
     digits = _AROUND_DIGITS.sub("", text)
     if not digits.strip("0"):
         return ""
@@ -110,7 +118,7 @@ def _parse_content(text: str, unit_hint: str) -> str | None:
     if len(units) != 1:
         return None
     size, unit = units.pop()
-    # 1.000 g is a thousand, but 1.500 kg has a fraction.
+    # 1.000 g means a thousand grams, but 1.500 kg means one and a half kilograms.
     is_small = unit in ("g", "ml", "pcs") and size <= 1
     try:
         amount = parse_number(match["amount"], decimals=0 if is_small else 3).value

@@ -47,7 +47,7 @@ def _valid_pictures(item: ItemRow, cells: list[str], header: Header) -> list[str
         found = _pictures_in(cell, header.platform.picture_prefix)
         if not found and cell != _NO_PICTURE:
             item.row.note("Pictures without a valid https:// address were left out")
-        # A cell of a price list holds one picture, even if it lists more.
+        # In a price list, only the first picture of each cell is used.
         pictures |= dict.fromkeys(found if header.is_platform_export else found[:1])
     kept = list(pictures)[:ITEM_PICTURES_MAX]
     if len(kept) < len(pictures):
@@ -57,7 +57,8 @@ def _valid_pictures(item: ItemRow, cells: list[str], header: Header) -> list[str
     return kept
 
 
-@lru_cache(maxsize=2 * ITEM_PICTURES_MAX)  # The variants of a product repeat its cells.
+# Cached, because the variants of a product all repeat the same cells.
+@lru_cache(maxsize=2 * ITEM_PICTURES_MAX)
 def _pictures_in(cell: str, prefix: str) -> tuple[str, ...]:
     if prefix:
         cell = _FILE_NAME.sub(prefix, cell)

@@ -69,7 +69,7 @@ _UNKNOWN_TEXTS: Final = (
     re.compile(r"(?P<amount>\D*\d(?:[\d.,' \xa0]*\d)?)(?P<text>\D{1,25})"),
     re.compile(r"(?P<text>[^\d.,−-]\D{0,24}?)(?P<amount>[−-]?[.,]?\d.*)"),
 )
-"""Match a short text after an amount, and one before it."""
+"""Two patterns for a short unknown text: one after an amount, and one before it."""
 
 _CHANGES_AMOUNT: Final = re.compile(
     r"[%‰¢万萬千億]|(?<![^\W\d])(?:k|к|m|м|mn|bn|tsd|mio|mrd|mln|tys|tis|bin|rb|jt|cr|pct"

@@ -54,15 +54,21 @@ _COST_OR_PACK: Final = re.compile(
     r"|case|box|pack|dozen|caja|bulto|docena|karton|kg|kilo|100"
     r"|zakupu|hurt\w*|опт\w*|закуп\w*|(за|za) (?!(1 )?(шт|ед|szt|ks|kus))\w+)\b"
 )
-"""Words in a column title that indicate another price than one item's in the shop."""
+"""Words in a column title that indicate a cost, or a price per pack or by weight."""
 
 _PLUS_TAX: Final = re.compile(r"\+ ?(?=vat|tax|mwst|ust|tva|iva|btw)", re.IGNORECASE)
 _UNIT_CODE: Final = re.compile(r"\d ?[A-Z]{3}\Z")
 _FEW_THOUSANDS: Final = 50
-"""The number up to which a price such as 1.2 may stand for thousands, as in 1.200."""
+"""Prices below this limit may be thousands that a spreadsheet has misread.
+
+For example, a spreadsheet may store 1.200 (twelve hundred) as 1.2.
+"""
 
 _PRICE_SPREAD_MAX: Final = 25
-"""The factor by which those thousands may exceed the highest of the other prices."""
+"""The limit for suspecting that a price such as 1.2 means 1200.
+
+There is no warning if 1200 would be more than this many times the highest price.
+"""
 
 _DECLARED_CURRENCY: Final = re.compile(r"\bCurrency=([A-Z]{3})\b", re.IGNORECASE)
 """The way in which eBay names the currency, within the title of its first column."""
@@ -89,7 +95,9 @@ class PriceReader:
         self._options = options = context.options
         self._currency = context.currency
         self._title = title = header.title_of("price")
-        # People write workbooks, whereas programs write the title in lower case.
+        # The title "price" suggests a file that a program wrote, with prices in cents.
+        # Workbooks are usually written by people, so there the title must be in lower
+        # case.
         spelling = title if header.is_workbook else title.lower()
         is_plain_list = header.source is None and spelling == "price"
         self._are_cents = options.prices == "cents" or (
@@ -127,7 +135,8 @@ class PriceReader:
     def survey(self, row: ProductRow) -> None:
         """Note what a row's prices say about the notation of the whole column."""
         if self._has_sales:
-            # The unit of these columns never changes that of prices.
+            # A decimal amount in a sale column never changes the unit of the regular
+            # prices.
             for role in ("compare_at_price", "sale_price"):
                 number = self._survey_cell(self._figure(row, role))
                 if number and number.is_money and self._options.prices is None:
@@ -137,7 +146,8 @@ class PriceReader:
         if label := _currency_of(row):
             self._first_row_of_currency.setdefault(label, row.row)
         if dashed := _DASHED.match(row.text("price")):
-            # No range descends, so 150-00 or 75-50 shows what the dash means.
+            # A range never descends, so a cell such as 150-00 or 75-50 shows that this
+            # file uses the dash as a decimal point.
             self._is_dash_a_point |= int(dashed[2]) <= int(dashed[1].replace(" ", ""))
         if (number := self._survey_cell(self._figure(row, "price"))) is not None:
             if number.is_money and self._options.prices is None:
@@ -179,7 +189,11 @@ class PriceReader:
                 self._small_fraction = min(self._small_fraction or found, found)
 
     def _lost_thousands(self) -> Notice | None:
-        """Warn of a price such as 1.2 that is shown as 1.200, or among large ones."""
+        """Warn if a spreadsheet may have turned a price of 1.200 (1200) into 1.2.
+
+        The signs are that the workbook shows three decimals, or that the other prices
+        are large whole numbers.
+        """
         if (
             self._stored_fraction
             and self._currency.decimals != 3
@@ -211,7 +225,7 @@ class PriceReader:
         )
 
     def _percentages(self) -> Notice | None:
-        """Warn of numbers such as 0.05 among large whole prices."""
+        """Warn that a price such as 0.05 among large ones may be a percentage."""
         sizes = self._sizes
         if (
             self._possible_rate is None
@@ -230,7 +244,8 @@ class PriceReader:
         try:
             number = None if cell == "" else parse_number(cell, self._currency.decimals)
         except ValueError:
-            return None  # The conversion reports it.
+            # The invalid cell is reported later, when its row is converted.
+            return None
         if number and number.decimal:
             self._context.decimal_points.add(number.decimal)
             if _LONG_FRACTION.search(str(cell)):
@@ -380,7 +395,8 @@ class PriceReader:
             )
         except ValueError as error:
             reason = str(error).replace(quoted(figure), quoted(cell))
-            # Programs have always had the short message for the column "price".
+            # For a column titled "price", keep the short message that programs have
+            # always received. Add advice only for other hand-made lists.
             is_by_hand = self._header.source is None and self._title != "price"
             if is_by_hand and reason.endswith("is not a number"):
                 reason += "; write only the amount in this cell, or skip the row"
@@ -467,7 +483,7 @@ class PriceReader:
                 )
 
     def _may_be_for_cartnet(self) -> bool:
-        """Return whether the titles are cartnet's own, under which prices are cents."""
+        """Return whether the titles suggest cartnet's format, with prices in cents."""
         titles = {self._title.lower(), self._header.title_of("id").lower()}
         return self._title == "price" or titles == {"id", "price"}
 
@@ -484,7 +500,10 @@ class PriceReader:
         )
 
     def _foreign_currency(self) -> str | None:
-        """Return a foreign currency that concerns the whole file, if there is one."""
+        """Return a currency other than the shop's, if it affects the whole file.
+
+        Return None if there is none, or if its rows are rejected one by one instead.
+        """
         code = self._currency.code
         has_row_errors = self._header.is_platform_export and not self._is_confirmed()
         if code is None or (has_row_errors and self._has_own_currency()):
@@ -497,7 +516,10 @@ class PriceReader:
         return ",".join(f"{name}={title}" for name, title in chosen.items())
 
     def _unit_notice(self, first: tuple[str, int], dearest: tuple[str, int]) -> Notice:
-        """Ask whether prices are in cents, with the first and highest as examples."""
+        """Return a warning that asks whether the prices are in cents or in whole units.
+
+        It gives the first price and the highest price as examples.
+        """
         decimals = self._currency.decimals
         shift = decimals if self._are_cents else -decimals
 

@@ -38,7 +38,7 @@ _NOT_YET_AVAILABLE: Final = frozenset(
 )
 _ALLOWS_BACKORDERS: Final = frozenset(("continue", "notify", "2", "allow_preorder"))
 _BLANKS: Final = ("-", "--", "–", "n/a", "null", "not stocked")
-"""The texts that files have in place of an empty stock cell."""
+"""The placeholder texts that mean the same as an empty stock cell."""
 
 _PIECES: Final = re.compile(
     r"(?<=[\d+]) ?(pcs?|pieces?|units?|st|stk|stck|stück|pi[eè]ces?|uds?|unidades|pz"
@@ -48,7 +48,10 @@ _BOUND: Final = re.compile(
     r"(?:>=?|≥|~|ca\.?|approx\.?|over|more than|über|mehr als|plus de|más de) ?(.+)"
     r"|(\d[^+]*)\+|(\d+) ?[-–] ?\d+"
 )
-"""A lower bound, an estimate or a range. The one group that matches is its number."""
+"""Matches a stock that is given as a lower bound, an estimate or a range.
+
+Only one of the groups matches, and it holds the number to use.
+"""
 
 _FEW: Final = re.compile(r"(?:<=?|≤|under|less than|unter|weniger als) ?(?![01]\Z)\d+")
 
@@ -64,7 +67,7 @@ class Stock(NamedTuple):
 
 
 def infers_tracking(header: Header) -> bool:
-    """Return whether the file implies unlimited stock, instead of stating it."""
+    """Return whether unlimited stock is inferred from the file, not stated in it."""
     return "tracker" in header.positions or header.platform.untracks_empty_stock
 
 
@@ -95,13 +98,15 @@ def read_stock(item: ItemRow, context: Context) -> Stock:
         text = f"Without stock here, because {header.source} links them to another shop"
         row.note(text, is_warning=True)
     elif _is_untracked(row, header, units):
-        # The quantity may be meant as a limit, and keeping it is safe.
+        # The platform does not track this stock, but the owner may mean the quantity as
+        # a limit. Keeping the quantity is the safe choice.
         is_unlimited = not units or header.platform.ignores_untracked_stock
         if not is_unlimited:
             source = header.source
             row.note(f"Stock is tracked here, although {source} does not track it")
     if is_unlimited:
-        del row.notes[earlier_notes:]  # The quantity no longer matters.
+        # The stock is unlimited, so drop the notes about its quantity.
+        del row.notes[earlier_notes:]
         if context.options.stock is not None:
             return Stock(None, None)
         row.note("Stock is not tracked, so these never sell out")
@@ -188,7 +193,7 @@ def _quantity(
             word = _stock_word(cell)
             if word in _AVAILABLE or word in _SOLD_OUT:
                 return (None, True) if word in _AVAILABLE else (0, False)
-            # An x may as well be a cross for "none".
+            # An x is not read as yes, because it may also be a cross that means "none".
             if header.source is None and word != "x" and yes_or_no(word) is not None:
                 return (None, True) if yes_or_no(word) else (0, False)
         try:

@@ -114,7 +114,8 @@ def read_fields(item: ItemRow, context: Context) -> dict[str, Any]:
         row.note(text, is_warning=True)
     for name, plural, limit in () if header.is_own_export else _TEXT_LIMITS:
         if len(fields[name]) > limit:
-            # The end of a name may be all that tells it from the next one.
+            # Keep the suffix when shortening a name, because it may be all that
+            # distinguishes the item from the next one.
             end = f" {one_line(row.name_suffix)}"
             if not (name == "name" and item.name.endswith(end)) or 2 * len(end) > limit:
                 end = ""
@@ -127,9 +128,11 @@ def read_fields(item: ItemRow, context: Context) -> dict[str, Any]:
         if value is not None and (value != "" or name == "item" or name in clearable)
     }
     if item.title is not None:
-        values.setdefault("title", "")  # The group no longer needs a title.
+        # The group itself serves as the heading, so clear any title that the shop has.
+        values.setdefault("title", "")
     if values.get("options") and not item.label:
-        values.pop("option", None)  # The shop derives it from the options.
+        # The shop derives ``option`` from the named options.
+        values.pop("option", None)
     if not is_valid(values, _ValidItem):
         for name, value in values.items():
             _validate(name, value)
@@ -168,13 +171,14 @@ def _line(text: str, header: Header) -> str:
 
 def _brand(row: ProductRow, header: Header) -> str:
     text = row.text("brand")
-    if text and header.source == "WooCommerce":  # It lists brands like categories.
+    # WooCommerce writes brands in the same notation as categories.
+    if text and header.source == "WooCommerce":
         return "".join(_category_levels(text, header.platform.categories)[-1:])
     return _line(text, header)
 
 
 def _handle(item: ItemRow, header: Header) -> str:
-    """Return the name of an item's product in the addresses of the old shop."""
+    """Return the product's handle, which named its page in the old shop's URLs."""
     handle = item.row.text("handle")
     if not handle or header.is_own_export:
         return handle
@@ -204,7 +208,8 @@ def _category(row: ProductRow, header: Header) -> str:
     return category or plain_line(re.split("[,;]", row.text("tags"), maxsplit=1)[0])
 
 
-@lru_cache(maxsize=16)  # The variants of a product repeat its cells.
+# Cached, because the variants of a product all repeat the same cells.
+@lru_cache(maxsize=16)
 def _category_levels(text: str, notation: Categories) -> tuple[str, ...]:
     """Return the levels of the main category in a list."""
     text = plain_line(text[:_CATEGORY_CELL_CHARACTERS_MAX])

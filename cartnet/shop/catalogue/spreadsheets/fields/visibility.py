@@ -50,7 +50,7 @@ def is_hidden(item: ItemRow, header: Header) -> bool | None:
 
 
 def _lacks_page(item: ItemRow, header: Header) -> bool:
-    """Return whether a Magento product has no page, of its own or of a parent."""
+    """Return whether neither a Magento product nor any of its parents has a page."""
     if not _is_unlisted(item.row, item, header):
         return False
     if not item.parents:

@@ -97,7 +97,7 @@ def xlsx_shows_three_decimals(data: bytes, sheet: str, column: int) -> bool:
 
 
 def struck_xls_rows(data: bytes, sheet: str, columns: Sequence[int]) -> frozenset[int]:
-    """Return the numbers of the rows that are struck out in one of some columns."""
+    """Return the numbers of the rows with struck-out text in any of ``columns``."""
     with suppress(Exception), _open_xls(data) as book:
         fonts = [book.font_list[each.font_index] for each in book.xf_list]
         if any(font.struck_out for font in fonts):
@@ -111,7 +111,7 @@ def struck_xls_rows(data: bytes, sheet: str, columns: Sequence[int]) -> frozense
 
 
 def struck_xlsx_rows(data: bytes, sheet: str, columns: Sequence[int]) -> frozenset[int]:
-    """Return the numbers of the rows that are struck out in one of some columns."""
+    """Return the numbers of the rows with struck-out text in any of ``columns``."""
     with (
         suppress(KeyError, zipfile.BadZipFile),
         zipfile.ZipFile(io.BytesIO(data)) as parts,
@@ -128,7 +128,7 @@ def struck_xlsx_rows(data: bytes, sheet: str, columns: Sequence[int]) -> frozens
 
 
 def _styles_with(xml: bytes, attribute: str, values: set[str]) -> set[str]:
-    """Return the indexes of the cell styles whose attribute has one of some values."""
+    """Return the indexes of the cell styles whose ``attribute`` is in ``values``."""
     styles = _elements(xml.partition(b"cellXfs")[2], "xf")
     return {str(at) for at, each in enumerate(styles) if each.get(attribute) in values}
 

@@ -1,7 +1,8 @@
 """Guesses the legacy code page of a text, and says when the guess may be wrong.
 
-A price list has too few non-ASCII letters for statistical detection. But decoding it
-with the wrong code page gives words that the code page's languages do not have.
+A price list has too few non-ASCII letters for statistical detection. So the guess
+checks whether the decoded words are plausible, since a wrong code page produces words
+that none of its languages could have.
 """
 
 from __future__ import annotations
@@ -59,7 +60,7 @@ _RIVALS: Final = (
     ("cp1254", ("çğıöşüâîû",)),
     ("cp1257", ("ąčęėįšųūž", "āčēģīķļņšūž")),
 )
-"""The code pages that can pass for Windows-1252, with the letters of each language."""
+"""The code pages whose text can be mistaken for Windows-1252, with their alphabets."""
 
 _WORD: Final = re.compile(r"[^\W\d_]+")
 _ACCENTED: Final = re.compile("[a-z][à-ÿ]")
@@ -67,10 +68,10 @@ _ACCENTED_MIN: Final = 10
 _OTHER_SCRIPT: Final = re.compile(r"[^\x00-\x7f]{4}")
 _VOWEL: Final = re.compile("[aeiouyáéíóú]")
 _NOT_WESTERN: Final = re.compile(r"\bè\w|ì\w|è[aiouyáí]|ù\w\w")
-"""Matches what č, ě and ů become in Windows-1252."""
+"""Matches the letters that č, ě and ů become when they are misread as Windows-1252."""
 
 _ODD_WORDS_MAX: Final = 0.05
-"""The share of such words, among those with accents, that a western text may have."""
+"""The largest share of a western text's accented words that may look foreign."""
 
 _MISPLACED: Final = re.compile(
     r"[\x80-\x9f]|[^\W\d_][^\w\x00-\x7f\xa0’–—´×]+[^\W\d_]|[^\W\d_\x00-\x7f]{5}"
@@ -129,7 +130,9 @@ def guess_code_page(sample: bytes) -> Guess:
     if _CERTAINLY_WESTERN.search(western) and not _OTHER_SCRIPT.search(western):
         return Guess("cp1252")
     if len(_ACCENTED.findall(western)) >= _ACCENTED_MIN and _is_western(western):
-        return Guess("cp1252")  # Only a few odd signs made it look implausible.
+        # The text is western. It failed the stricter test only because of a few odd
+        # characters.
+        return Guess("cp1252")
     best = from_bytes(sample, cp_isolation=_OTHER_ENCODINGS).best()
     if best is None:
         raise UnreadableFile("the file is neither text nor a workbook")
@@ -145,7 +148,10 @@ def _is_western(text: str) -> bool:
 
 
 def _is_better_read(text: str, alphabets: tuple[str, ...], common_text: str) -> bool:
-    """Return whether a text is in one language, and has words that another lacks."""
+    """Return whether ``text`` is a more plausible decoding than ``common_text``.
+
+    It must fit one of the alphabets, and have a word that ``common_text`` lacks.
+    """
     if "\ufffd" in text or _MISPLACED.search(text) or not _fits(text, alphabets):
         return False
     # "£5" and "cm³" also turn into Polish letters, but not into words.

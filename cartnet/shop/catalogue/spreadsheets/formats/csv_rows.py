@@ -20,7 +20,8 @@ SEPARATORS: Final = {",": "commas", ";": "semicolons", "\t": "tabs", "|": "bars"
 _SAMPLE_CHARACTERS: Final = 100_000
 _UNCLOSED: Final = "a quotation mark opens a cell but is never closed"
 
-# A description with an embedded picture exceeds the default limit.
+# Raise the csv module's limit on a cell's size, which a description with an embedded
+# picture exceeds.
 csv.field_size_limit(max(csv.field_size_limit(), IMPORT_ROW_CHARACTERS_MAX))
 
 
@@ -111,7 +112,9 @@ def _check_quotes(cells: list[str], lines: list[str], separator: str) -> list[st
     if len(lines) > 1:
         raise csv.Error(reason)
     if separator == "\t":
-        return text.split("\t")  # Many programs never quote cells between tabs.
+        # Many programs never quote tab-separated cells, so keep the quotation marks as
+        # text.
+        return text.split("\t")
     row = MalformedRow(cells)
     row.reason = reason
     return row

@@ -91,7 +91,8 @@ def choose_encoding(
         has_byte_order = unicode is not None and unicode.startswith(chosen)
         return str(unicode) if has_byte_order else f"{chosen}-le", None
     if chosen is not None:
-        # A choice that was right for last month's file may not fit this one.
+        # Check the user's choice too: it may have been made for an earlier file, and
+        # not fit this one.
         sample = b"" if unicode in (None, chosen) else _sample(file)
         return chosen, _doubt(sample, chosen, unicode) if sample else None
     if unicode is not None:
@@ -178,7 +179,7 @@ def _sample(file: IO[bytes]) -> bytes:
 
 
 def _doubt(sample: bytes, encoding: str, rival: str | None) -> EncodingDoubt:
-    """Quote the words by which the user can tell whether an encoding is right."""
+    """Build a warning that quotes some words, so the user can check the encoding."""
     readings = (
         [word.decode(each, errors="replace") for each in (encoding, rival or "ascii")]
         for word in dict.fromkeys(_FOREIGN_WORD.findall(sample))

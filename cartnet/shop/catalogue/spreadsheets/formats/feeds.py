@@ -29,7 +29,7 @@ def is_feed(head: str) -> bool:
 
 
 def feed_encoding(head: str, detected: str) -> str | None:
-    """Return the code page that a feed declares, unless it is in Unicode after all."""
+    """Return the encoding that a feed declares, unless Unicode has been detected."""
     declared = _DECLARED_ENCODING.search(head[:1_000])
     if declared and not detected.startswith("utf"):
         with suppress(LookupError):
@@ -70,7 +70,8 @@ def _products(file: IO[bytes], encoding: str) -> Iterator[dict[str, str]]:
     try:
         for number, chunk in enumerate(decode(file, encoding)):
             parser.Parse(_FORBIDDEN.sub(" ", chunk if number else chunk.lstrip()))
-            # This also bounds the text that the parser holds back.
+            # Limiting the text without a complete product also limits what the parser
+            # buffers.
             pending = 0 if collector.products else pending + len(chunk)
             if pending > IMPORT_ROW_CHARACTERS_MAX:
                 raise UnreadableFile(
@@ -125,8 +126,8 @@ class _ProductCollector:
                 self._product[title] = f"{before} {text}"
             elif title == "published":
                 pass  # In Atom this is a date, and does not say what is for sale.
-            elif not before or (
-                text and prefix and title == "id"
-            ):  # Atom has an id too.
+            elif not before or (text and prefix and title == "id"):
+                # Atom has an id element of its own, so prefer the product's id, which
+                # has a prefix.
                 self._product[title] = text
         self._depth = max(0, self._depth - 1)

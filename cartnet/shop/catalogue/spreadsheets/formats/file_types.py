@@ -123,7 +123,8 @@ def read_sheets(file: IO[bytes], encoding: str | None = None) -> Iterator[Sheet]
 def _text_sheet(file: IO[bytes], chosen: str | None) -> Sheet:
     encoding, doubt = choose_encoding(file, chosen)
     text = ""
-    with suppress(UnreadableFile):  # Reading the rows reports a wrong encoding.
+    # A wrong encoding is reported later, when the rows are read.
+    with suppress(UnreadableFile):
         text = next(decode(file, encoding))
     if text.lstrip()[:1] == "<":
         if not is_feed(text):

@@ -62,7 +62,7 @@ class ItemRow(msgspec.Struct):
     :ivar group: the key of the product page that it shares with its other variants.
     :ivar title: the heading of the product page. It is empty if ``group`` serves as the
         heading, and None if the file does not say.
-    :ivar label: the text that tells it from those variants.
+    :ivar label: the text that distinguishes it from the other variants of its product.
     :ivar id_source: the texts from which an id is derived if the row has no usable one.
     :ivar token: a text that tells it from another item with the same ``id_source``.
     :ivar former_id: the id that an earlier release gave it, if that is another one.
@@ -169,7 +169,8 @@ class RowCompleter:
                 _leave_out(row, reason)
                 return
         if _is_negative(price):
-            _leave_out(row, "its price is negative")  # Tills use these for discounts.
+            # Point-of-sale systems list discounts as items with a negative price.
+            _leave_out(row, "its price is negative")
         # A row with nothing but a SKU can still update an existing item.
         elif (
             "price" in row.texts
@@ -180,12 +181,15 @@ class RowCompleter:
 
     def _inherit(self, row: ProductRow, parent: ProductRow) -> None:
         if row.kind == "item" and not row.text("name"):
-            # This row's picture is a further one of the product, not of the variant.
+            # A further row of a product holds one of the product's extra pictures, and
+            # not a picture of this variant. So prefer the product's main picture.
             row.texts["picture"] = parent.text("picture") or row.text("picture")
         elif row.kind == "variant" and not row.text("own picture"):
             row.texts["own picture"] = row.texts.pop("picture", "")
         if row.kind == "variant":
-            row.texts.pop("handle", None)  # Only its product has a page.
+            # A variant had no page of its own in the old shop, so it takes its
+            # product's handle.
+            row.texts.pop("handle", None)
         own_roles = self._structure.own_roles
         if row.text("price") and "sale_price" not in own_roles:
             own_roles |= {"sale_price", "compare_at_price"}
@@ -269,7 +273,8 @@ class RowCompleter:
             return False
         if self._platform.keeps_names:
             return product.variants > 1
-        # "Regular" is a placeholder, unless there is also "Large".
+        # "Regular" alone is a placeholder. It is a real option only if the product has
+        # another one, such as "Large".
         has_options = bool(labels) or product.has_options
         return has_options and structure in ("handle", "continuation")
 
@@ -283,7 +288,7 @@ class RowCompleter:
         return label or suffix or row.text("sku") or row.text("id")
 
     def _group(self, name: str, key: str) -> str:
-        """Return the name of a product's page, which no other product may share."""
+        """Return the group name for a product's variants, which must be unique."""
         is_first_of_name = self._groups.setdefault(name, key) == key
         group = name if is_first_of_name else f"{name} ({key})"
         return shorten_uniquely(group, LABEL_CHARACTERS_MAX)
@@ -305,7 +310,8 @@ class RowCompleter:
                 note = "A spreadsheet may have changed the last digits of these ids"
                 row.note(f"{note}; format their column as Text", is_warning=True)
             return text.strip(" \t\n\xa0")
-        # In these files, a variant's number is its product's, or from another series.
+        # In files that link rows by position, a variant's id cell is not unique: it
+        # repeats its product's id, or comes from a separate series of numbers.
         has_number = row.kind == "item" or self._platform.structure != "position"
         roles = ("sku", "id") if has_number else ("sku",)
         for role in ("chosen id",) if "chosen id" in row.texts else roles:
@@ -340,11 +346,11 @@ def _is_negative(cell: str) -> bool:
     try:
         return not cell[:1].isdigit() and parse_number(cell).value < 0
     except ValueError:
-        return False  # The conversion of the price reports it.
+        return False  # The invalid price is reported later, when the row is converted.
 
 
 def _leave_out(row: ProductRow, reason: str) -> None:
-    """Skip a row that the owner may well expect in the shop."""
+    """Skip a row and warn about it, because the owner may expect it to be imported."""
     row.skip_reason, row.notes = reason, []
     row.note(f"Left out, because {reason}", is_warning=True)
 

@@ -23,7 +23,7 @@ _TOTALS: Final = frozenset(
     "total totals sum summe gesamt totaal totale suma somme итого".split()
 )
 _LIST_CELLS_MAX: Final = 5_000
-"""The most cells that further rows can add to one list of a product."""
+"""The most cells that a product's continuation rows can add to one of its lists."""
 
 
 class StoredNumber(str):
@@ -149,7 +149,8 @@ def is_certainly_an_item(header: Header, row: Row) -> bool:
     kind = header.platform.kinds.get(texts.get("kind", "").lower(), "item")
     return (
         texts.get("price", texts.get("stock", ""))[-1:].isdigit()
-        # Variants may replace a product's row, in which case only they count.
+        # A product's row may be replaced by its variants' rows. If so, only the
+        # variants are items.
         and (kind == "variant" or (kind == "item" and not _may_be_replaced(header)))
         and not texts.get("store")
         and _filled_cells(texts) > 1
@@ -210,7 +211,10 @@ def _parse_row(header: Header, number: int, cells: Row) -> ProductRow:
 
 
 def _filled_cells(texts: Mapping[str, str]) -> int:
-    """Count the filled cells, except for those that even a heading may repeat."""
+    """Count a row's filled cells, without the currency or the brand beside a name.
+
+    Even a heading row may have those two, so they do not show that a row is a product.
+    """
     count = sum(map(bool, texts.values())) - bool(texts.get("currency"))
     return count - bool(count > 1 and texts.get("brand") and texts.get("name"))
 

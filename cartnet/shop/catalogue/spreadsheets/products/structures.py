@@ -82,10 +82,10 @@ class Product(msgspec.Struct):
 
 
 def has_group_keys(header: Header) -> bool:
-    """Return whether the user has chosen another program's column as the group.
+    """Return whether the user has chosen a column of another program as ``group``.
 
-    Its cells are then keys that link a product's rows, like handles. They may not be
-    suitable as the product's title.
+    The cells of that column are then keys that link a product's rows, as handles do.
+    They may not be suitable as the product's title.
     """
     title = header.title_of("group").lower()
     return header.source is None and title not in ("", "group")
@@ -108,7 +108,7 @@ class RowStructure(ABC):
 
     @abstractmethod
     def add(self, row: ProductRow) -> None:
-        """Decide a row's kind and product, and remember what others need of it."""
+        """Decide a row's kind and product, and store what other rows need from it."""
 
     def parents(self, row: ProductRow) -> list[ProductRow]:
         """Return the rows that a row depends on. It inherits from the first of them."""
@@ -164,7 +164,8 @@ class _SharedHandle(RowStructure):
         if row.product:
             first = self._first_rows.get(row.product)
             if first and self._platform.product_role == "name":
-                # Only their categories tell two products of one name apart.
+                # Two products with the same name can only be told apart by their
+                # categories.
                 category = row.text("category")
                 if category and category != first.text("category"):
                     row.product += f"\n{category}"
@@ -293,7 +294,7 @@ def _references_to(row: ProductRow) -> list[str]:
 
 
 class _Link(NamedTuple):
-    """A product's claim on a variant, or on a member of its set or bundle."""
+    """A link from a product to a variant, or to a member of its set or bundle."""
 
     parent: str
     options: dict[str, str]
@@ -323,7 +324,8 @@ class _MemberList(RowStructure):
         for member, options in _listed_members(row):
             links = self._links.get(member) or []
             link = _Link(sku, options, is_variant=is_configurable or bool(options))
-            # The product of which the member is a variant comes first.
+            # If several products list this SKU, put first the one that has it as a
+            # variant.
             links = sorted([*links, link], key=lambda each: not each.is_variant)
             self._links[member] = links[:_PARENTS_MAX]
 

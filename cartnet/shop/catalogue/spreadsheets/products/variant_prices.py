@@ -33,7 +33,7 @@ _FLOAT_ID: Final = re.compile(r"\A(\d+)\.0\Z")
 
 
 def prefer_amount(row: ProductRow, cells: Row, header: Header) -> None:
-    """Let the first amount stand for a row's prices until the row is split."""
+    """Use the first of a row's several prices as its price, until the row is split."""
     amounts = filter(_has_digit, _price_texts(cells, header))
     row.texts["price"] = next(amounts, row.text("price"))
 
