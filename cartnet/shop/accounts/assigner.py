@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 
 class ShardAssigner:
-    """Assigns a responding shard to each new username, and to those of lost shards.
+    """Assigns a responding shard to each username that is new or whose shard is lost.
 
     :param shards: The names of the configured shards.
     :param keeper: None on PostgreSQL, where no shard can fail or be lost on its own.
@@ -66,12 +66,14 @@ class ShardAssigner:
         found, is_lost = await self._read_assignment(context)
         if found is not None and not is_lost:
             return msgspec.to_builtins(found)
-        # A name that is assigned to a dead shard cannot be used until that returns.
+        # Choose a shard that responds. A username that is assigned to an unreachable
+        # shard cannot be used until the shard is back.
         probe = self._probe
         shard = await probe.choose(names, context.deadline) if probe else names[0]
         if is_lost:
             await self._prepare_reassignment(context)
-        # The result names another shard if the name has one, or this one is not open.
+        # The result may name a different shard: the username may have been assigned one
+        # meanwhile, or the proposed shard may not be open.
         command = (ReassignShard if is_lost else AssignShard)(
             directory_key(username),
             shard,
@@ -82,7 +84,10 @@ class ShardAssigner:
         return msgspec.to_builtins(result)
 
     def _candidates(self, preferred: str | None) -> tuple[list[str], bool]:
-        """Return the shards to try, and whether that is only the preferred one."""
+        """Return the shards to try, and whether the preferred shard was chosen.
+
+        If ``preferred`` is a known shard, it is the only candidate.
+        """
         known = self._keeper.shard_map if self._keeper else None
         if preferred and (
             preferred in self._shards or (known and preferred in known.rows)
@@ -108,7 +113,11 @@ class ShardAssigner:
     async def _prepare_reassignment(
         self, context: RequestContext[calls.AssignArgs]
     ) -> None:
-        """Shut out older processes, and take the old account off the staff."""
+        """Prepare to move a username away from its lost shard.
+
+        This shuts out the processes of older releases, and removes the staff rights of
+        the account that had the username.
+        """
         keeper, deadline = self._keeper, context.deadline
         assert keeper is not None, "only a shard map can have a lost shard"
         try:
@@ -133,7 +142,8 @@ class ShardAssigner:
             "identify_staff", args, resend=True, deadline=deadline
         )
         for account in msgspec.json.decode(response, type=AccountList).accounts:
-            # If the name has moved meanwhile, the rights may be its new owner's.
+            # Check that the username is still on the lost shard. If it has been
+            # registered again meanwhile, the rights may belong to its new owner.
             if (await self._read_assignment(context))[1]:
                 args = msgspec.to_builtins(account)
                 await inventory.call(

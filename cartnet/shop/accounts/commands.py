@@ -41,8 +41,10 @@ class CreateAccount(Command, frozen=True, tag="create_account"):
         that is the username itself.
     :ivar guest_session: The session of a guest whose orders move to the new account;
         since format version 7.
-    :ivar epoch: The shard's epoch when the directory named it for this username. The
-        command is rejected if the shard has a later one; since format version 8.
+    :ivar epoch: The shard's epoch (see the shard map) at the time when the directory
+        last confirmed that the username is assigned to this shard. The command is
+        rejected if the shard's epoch has grown since then. This field was added in
+        format version 8.
     """
 
     locks = (Lock.NAMED_ACCOUNT, Lock.GUEST_ACCOUNT)
@@ -214,9 +216,12 @@ class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
 
 
 class RemoveStaff(Command, frozen=True, tag="remove_staff"):
-    """Take an account of a lost shard off the staff, before its name is used again.
+    """Remove the staff rights of an account whose shard is lost.
 
-    :ivar created_at: The account's creation time, which protects a later namesake.
+    This happens before the account's username is registered again.
+
+    :ivar created_at: The account's creation time. A later account with the same name
+        keeps its rights.
     """
 
     since = versions.V8

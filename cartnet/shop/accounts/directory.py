@@ -35,7 +35,7 @@ def find(tables: Tables, username: str) -> ShardAssigned | None:
 
 
 def is_elsewhere(tables: Tables, account: str, shard: str) -> bool:
-    """Return whether the name of an account on ``shard`` is assigned to another one."""
+    """Return whether an account's username is assigned to any shard but ``shard``."""
     return locate(tables, directory_key(account)) not in (None, shard)
 
 
@@ -49,7 +49,10 @@ def shards_in_use(tables: Tables) -> list[str]:
 
 
 def assign(tables: Tables, index: int, command: AssignShard) -> ShardAssigned:
-    """Assign a shard to a username that has none, or that is leaving a lost one."""
+    """Assign a shard to a username that has none.
+
+    ``ReassignShard`` also assigns a new shard if the username's shard is lost.
+    """
     shard = locate(tables, command.username)
     if (
         shard

@@ -1,4 +1,7 @@
-"""Erases the data of deleted accounts and of guests who have left, except orders."""
+"""Erases the data of deleted accounts, and of guests whose session has ended.
+
+Their orders are kept.
+"""
 
 from __future__ import annotations
 

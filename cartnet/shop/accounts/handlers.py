@@ -110,7 +110,10 @@ class CommonAccountHandlers:
     async def _change_password(
         self, context: RequestContext[calls.ChangePasswordArgs]
     ) -> object:
-        """Change the password. If the new one is already set, assume a retry."""
+        """Change the caller's password.
+
+        If the account already has the new password, the call is treated as a retry.
+        """
         account, args = await self._find_account(context), context.args
         if is_guest(account.username):
             raise ApiError("forbidden", "a guest has no password: create an account")
@@ -208,7 +211,10 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     def _guest_session(
         self, context: RequestContext[calls.CreateAccountArgs]
     ) -> str | None:
-        """Return the session whose orders are to move to the new account, if any."""
+        """Return the hash of the guest session whose orders move to the new account.
+
+        Return None if no orders are to move.
+        """
         session = context.request.session
         if not context.args.keep_orders or not versions.GUEST_ORDERS_MOVE.is_available(
             self._dispatcher.store.version
@@ -239,8 +245,9 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         """Reject a registration of a taken name, unless its creator is retrying."""
         if not exists.same_key:
             raise ApiError("username_taken", "This username is taken: choose another.")
-        # The password is not stored with the key, because neither it nor a fast hash of
-        # it may enter the log. Compare it with the account's slow hash instead.
+        # The idempotency key matches, so check that the password does too. It is not
+        # stored with the key, because neither a password nor a fast hash of one may
+        # enter the log. Compare it with the account's slow hash instead.
         password = context.args.password
         if not await self._logins.verify_password(
             context, exists.password_hash, password
@@ -265,7 +272,8 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     # --- Changing and deleting accounts ----------------------------------------------
 
     async def _change(self, context: RequestContext[calls.ChangeAccountArgs]) -> object:
-        # The email address can reset the password, so changing it needs the password.
+        # Whoever controls the email address can reset the password, so changing the
+        # address requires the password.
         account = await self._account_to_change(context)
         command = ChangeAccount(account.username, context.args.email)
         return await self._dispatcher.propose(command, context.deadline)
@@ -288,7 +296,10 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     async def _account_to_change(
         self, context: RequestContext[calls.DeleteAccountArgs]
     ) -> AccountRow:
-        """Return the account to change. Its owner must give the password; staff not."""
+        """Return the account to change, after checking its owner's password.
+
+        Staff and guests do not have to give a password.
+        """
         account, args = await self._find_account(context), context.args
         if args.by is not None or is_guest(account.username):
             return account

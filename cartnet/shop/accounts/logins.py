@@ -66,7 +66,7 @@ class Logins:
 
         An unknown username takes the same time and gets the same response as a wrong
         password. Logins have no idempotency key: if the response is lost, nobody knows
-        the session's token, and it simply expires.
+        the session's token, and the unused session simply expires.
         """
         username, password = context.args.username, context.args.password
         account = await self._dispatcher.read_linearizable(

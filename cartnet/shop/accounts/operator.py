@@ -54,11 +54,11 @@ class InitialPasswordStore(Protocol):
         """
 
     def discard(self) -> None:
-        """Discard this replica's pending password, since the account got another."""
+        """Discard this replica's pending password, as the account has another one."""
 
 
 class OperatorAccount:
-    """Makes sure that the shop operator's account exists, with a password on record.
+    """Creates the shop operator's account, and stores its generated password.
 
     A replica generates at most one initial password. The replica writes the password to
     disk before proposing it to the Raft group, and keeps it there until the account
@@ -130,7 +130,10 @@ class OperatorAccount:
         return password
 
     def on_applied(self) -> None:
-        """After entries are applied, check whether this replica's password won."""
+        """Check whether the account got the password that this replica proposed.
+
+        This is called after log entries have been applied.
+        """
         if self._resolved or self._check is not None or self._stopped:
             return
         self._check = Deferred.fromCoroutine(self._check_pending())
@@ -172,7 +175,8 @@ class OperatorAccount:
     async def _check_pending(self) -> None:
         try:
             if await self._pending_password() is None:
-                # Nothing is pending, unless this replica later leads and generates one.
+                # No password is pending. That only changes if this replica later
+                # becomes the leader and generates one.
                 self._resolved = True
                 return
             account = await self._with_timeout(

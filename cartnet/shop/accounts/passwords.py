@@ -109,11 +109,14 @@ class Passwords:
         password: str,
         check_allowed: Callable[[], None] | None = None,
     ) -> bool:
-        """Return whether a password matches a hash. Take as long if there is no hash.
+        """Return whether a password matches a hash.
+
+        If ``password_hash`` is None, a dummy hash is checked, so that the answer False
+        takes the usual time.
 
         ``check_allowed`` is called when this attempt reaches the front of the hashing
-        queue, and may raise to reject it. Of many guesses sent at once, the later ones
-        can thus be throttled because the earlier ones failed.
+        queue, and may raise to reject it. If many guesses are sent at once, this lets
+        the caller throttle the later ones after the earlier ones have failed.
         """
         expected = self._hasher.dummy if password_hash is None else password_hash
 

@@ -85,7 +85,8 @@ class AccountRoutes:
         self, context: RequestContext[calls.CreateAccountArgs]
     ) -> object:
         _admit(self._registration_limit, context)
-        # Orders cannot move between shards, so the account goes where they are.
+        # Orders cannot move between shards, so an account that keeps a guest's orders
+        # is created on the guest's shard.
         session = context.request.session if context.args.keep_orders else None
         shards, preferred_shard = self._forwarder.shards, None
         if session is not None:
@@ -163,8 +164,9 @@ class AccountRoutes:
         return self._forwarder.shards[names[zlib.crc32(text.encode()) % len(names)]]
 
     async def _logout(self, context: RequestContext) -> object:
-        # Send it as a write, with a key. A rejection that follows an attempt with an
-        # unknown outcome is then reported as unknown too.
+        # Forward the logout as a write, with an idempotency key. If one attempt has an
+        # unknown outcome and the retry is rejected, the caller is then told that the
+        # outcome is unknown.
         group = self._forwarder.group_of(context.request)
         await self._forwarder.forward(context, group, write=True)
         return {}
@@ -227,8 +229,8 @@ class AccountRoutes:
         shard, found = await self.look_up(user, context.deadline)
         args["user"] = found.user
         if call != "get_account":
-            # Staff could take this account over, so it must not have rights that they
-            # lack.
+            # These calls would let the staff member take the account over. Refuse them
+            # if the account has any right that the staff member lacks.
             rights = await self._rights.rights_of(found, context.deadline)
             if not set(rights) <= set(staff.rights):
                 FORBIDDEN.raise_()

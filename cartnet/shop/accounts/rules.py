@@ -110,7 +110,8 @@ def set_password(
     account = find(tables, command.username)
     if account is None:
         return UNKNOWN_ACCOUNT
-    # An equal hash means a repeated command, since salts make hashes unique.
+    # If the account already has the new hash, this command is a repeat. Salts make
+    # every hash unique.
     if account.password_hash != command.password_hash:
         if not is_reset and account.password_hash != command.was:
             return PASSWORD_CHANGED
@@ -218,8 +219,8 @@ def delete_expired_sessions(tables: Tables, now: int) -> None:
     ):
         _end_session(tables, expired)
     remaining = tables.select(SessionRow, "TRUE ORDER BY ends_at LIMIT 1")
-    # Cache the earliest expiry. A new session either expires later or updates the
-    # cache.
+    # Cache the time at which the next session expires. A session that is opened later
+    # either expires after that time, or updates the cached time.
     tables.note(
         SessionRow, remaining[0].ends_at if remaining else now + SESSION_SECONDS_MAX
     )

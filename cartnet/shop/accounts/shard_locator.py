@@ -66,7 +66,8 @@ class ShardLocator:
     ) -> ShardAssigned:
         """Return the shard of ``username``, assigning one if it has none or a lost one.
 
-        This always asks the directory, which alone knows of a loss at once.
+        This always asks the directory, because a cached assignment may name a shard
+        that has just been declared lost.
 
         :param preferred: the shard for a new username. By default, one is picked at
             random.

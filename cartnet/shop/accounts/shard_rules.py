@@ -61,7 +61,8 @@ def apply_account_command(
     match command:
         case CreateGuest():
             if tables.is_long_lived:
-                # This entry misses the cache anyway. The guest's first add need not.
+                # Creating the guest has to read the database anyway. Preload the cart
+                # now, so that the guest's first change to it causes no cache miss.
                 read_ahead.load_user(tables, command.username)
             return accounts.open_guest(tables, index, now, command)
         case OpenSession():

@@ -54,8 +54,8 @@ class StaffRoutes:
         shard, found = await self._accounts.look_up(args.user, context.deadline)
         staff_args |= {"user": found.user, "created_at": found.created_at}
         response = await self._forwarder.forward(context, group, staff_args, write=True)
-        # Revoke after the grant, when staff with fewer rights can no longer create a
-        # link.
+        # Revoke the account's password reset links only after granting the rights. From
+        # then on, staff with fewer rights cannot create a new link.
         await _revoke_resets(shard, found.user, context.deadline)
         return response
 

@@ -100,7 +100,10 @@ def put_staff(tables: Tables, command: PutStaff) -> Staff | CommandRejected:
 
 
 def remove_staff(tables: Tables, command: RemoveStaff) -> Staff:
-    """Take an account off the staff, but not a later account of the same name."""
+    """Remove an account's staff rights.
+
+    Nothing changes if the rights belong to a later account with the same name.
+    """
     row = tables.get(StaffMemberRow, command.user)
     if row is not None and row.created_at == command.created_at:
         tables.remove(row)

@@ -130,7 +130,7 @@ def canonical_username(text: str) -> str:
 
 
 def is_plain(username: str) -> bool:
-    """Return whether a username has only the ASCII that early releases allowed."""
+    """Return whether a username has only the characters that early releases allowed."""
     return not username.strip(_PLAIN)
 
 

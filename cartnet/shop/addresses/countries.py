@@ -137,7 +137,7 @@ def normalise_address(given: AddressArgs, prefix: str = "address.") -> PostalAdd
         path = f"{prefix}postcode"
         postcode = _normalise_postcode(found, fields["postcode"], path)
         fields["postcode"] = postcode
-        # The region decides the tax, so a wrong one must not go unnoticed.
+        # The region decides the tax rate, so check that the postcode lies in it.
         if not re.match(found.region_postcodes.get(region or "", ""), postcode):
             problem = f"{quote_value(postcode)} is not in the region {region}"
             raise _field_error(path, "wrong_region", problem)
@@ -147,8 +147,10 @@ def normalise_address(given: AddressArgs, prefix: str = "address.") -> PostalAdd
 def format_address(address: PostalAddress, version: int = versions.NEWEST) -> str:
     """Format an address for a parcel, without the recipient's name.
 
-    :param version: Below format version 8, the label is that of release 0.6.0, which
-        prints a region's code. A checkout's idempotency key covers the label.
+    :param version: The format version. Below version 8, the address is formatted as in
+        release 0.6.0, with the region's code instead of its name. The text is stored
+        (as part of a hash) with a checkout's idempotency key, so a retry must produce
+        the same text.
     """
     country = _load(address.country)
     printed, separators = address, " ,-"
@@ -191,8 +193,8 @@ def _normalise_postcode(country: _Country, given: str, path: str) -> str:
 def _printed_region(address: PostalAddress) -> str | None:
     """Return an address's region as it is written on a parcel.
 
-    In countries with another script, the code and the name are the same name in two
-    scripts. The one in the script of the street is printed.
+    In countries that use a non-Latin script, a region's code and its name are the same
+    word in two scripts. The one whose script matches the street line is returned.
     """
     regions = _load(address.country).form.regions
     region = next((each for each in regions if each.code == address.region), None)
@@ -268,7 +270,10 @@ def _load(code: str) -> _Country:
 
 
 def _form_rows(line: str) -> list[tuple[str, ...]]:
-    """Return the form's rows for one line of a layout. Street lines get their own."""
+    """Return the address form's rows for one line of a country's layout.
+
+    Each street field gets a row of its own.
+    """
     placeholders = _PLACEHOLDER.findall(line)
     street = [(name,) for name in _FIELDS_BY_PLACEHOLDER["A"] if "A" in placeholders]
     others = tuple(

@@ -92,5 +92,6 @@ def encode_domain(domain: str) -> str:
 
 
 def _encode_label(label: str) -> str:
-    # Not idna.alabel, which refuses symbols: such domains exist, and are stored here.
+    # `idna.alabel` is not used, because it refuses symbols. Domains with symbols exist,
+    # and stored addresses may contain them.
     return label if label.isascii() else f"xn--{label.encode('punycode').decode()}"

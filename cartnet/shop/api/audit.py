@@ -138,8 +138,10 @@ class Audit:
         self._logger.debug("{audit.what}: {audit.outcome}", audit=act)
 
     def _is_staff(self, token: str | None) -> bool:
-        """Return whether a session is the operator's or an API token, or acted as
-        staff.
+        """Return whether a session is known to belong to staff.
+
+        This holds for the operator's sessions, for API tokens, and for any session that
+        has recently performed a staff action.
         """
         return token is not None and (
             token.startswith(f"{INVENTORY}.") or hash_token(token) in self._staff
@@ -162,7 +164,10 @@ def _masked(args: Arguments, logged: Container[str]) -> dict[str, Any]:
 
 
 def _shown(value: object) -> object:
-    """Return a logged argument. Objects inside it are masked by their own marks."""
+    """Return an argument's value as the audit log shows it.
+
+    In a nested object, each field is shown or masked according to its own marks.
+    """
     if isinstance(value, tuple):
         return tuple(map(_shown, value))
     if isinstance(value, Arguments):

@@ -83,11 +83,12 @@ class Call(Generic[A_co]):
         arguments of the same names.
     :ivar query: Computes its response from the group's tables and the arguments.
     :ivar since: The format version that its group needs; by default, its command's.
-    :ivar too_early: Builds the error for a call without a command whose group lacks
-        that version. None gives the usual error.
-    :ivar shuts_out_older: Whether processes below that version would get its effect
-        wrong, so that its first use must shut them out. If that depends on the
-        arguments, this is a function that returns the version to require, or 0.
+    :ivar too_early: Builds the error for a call without a command, if its group is
+        below the format version ``since``. None gives the usual error.
+    :ivar shuts_out_older: Whether processes below the format version ``since`` would
+        misread the data that the call writes. The call's first use then makes all
+        groups refuse those processes. If that depends on the arguments, this is a
+        function that returns the version to require, or 0.
     :ivar audit: None if the audit log omits the call. The default for a command by
         staff is ``staff``.
     :ivar count_nested_keys: See :class:`~cartnet.shop.api.decoder.ArgumentDecoder`.

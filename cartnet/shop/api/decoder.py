@@ -64,7 +64,8 @@ class ArgumentDecoder(Generic[A]):
             except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
                 pass
             else:
-                # If there is exactly one colon per decoded field, no key is duplicated.
+                # Every JSON key is followed by a colon. So if the line has exactly one
+                # colon per decoded field, no key is duplicated.
                 colons = line.count(COLON)
                 if colons == self._required_count:
                     return decoded

@@ -201,7 +201,11 @@ class Dispatcher:
         return still_upgrading(name, "try again when that has finished")
 
     def _audited(self, handler: Handler, context: RequestContext) -> Awaitable[object]:
-        """Write a call to the audit log, unless a forwarding balancer does that."""
+        """Run a handler, and write the call to the audit log.
+
+        A call that a balancer has forwarded is not logged here, as the balancer logs
+        it.
+        """
         return (
             handler(context)
             if context.caller.trusted
@@ -249,10 +253,11 @@ class Dispatcher:
         return command
 
     async def propose_command(self, context: RequestContext) -> CommandResult:
-        """Propose the call's command. This is the default handler of such a call.
+        """Propose the call's command.
 
-        If the call goes to the session's group, the command has the session, which its
-        rule must check. Otherwise, a balancer has checked the caller.
+        This is the default handler of a call that defines a command. If the call is
+        routed by session, the command includes the session, and the command's rule must
+        check it. For any other call, a balancer has already checked the caller.
         """
         is_by_session = context.call.group == "session"
         session = self.session_hash(context) if is_by_session else None
@@ -273,7 +278,7 @@ class Dispatcher:
             a timeout the command may still be applied.
         """
         if command.since > self.store.version:
-            # A follower of an older release could not apply it.
+            # A follower that runs an older release could not apply this command.
             raise self._still_upgrading()
         result = await self.wait_until(
             deadline, self.store.propose(command), _outcome_unknown

@@ -30,9 +30,10 @@ if TYPE_CHECKING:
     from cartnet.shop.api.request_context import Handler, RequestContext
 
 SESSION_IDLE_SLACK_SHARE: Final = 0.1
-"""The fraction of the idle timeout by which an idle session may outlive the timeout.
+"""The margin by which an idle session may outlive its idle timeout.
 
-This margin means that a session in use needs at most one log entry per margin.
+It is given as a fraction of that timeout. A session that is in use has to be extended,
+with a log entry, at most once in each period of this length.
 """
 
 

@@ -60,7 +60,8 @@ class SharedRead(Generic[T]):
             try:
                 return await waiter.result
             except ApiError:
-                # Retry if the read only timed out at another caller's earlier deadline.
+                # The shared read may have timed out at another caller's earlier
+                # deadline. Retry in that case, as long as this caller still has time.
                 if not waiter.read_deadline <= self._clock.seconds() < deadline:
                     raise
 

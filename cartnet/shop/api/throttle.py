@@ -182,9 +182,10 @@ class LoginFailures:
 class AddressLoginLimit:
     """Wraps a router's ``login``, and counts each address's failures over all shards.
 
-    Only an account's own group can recognise an earlier session of the account, which
-    is exempt. A login over the limit is therefore still forwarded, with
-    ``retry_after``, and that group rejects it.
+    A client that presents an earlier session of the account is exempt from the limit,
+    but only the account's own group can recognise such a session. A login over the
+    limit is therefore still forwarded, with the argument ``retry_after``. That group
+    rejects the login unless it is exempt.
     """
 
     def __init__(self, login: Handler, clock: IReactorTime) -> None:
@@ -195,8 +196,9 @@ class AddressLoginLimit:
         address = client_network(context.caller.address)
         if not address:
             return await self._login(context)
-        # Of many guesses sent at once, those that end beyond the limit are not
-        # answered, whether they are wrong or right. So it is checked again afterwards.
+        # The limit is checked both before and after the login. If many guesses are sent
+        # at once, those that finish after the limit is reached then do not reveal
+        # whether the password was right.
         if (wait := self._failures.seconds_to_wait(address)) is None:
             try:
                 response = await self._login(context)

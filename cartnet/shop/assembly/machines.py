@@ -31,8 +31,9 @@ _INVENTORY_PARTS: Final = [each.inventory for each in FEATURES]
 def _tables_of(parts: list[Part], first: str) -> tuple[type, ...]:
     """Return the parts' row types, beginning with the tables named in ``first``.
 
-    The order decides the layout of files and backups, and so the pages that a simulator
-    seed damages. ``first`` keeps the existing layout. New tables need no entry there.
+    The order of the tables decides the layout of database files and backups. It
+    therefore also decides which pages the simulator damages for a given seed. ``first``
+    preserves the existing layout, and new tables need not be added to it.
     """
     rows = {LAYOUTS[row].table.name: row for part in parts for row in part.tables}
     return tuple(rows[name] for name in dict.fromkeys([*first.split(), *rows]))
@@ -153,7 +154,8 @@ def _tagged_commands(base: type[Command]) -> Iterator[type[Command]]:
 def check_completeness() -> None:
     """Fail if the shop defines a command or table that no feature lists.
 
-    Such a command would reach the log, and then stop every replica.
+    An unlisted command could be written to the log, but no replica could apply it, so
+    they would all stop.
     """
     for each in (*_tagged_commands(Command), *LAYOUTS):
         if each.__module__.startswith("cartnet.shop."):

@@ -125,18 +125,19 @@ class ShardHandlers:
             dispatcher.guard = partial(self._hold_customers, shard_map)
 
     async def _get_group_id(self, context: RequestContext) -> object:
-        # Each new guest and account waits for this call, so it makes only one read.
+        # Creating a guest or an account waits for this call, so keep it to one read.
         identity = await self._dispatcher.read(context, _identify)
         return identity or NOT_BOOTSTRAPPED.raise_()
 
     def _hold_customers(
         self, shard_map: ShardMap, context: RequestContext
     ) -> Coroutine[Any, Any, None] | None:
-        """Refuse customers' calls while this shard is lost or returning.
+        """Refuse customers' calls while this shard is lost, or rejoining after a loss.
 
         Until the shard map has been read, the calls wait for it.
 
-        Balancers do so too, but a caller may come directly, or have an outdated map.
+        Balancers refuse these calls too. However, a client may call the shard directly,
+        and a balancer may have an outdated shard map.
         """
         name, request = self._store.group.name, context.request
         if not (shard_map.is_loading or shard_map.is_suspended(name)):

@@ -58,8 +58,10 @@ _FIRST_FIELDS: Final = (
 def shop_info(settings: Settings, *, mail: bool, stripe: bool) -> msgspec.Struct:
     """Return a shop's public settings.
 
-    The fields that earlier releases had describe a checkout without any choices, which
-    is what their clients send. A flat term is null once a list has replaced it.
+    Clients of earlier releases choose no shipping or payment method, so the fields that
+    those releases had describe such a checkout. The flat ``shipping`` cost is null if
+    the shop has shipping methods, and the flat ``tax`` is null if it has tax rates or
+    adds tax to its prices.
 
     :param mail: Whether the shop mails password reset links.
     :param stripe: Whether Stripe's keys are configured.

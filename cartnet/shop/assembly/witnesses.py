@@ -1,8 +1,9 @@
 """Lets a group with empty databases ask the other groups whether it once had data.
 
-The directory and the inventory record the ids of the shards. Nobody records their own
-ids, but a shard can have no account without the directory, and no order without the
-inventory.
+The directory and the inventory record the ids of the shards, so they can answer for a
+shard. No group records the id of the directory or the inventory. Instead, a registered
+account on any shard proves that the directory had data, and an order proves that the
+inventory did.
 """
 
 from __future__ import annotations
@@ -79,7 +80,8 @@ def known_groups(group: Group, tables: Tables) -> list[str]:
 
 def shard_has_data(tables: Tables) -> bool:
     """Return whether a shard has any registered account or order event."""
-    # Two ranges of the primary key skip the guests without a scan.
+    # Guests' names share a prefix. Searching the primary key below and above that
+    # prefix skips the guests without scanning them.
     after_guests = chr(ord(GUEST_PREFIX) + 1)
     registered = tables.select(
         AccountRow, "username < ? OR username >= ? LIMIT 1", GUEST_PREFIX, after_guests
@@ -92,8 +94,9 @@ async def find_witness(
 ) -> str | None:
     """Return the name of a replica that knows that ``group`` has had data, or None.
 
-    A shard needs the answers of most balancers, without which it would get no users
-    anyway. Any other group may stay silent, because it may never have been started.
+    If ``group`` is a shard, a majority of the balancers must answer, since the shard
+    would get no users without them anyway. No other group has to answer, since it may
+    never have been started.
 
     :raises ApiError: ``unavailable`` if too few balancers have answered a shard.
     """
@@ -131,7 +134,8 @@ async def _ask(client: Client, about: str) -> tuple[str | None, bool]:
     answers = 0
     for outcome in outcomes:
         if isinstance(outcome, ApiError):
-            answers += outcome.code == "bad_request"  # It runs an older release.
+            # A replica of an older release does not know the call, but has answered.
+            answers += outcome.code == "bad_request"
             continue
         known = msgspec.json.decode(outcome, type=KnownGroups)
         if about in known.groups:

@@ -25,7 +25,7 @@ class StartInvoiceSeries(KeyedCommand, frozen=True, tag="start_invoice_series"):
 
 
 class NumberDocuments(Command, frozen=True, tag="number_documents"):
-    """Give each new document the next number, and each known one its old number.
+    """Assign a number to each new document. A known document keeps its number.
 
     :ivar date: Today in the shop's time zone.
     :ivar entries: Documents of one shard. Those of the series ``legacy`` have their
@@ -46,8 +46,8 @@ class ReconcileLedger(Command, frozen=True, tag="reconcile_ledger"):
 
     :ivar entries: All of the shard's documents whose keys follow the id ``after``, up
         to the id ``through``. A null id leaves that end open.
-    :ivar position: The ledger's latest position before the shard was read. Later rows
-        may be of documents that the shard wrote after that read.
+    :ivar position: The position of the ledger's last row before the shard was read.
+        Later rows may belong to documents that the shard wrote after that read.
     """
 
     since = versions.V8
@@ -75,7 +75,7 @@ class FinishDocuments(Command, frozen=True, tag="finish_documents"):
 
 
 class EraseBuyers(Command, frozen=True, tag="erase_buyers"):
-    """Erase the buyers in one batch of deleted customers' documents before a date."""
+    """Erase deleted customers from one batch of the documents issued before a date."""
 
     since = versions.V8
     locks = (Lock.BOOKS,)

@@ -75,10 +75,10 @@ class BooksJob(ShardJob):
 
     @override
     async def prepare(self) -> None:
-        """Wait until the shop keeps books, and then compare them with all shards.
+        """Wait until the shop keeps books, then compare the ledger with every shard.
 
-        If the ledger is an old copy, it would issue numbers again that a shard's
-        documents already have.
+        The ledger may have been restored from an old copy. Without the comparison, it
+        would then issue numbers that the shards' documents already have.
         """
         self._compare_at.clear()
         while not await self._keeps_books():
@@ -103,7 +103,8 @@ class BooksJob(ShardJob):
             if tasks.entries:
                 await self._number(shard, tasks)
         except ApiError:
-            # The outage may end with a recovery that loses data.
+            # Compare the shard with the ledger again after this outage, which may end
+            # with a recovery that loses data.
             self._compare_at.pop(shard.group.name, None)
             raise
         if tasks.has_more:
@@ -183,7 +184,7 @@ class BooksJob(ShardJob):
                 shard, "list_shard_entries", ShardEntries, after=after
             )
             if page.group_id != group_id:
-                return  # The shard has started again empty.
+                return  # The shard has been wiped meanwhile, and so has a new id.
             result = await self._call(
                 self._inventory,
                 "reconcile_ledger",

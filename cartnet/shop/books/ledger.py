@@ -139,8 +139,9 @@ def _by_id(rows: Sequence[LedgerRow]) -> dict[str, list[LedgerRow]]:
 def _find(rows: Sequence[LedgerRow], entry: LedgerEntry) -> LedgerRow | None:
     """Return the latest of ``rows`` that matches a document's order, kind and amounts.
 
-    A shard that was restored from copied files uses log indexes again. Its new document
-    must not get the number of a lost one.
+    A document's id is not enough to match it. A shard that was restored from copied
+    files reuses log indexes, so a new document can have the id of a lost one, but must
+    not get its number.
     """
     for row in reversed(rows):
         is_same = (row.order_id, row.kind) == (entry.order, entry.kind)

@@ -69,7 +69,11 @@ def start(
 
 
 def _may_collide(tables: Tables, prefix: str) -> bool:
-    """Return whether one prefix is another one followed by nothing or by digits."""
+    """Return whether a new prefix could repeat the numbers of another series.
+
+    That is the case if it equals a used or reserved prefix, or if the two differ only
+    by digits at the end of the longer one.
+    """
     used = [row.series for row in tables.select(SeriesRow, "TRUE")]
     for other in (*used, *_RESERVED):
         shorter, longer = sorted((prefix.lower(), other.lower()), key=len)
@@ -90,7 +94,10 @@ def _may_repeat_order_numbers(tables: Tables, prefix: str, first: int) -> bool:
 
 
 def interrupt(tables: Tables, at: int) -> None:
-    """Record that numbers may have been lost, so that none of them is used again."""
+    """Record that the ledger may have lost some numbers, so that none is issued twice.
+
+    The next document then starts a new series.
+    """
     tables.put(replace(tables.get(BooksRow, 1) or BooksRow(), interrupted_at=at))
 
 
@@ -140,7 +147,8 @@ def _next_series(tables: Tables, wall_time: int) -> SeriesRow:
     row = row or SeriesRow(FIRST_PREFIX, FIRST_PREFIX, wall_time, 1, 0)
     if books.interrupted_at is None:
         return row
-    # The lost part of the log may have started series too, but only at earlier times.
+    # Build the new prefix from the time of the interruption. Any series that was
+    # started in the lost part of the log has an earlier time, so it cannot collide.
     at = books.interrupted_at
     while _may_collide(tables, prefix := _prefix_at(row.chosen_prefix, at)):
         at += 1

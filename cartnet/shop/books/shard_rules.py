@@ -138,7 +138,7 @@ def finish(tables: Tables, command: FinishDocuments) -> None:
     A document that has a number never changes again (guarantee B2).
     """
     if command.group_id != group.group_id(tables):
-        return  # The shard has started again empty.
+        return  # The numbers are for another group id: this shard has been wiped since.
     for assigned in command.numbers:
         row = tables.get(DocumentRow, documents.parse_id(assigned.id))
         if row is None or row.day is not None:
@@ -169,7 +169,10 @@ def finish(tables: Tables, command: FinishDocuments) -> None:
 
 
 def _with_letterhead(invoice: Document, letterhead: Letterhead) -> Document:
-    """Complete an invoice. The seller's name and address stay those of its order."""
+    """Add the shop's current details, such as its VAT ID and language, to an invoice.
+
+    The seller's name and address stay as they were when the order was placed.
+    """
     today = letterhead.seller
     seller = replace(
         invoice.seller or today, vat_id=today.vat_id, country=today.country
@@ -181,7 +184,8 @@ def _with_letterhead(invoice: Document, letterhead: Letterhead) -> Document:
         timezone=letterhead.timezone,
     )
     if invoice.series == LEGACY_SERIES:
-        return invoice  # Browsers printed it without notes.
+        # A legacy invoice gets no notes, because browsers printed it without them.
+        return invoice
     note = letterhead.untaxed_note if _has_untaxed_part(invoice) else None
     return replace(invoice, note=letterhead.note, untaxed_note=note)
 

@@ -140,8 +140,8 @@ class CartFeed(StoreFeed[_CartSubscription]):
         events: dict[str, bytes],
     ) -> None:
         if state is None:
-            # This replica knew the session when the watch began, so the session has
-            # ended. Replication lag cannot explain its absence.
+            # The session is missing. This replica knew it when the watch began, so
+            # replication lag cannot be the cause: the session has ended.
             subscription.cancel()
             subscription.sink.end(UNAUTHENTICATED.to_error())
         elif state != subscription.state:

@@ -149,9 +149,10 @@ class CartHandlers(Listener):
         """Check with the inventory that the item exists, then add it to the cart."""
         command = self._build_command(context)
         assert isinstance(command, AddToCart | SetQuantity)
-        # A retry gets its stored outcome even if the item has been removed since. On
-        # PostgreSQL only writes wait for the standby, so there the command itself looks
-        # the key up.
+        # Look the idempotency key up first, so that a retry gets its stored outcome
+        # even if the item has been removed since. On PostgreSQL, the command does the
+        # lookup instead, because only writes wait until the standby server has the
+        # data.
         result = (
             None
             if self._store.atomic_checkout

@@ -78,7 +78,8 @@ def _apply_once(
     if stored is not None:
         return stored
     result = _apply(tables, index, username, command)
-    # A frozen cart is not a final outcome, so the client may retry with the same key.
+    # Do not store the result if the cart is frozen. That state is temporary, so the
+    # client may retry with the same key.
     if not isinstance(result, CartFrozen):
         rejection = result if isinstance(result, CommandRejected) else None
         idempotency.store_outcome(tables, index, now, keyed, rejection)

@@ -75,7 +75,7 @@ class CartProposer:
     def _not_leader(self) -> ApiError:
         leader = self._store.leader
         address = None
-        # The configuration need not list a member that was added later.
+        # A leader that joined the group later may be missing from the configuration.
         if leader in self._store.group.names and leader != self._store.name:
             address = self._store.group.member(leader).address
         return ApiError(

@@ -38,7 +38,10 @@ def plan(cursor: Cursor) -> ReadAhead | None:
 
 
 def load_user(tables: Tables, username: str) -> int:
-    """Cache what a change to a user's cart needs, and return the number of rows."""
+    """Load a user's cart and idempotency keys into the cache.
+
+    Return the number of rows that were loaded.
+    """
     cart = carts.find(tables, username)
     return 1 + len(cart.lines) + idempotency.read_ahead(tables, username)
 

@@ -147,7 +147,8 @@ def _last_allocated_index(tables: Tables, group_id: str) -> int:
     """Return the highest log index among a shard's allocated orders."""
     last: int | None = tables.notes.get((AllocationRow, group_id))
     if last is None:
-        # No flush is needed: recording an allocation fills this cache first.
+        # This query needs no flush. Recording an allocation fills this cache first, so
+        # a shard that is not cached has no unflushed allocations.
         tables.cursor.execute(
             "SELECT COALESCE(MAX(order_index), 0) FROM takings WHERE group_id = ?",
             (group_id,),
@@ -238,7 +239,9 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
     allocated = Allocated(
         lines, total, group.to_wall_time(tables, now), None, shipping, tax
     )
-    # Settings and codes can only be saved once every shard can decode a breakdown.
+    # Older shards cannot decode a breakdown, so send one only if that is safe. Settings
+    # and discount codes can only be saved once every shard can decode it. Without them,
+    # `itemised` says whether this shard can.
     is_needed = for_books or breakdown.taxes
     if saved or breakdown.discount_code or (command.itemised and is_needed):
         return replace(allocated, breakdown=breakdown)

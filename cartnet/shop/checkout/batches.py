@@ -64,7 +64,8 @@ class AllocationBatcher:
         self._clock = clock
         self._queue: deque[_Allocation] = deque()
         self._requests: list[Deferred[None]] = []
-        # The queue waits only for the latest request. Earlier ones may be stuck.
+        # Queued allocations wait only for the latest request, because earlier requests
+        # may be stuck.
         self._latest: Deferred[None] | None = None
         self._timer: IDelayedCall | None = None
         self._unbatched_until = 0.0
@@ -74,7 +75,8 @@ class AllocationBatcher:
         allocation = _Allocation(command, Deferred())
         self._queue.append(allocation)
         if self._latest is None and self._timer is None:
-            # The checkouts that were committed together all arrive in this turn.
+            # Send at the end of this reactor turn, so that checkouts that were
+            # committed together share one batch.
             self._timer = self._clock.callLater(0, self._on_timer)
         elif self._latest is not None:
             self._send_queued()

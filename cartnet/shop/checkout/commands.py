@@ -142,7 +142,8 @@ class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
         saved, the decision's own period applies instead.
     """
 
-    locks = None  # On PostgreSQL, this is a step within another command.
+    # On PostgreSQL, this runs inside another command, which holds the locks.
+    locks = None
 
     order: str
     decision: Decision
@@ -153,7 +154,8 @@ class FinishRestock(Command, frozen=True, tag="finish_return"):
     """Record that the inventory group has restocked a cancelled order or a refund."""
 
     since = versions.V4
-    locks = None  # On PostgreSQL, this is a step within another command.
+    # On PostgreSQL, this runs inside another command, which holds the locks.
+    locks = None
 
     order: str
     refund: int | None = None
@@ -183,7 +185,8 @@ class AllocateStock(Command, frozen=True, tag="take"):
     :ivar itemised: Whether the shard can decode a ``breakdown``.
     """
 
-    locks = None  # On PostgreSQL, this is a step within another command.
+    # On PostgreSQL, this runs inside another command, which holds the locks.
+    locks = None
 
     group_id: str
     index: int
@@ -215,7 +218,8 @@ class Restock(Command, frozen=True, tag="take_back"):
     """
 
     since = versions.V4
-    locks = None  # On PostgreSQL, this is a step within another command.
+    # On PostgreSQL, this runs inside another command, which holds the locks.
+    locks = None
 
     group_id: str
     index: int

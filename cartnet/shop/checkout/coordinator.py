@@ -214,7 +214,10 @@ class Coordinator:
         return CheckoutSaga(begun, self._terms if supports_terms else None)
 
     def rescan(self) -> None:
-        """Search the tables at the next scan, because a hold now ends earlier."""
+        """Make the next scan search the tables, even if no order has been added.
+
+        Call this when an order's hold on stock has been shortened.
+        """
         self._last_scan = None
 
     def wait_for_checkout(self, order: str) -> Deferred[SagaOutcome | None]:
@@ -316,7 +319,8 @@ class Coordinator:
                 seconds_min=SETTLEMENT_RETRY_SECONDS_MIN,
                 seconds_max=SETTLEMENT_RETRY_SECONDS_MAX,
             )
-            # Wait without holding a slot, because some orders may never be decided.
+            # Do not occupy one of the limited saga slots while waiting. Orders that can
+            # never be decided would otherwise block all the others.
             await pause(self._clock, backoff.next())
         del self._runs[run.key]
         self._recently_finished.append(run.key)

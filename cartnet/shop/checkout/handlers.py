@@ -104,7 +104,8 @@ class CheckoutHandlers:
         except ApiError as error:
             if error.message != CONFLICT.message or context.args.address is None:
                 raise
-        # The key may have been used with the address label of format version 7.
+        # The idempotency key may conflict only because the first attempt formatted the
+        # address as format version 7 did. Try again with that format.
         return await self._place_order(context, versions.REGION_LABELS.since - 1)
 
     async def _build_command(
@@ -162,7 +163,8 @@ class CheckoutHandlers:
             if result is None:
                 if error is not None:
                     raise error
-                # Do not freeze the cart if the inventory cannot decide soon (L5).
+                # Do not freeze the cart unless the inventory group responds (guarantee
+                # L5).
                 await self._carts.find_item(context, ANY_ITEM, _inventory_down)
         if result is None:
             result = await self._carts.propose(context, command)
@@ -188,7 +190,7 @@ class CheckoutHandlers:
         accepted = checkout_arguments(version)
         for name in calls.ADVERTISED:
             if getattr(args, name) is not None and name not in accepted:
-                # A follower of an older release could not apply it.
+                # A follower that runs an older release could not apply this argument.
                 return ApiError("bad_request", _NOT_YET_ACCEPTED.format(name))
         if not versions.CORRECTIONS.is_available(version):
             for name in ("billing_address", "vat_id"):
@@ -221,9 +223,11 @@ class CheckoutHandlers:
         return None
 
     async def _check_unpaid_limit(self, context: RequestContext) -> ApiError | None:
-        """Check the limit on unpaid units, if the shard's ``apply`` cannot yet do so.
+        """Check the limit on unpaid units before the checkout is proposed.
 
-        Before format version 8, a cart can still grow between this check and the entry.
+        From format version 8, the shard's state machine enforces the limit. Before
+        that, there is only this check, and the cart can still grow before the checkout
+        begins.
         """
         limit = self._unpaid_max()
         if limit is None:
@@ -279,7 +283,8 @@ class AllocationHandlers:
         self, context: RequestContext[calls.AllocateBatchArgs]
     ) -> object:
         if self._dispatcher.store.version < AllocateBatch.since:
-            # Answer as an older release does. The shard would retry `unavailable`.
+            # Answer `bad_request`, as an older release does, so that the shard sends
+            # its allocations singly. After `unavailable`, it would retry the batch.
             raise ApiError(
                 "bad_request",
                 "the inventory accepts no batches until its upgrade has finished",

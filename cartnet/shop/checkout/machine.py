@@ -179,8 +179,9 @@ def _apply_decision(
         case Declined():
             rejection = decision.to_rejection()
         case AlreadyFinished():
-            # Allocations are never deleted, so this order had none, and cannot get one
-            # now.
+            # The inventory never deletes an allocation, and would have returned one if
+            # it existed. So this order has no stock allocated, and can no longer get
+            # any.
             rejection = already_finished()
         case _:
             assert_never(decision)

@@ -140,7 +140,11 @@ class RestockSaga:
 
 
 def outcome_of(decision: Decision) -> SagaOutcome:
-    """Derive a checkout's outcome from the stock decision, if the order is deleted."""
+    """Return a checkout's outcome, as far as the inventory's decision reveals it.
+
+    A rejection follows from the decision. In any other case the result is
+    :class:`Superseded`, and the outcome must be read from the shard.
+    """
     match decision:
         case OutOfStock():
             return out_of_stock(decision)

@@ -1,4 +1,4 @@
-"""The calls about a guest's data, and those by which a lost shard gives up names."""
+"""API calls for a guest's data, and for the usernames that a lost shard gives up."""
 
 from __future__ import annotations
 

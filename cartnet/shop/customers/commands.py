@@ -33,7 +33,8 @@ class RaiseEpoch(Command, frozen=True, tag="raise_epoch"):
 class ReleaseName(Command, frozen=True, tag="release_name"):
     """Erase an account whose username has moved to another shard, but keep its orders.
 
-    :ivar created_at: The account's creation time, which protects a later namesake.
+    :ivar created_at: The account's creation time. A later account with the same name is
+        not erased.
     """
 
     since = versions.V8

@@ -46,7 +46,11 @@ _IS_CLEARING: Final = (
     "placed_at > ? AND log_index IN"
     " (SELECT log_index FROM payment_sessions WHERE is_open = 1 AND is_clearing = 1)"
 )
-"""Cancelling an order does not stop its debit, whose money may have to be refunded."""
+"""The SQL condition for the orders with a payment that is still clearing.
+
+Cancelling an order does not stop a direct debit, so the money may still arrive and have
+to be refunded.
+"""
 
 _OLDEST: Final = "username = ? ORDER BY log_index LIMIT ?"
 
@@ -98,7 +102,10 @@ def has_open_orders(
 
 
 def anonymise(tables: Tables, orders: Sequence[OrderRow]) -> None:
-    """Remove the customer from orders and their events. Documents keep their buyer."""
+    """Remove the customer's personal data from orders and their events.
+
+    Invoices and credit notes still name the buyer.
+    """
     version = group.version(tables)
     _anonymise_events(tables, orders, version)
     keeps_place = versions.ANONYMISED_COUNTRY.is_available(version)
@@ -111,7 +118,10 @@ def anonymise(tables: Tables, orders: Sequence[OrderRow]) -> None:
 
 
 def _anonymise_events(tables: Tables, orders: Sequence[OrderRow], version: int) -> None:
-    """Remove the customer's own words, and the staff's notes, which may name them."""
+    """Remove the customer's name and notes from the events of some orders.
+
+    The staff's internal notes are removed too, because they may name the customer.
+    """
     users = {order.log_index: order.username for order in orders if order.changes}
     if not users:
         return

@@ -1,7 +1,8 @@
 """Finds and anonymises the orders that guests have placed with one e-mail address.
 
-A guest is a session, so one person can be many guests, and one guest can use several
-addresses. Erasure therefore goes order by order.
+Each guest account lasts for one session, so one person can have many of them. One guest
+can also order with several addresses. Orders are therefore erased one by one, and not
+by account.
 """
 
 from __future__ import annotations

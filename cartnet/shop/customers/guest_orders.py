@@ -1,6 +1,7 @@
 """Moves a guest's orders to the account that the guest creates.
 
-The account is created on the guest's shard, so one log entry does both.
+The account is created on the guest's shard, so one log entry both creates the account
+and moves the orders.
 """
 
 from __future__ import annotations
@@ -40,8 +41,12 @@ def adopt(tables: Tables, now: int, guest_session: str, username: str) -> None:
 
 
 def transfer(tables: Tables, order: OrderRow, username: str) -> None:
-    """Give an order, and its customer's part in its history, to another user."""
-    # The idempotency key was the former user's. The new one may use the same one again.
+    """Transfer an order to another user.
+
+    The order's events that name the former user as their author now name the new one.
+    """
+    # Drop the order's idempotency key. Keys are per user, so the new owner may use the
+    # same key for another call.
     tables.put(replace(order, username=username, key=None))
     if order.changes == 0:
         return

@@ -34,7 +34,10 @@ class GuestRoutes:
         routes.add(calls.ERASE_GUEST, self._erase)
 
     async def _export(self, context: RequestContext[calls.ExportGuestArgs]) -> Orders:
-        """Search for the address as for any text, and keep only the exact matches."""
+        """Return a page of the orders that guests have placed with an e-mail address.
+
+        This runs the ordinary text search for orders, and keeps only the exact matches.
+        """
         await self._routes.require_right(context)
         email, before = context.args.email, context.args.before
         search = FindOrders(text=email[:CONTACT_CHARACTERS_MAX], before=before)

@@ -1,8 +1,9 @@
-"""State machine rules by which a shard that was lost gives up the names taken from it.
+"""State machine rules for a shard that returns after it was declared lost.
 
-The username now belongs to an account on another shard, so the old account is erased.
-Its orders are the shop's business records, and may still have to be shipped. They pass
-to a guest, and stay reachable for staff and by their private links.
+While the shard was lost, some of its usernames may have been registered again on other
+shards. The old accounts with those names are erased. Their orders are the shop's
+business records and may still have to be shipped, so they are transferred to guest
+accounts. Staff can still find these orders, and their private links still work.
 """
 
 from __future__ import annotations
@@ -33,7 +34,7 @@ OUTDATED_ASSIGNMENT: Final = CommandRejected(
 
 
 def epoch(tables: Tables) -> int:
-    """Return the epoch in which this shard last returned, or 0."""
+    """Return the epoch in which this shard last returned after being lost, or 0."""
     row = (
         tables.get(EpochRow, 1)
         if versions.RELEASED_NAMES.is_available(group.version(tables))
@@ -68,12 +69,17 @@ def release(tables: Tables, command: ReleaseName) -> AccountDeleted:
 
 
 def guest_name(username: str, return_epoch: int) -> str:
-    """Name the guest who gets an account's orders, so that staff can recognise them."""
+    """Return the name of the guest that takes over an erased account's orders.
+
+    The name is chosen so that staff can recognise the orders.
+    """
     return f"{GUEST_PREFIX}{username}~{return_epoch}"
 
 
 def hand_over(tables: Tables, username: str, guest: str) -> bool:
-    """Pass one batch of an account's orders to a guest, and at last erase the account.
+    """Move one batch of an account's orders to a guest.
+
+    After the last batch, the account is erased.
 
     :return: Whether the account is gone.
     """
@@ -83,7 +89,8 @@ def hand_over(tables: Tables, username: str, guest: str) -> bool:
         guest_orders.transfer(tables, order, guest)
     if len(orders) > guest_orders.ORDERS_MAX:
         return False
-    # A pending order is the newest, so it has moved in this batch. It needs its cart.
+    # A pending order is the user's newest, so it has moved with this last batch. Move
+    # the frozen cart too, because finishing the checkout needs it.
     cart = carts.find(tables, username)
     if cart.pending is not None:
         tables.put(replace(cart, username=guest, version=carts.ABANDONED_VERSION))

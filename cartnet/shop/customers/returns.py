@@ -1,9 +1,10 @@
-"""Makes a shard that was lost give up the usernames that were taken meanwhile.
+"""Makes a returning shard give up the usernames that were taken while it was lost.
 
-This runs on the directory's leader while the shard is joining. In that state the shard
-serves no customer, and no further name can be taken from it. The directory stores only
-hashes of most names, so the shard's accounts are compared with it one page at a time.
-Every step is idempotent, so the next leader simply starts again.
+This runs on the directory's leader while the shard is in the state ``joining``. In that
+state the shard serves no customers, and no more of its usernames can move to other
+shards. The directory stores only hashes of most names, so the shard lists its accounts
+page by page, and each is looked up in the directory. Every step is idempotent, so a new
+leader simply starts again.
 """
 
 from __future__ import annotations
@@ -32,7 +33,8 @@ async def release_taken_names(
     :raises ApiError: The shard or the directory did not respond.
     """
     name, after = shard.group.name, ""
-    # This comes first, so that a delayed sign-up cannot add an account behind the scan.
+    # Raise the epoch first. The shard then refuses any delayed sign-up, which could
+    # otherwise add an account that the scan below has already passed.
     await shard.call("raise_epoch", {"epoch": epoch}, resend=True)
     while True:
         response = await shard.call("list_accounts", {"after": after}, resend=True)

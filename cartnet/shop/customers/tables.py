@@ -9,7 +9,10 @@ from cartnet.replication.objects.layout import stored
 
 @stored("epoch", "id")
 class EpochRow(msgspec.Struct, frozen=True, gc=False):
-    """A shard's copy of its epoch in the shard map, as of its last return."""
+    """A shard's own copy of its epoch in the shard map.
+
+    It is updated when the shard returns after having been lost.
+    """
 
     id: int
     epoch: int

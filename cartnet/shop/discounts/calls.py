@@ -27,8 +27,10 @@ _CODE_PATTERN: Final = (
 )
 
 _STORED_CHARACTERS_MAX: Final = 18 * DISCOUNT_CODE_CHARACTERS_MAX
-"""Release 0.6.0 did not check a code's stored form, in which a character can become up
-to 18 others, including spaces (Unicode Standard Annex 15).
+"""The longest stored form of a discount code.
+
+Normalisation can expand one character into as many as 18, including spaces (Unicode
+Standard Annex 15). Release 0.6.0 stored the result without checking it.
 """
 
 DiscountCode = Annotated[
@@ -63,7 +65,7 @@ def normalise_code(code: str) -> str:
 
 
 def _check_stored_form(code: str) -> None:
-    """Refuse a code that nobody could enter in the form in which it is listed."""
+    """Refuse a code if customers could not enter its normalised (stored) form."""
     stored = normalise_code(code)
     if not re.match(_CODE_PATTERN, stored) or normalise_code(stored) != stored:
         raise ValueError(

@@ -36,7 +36,8 @@ class DiscountHandlers:
     async def _remove(
         self, context: RequestContext[calls.RemoveDiscountArgs]
     ) -> object:
-        # Release 0.6.0 stored some codes that change if they are normalised again.
+        # Look for the code exactly as given first. Release 0.6.0 stored some codes that
+        # change if they are normalised again.
         code = context.args.code
         exact = await self._dispatcher.read_linearizable(
             context, lambda tables: discounts.find(tables, code)

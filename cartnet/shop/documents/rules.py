@@ -25,10 +25,11 @@ _decode_summary = msgspec.json.Decoder(DocumentSummary).decode
 
 
 def keeps_books(inventory: Tables) -> bool:
-    """Return whether the shop's new orders get stored documents.
+    """Return whether the shop's new orders get stored invoices and credit notes.
 
-    A new shop keeps books from the start. An upgraded one does once its owner has
-    started a series, because that shuts out the processes of older releases.
+    A new shop stores them from the start. An upgraded shop does so once its owner has
+    started a series of invoice numbers, because that step shuts out the processes of
+    older releases.
     """
     if not versions.BOOKS.is_available(group.version(inventory)):
         return False
@@ -95,7 +96,11 @@ def summarise(document: Document) -> DocumentSummary:
 def summaries(
     tables: Tables, order_index: int, changes: int | None = None
 ) -> tuple[DocumentSummary, ...]:
-    """List an order's documents as they are now, or were after ``changes`` changes."""
+    """List an order's documents.
+
+    If ``changes`` is given, list them as they were after that many changes to the
+    order.
+    """
 
     def has_happened(change: int | None) -> bool:
         return change is not None and (changes is None or change <= changes)

@@ -28,7 +28,8 @@ class DocumentRow(msgspec.Struct, frozen=True, gc=False):
     :ivar buyer: The buyer as JSON, or null.
     :ivar written_by_change: The order shows the document once its ``changes`` has
         reached this value, so that the order at a past event always reads the same.
-    :ivar numbered_by_change: The same for the number and the date.
+    :ivar numbered_by_change: The order shows the document's number and date once its
+        ``changes`` has reached this value.
     :ivar day: Its date as YYYYMMDD; null until it is numbered.
     """
 

@@ -30,7 +30,8 @@ SHARD: Final = Part(
     (group.GroupRow, IdempotencyKeyRow), (_initialise, _record_clock_skew)
 )
 
-# The catalogue initialises the inventory, because it adds the first items.
+# Unlike the other groups, the inventory gets its initialising rule from the catalogue
+# feature, because that rule also adds the first items.
 INVENTORY: Final = Part(
     (group.GroupRow, IdempotencyKeyRow), opening_rules=(_record_clock_skew,)
 )

@@ -140,8 +140,8 @@ def store_outcome(
     tables.note(keyed.username, (number, fingerprints), tables.keys_used)
     surplus = number - KEYS_PER_USER_MAX
     if surplus > 0:
-        # If fewer rows are unflushed than a user has keys, the oldest key is on disk
-        # already, and the search needs no flush.
+        # The search for the oldest key needs no flush if that key is on disk already.
+        # This is certain if there are fewer unflushed rows than the user has keys.
         written = tables.dirty_count < KEYS_PER_USER_MAX
         search = tables.select_flushed if written else tables.select
         for old in search(
@@ -237,7 +237,8 @@ def _key_summary(tables: Tables, username: str) -> tuple[int, bytes]:
     """
     summary = tables.keys_used.get(username)
     if summary is None:
-        # No flush is needed: every change to a user's keys fills this cache first.
+        # This query needs no flush. Every change to a user's keys fills this cache
+        # first, so a user who is not cached has no unflushed keys.
         tables.cursor.execute(
             "SELECT number, key FROM remembered_keys WHERE username = ?"
             " ORDER BY number",

@@ -20,9 +20,10 @@ class Lock(IntEnum):
     """
 
     BOOKS = auto()
-    """Lock the ledger, its series and all existing documents. No checkout waits.
+    """Lock the ledger, its series and all existing documents.
 
-    It comes first, because its holder may go on to wait for orders.
+    This does not block checkouts. It is first in the lock order, because a command that
+    holds it may then wait for the lock of an order.
     """
 
     NAMED_ACCOUNT = auto()
@@ -39,7 +40,7 @@ class Lock(IntEnum):
     """
 
     API_TOKEN = auto()
-    """Lock the API token in the command's ``session``, and so its idempotency keys."""
+    """Lock the API token in the command's ``session``, with its idempotency keys."""
 
     ORDER = auto()
     """Lock the customer's account, and then the order in the command's ``order``."""
@@ -48,7 +49,7 @@ class Lock(IntEnum):
     """Lock the shop's settings, which also makes checkouts and restocks wait."""
 
     CATALOGUE = auto()
-    """Lock the catalogue's size and import jobs, and so all other changes by staff."""
+    """Lock the catalogue's size and import jobs. Other changes by staff then wait."""
 
     DISCOUNT = auto()
     """Lock the discount code in the command's ``code``."""
@@ -60,7 +61,10 @@ class Lock(IntEnum):
     """Lock the item named in the command's ``item``."""
 
     ALL_ITEMS = auto()
-    """Lock every item while older releases, which know no other lock, may sell them."""
+    """Lock every item, as long as processes of older releases may be selling items.
+
+    The locks on single items are the only ones that those releases respect.
+    """
 
     SUBSCRIBER = auto()
     """Lock the order feed subscriber named in the command's ``name``."""

@@ -17,8 +17,9 @@ class NoResult(msgspec.Struct, frozen=True):
 
 
 NEEDS_VERSION: Final = "needs_version"
-"""The detail of a rejection that only stands until older releases are shut out.
+"""The name of the error detail by which a rejection asks for a format version.
 
-A balancer then passes :mod:`cartnet.shop.shards.release_gate` and tries again, so such
-a rejection is not stored under the idempotency key.
+The command can succeed once the processes of older releases are shut out. A balancer
+does that through :mod:`cartnet.shop.shards.release_gate`, and then retries. Such a
+rejection is therefore not stored under the idempotency key.
 """

@@ -94,7 +94,7 @@ class DeferDocumentMail(Command, frozen=True, tag="defer_document_mail"):
     """
 
     since = versions.V8
-    locks = (Lock.ALL_SUBSCRIBERS,)  # The lock of RetryMail.
+    locks = (Lock.ALL_SUBSCRIBERS,)  # This is the same lock that RetryMail takes.
 
     order: str
     document: str

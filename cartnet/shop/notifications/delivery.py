@@ -163,7 +163,10 @@ class SubscriberDelivery:
     async def _deliver_batch(
         self, events: deque[FeedEvent], progress: SubscriberRow
     ) -> SubscriberRow:
-        """Remove and deliver the first few events, then record the progress once."""
+        """Deliver the first few of ``events``, and remove them from the queue.
+
+        The subscriber's progress is recorded once, at the end of the batch.
+        """
         size = (
             self._batch_events_max
             if versions.TRACKED_DELIVERIES.is_available(self._store.version)
@@ -234,8 +237,8 @@ class SubscriberDelivery:
     ) -> SubscriberRow:
         """Record a failed delivery, unless the same reason is already recorded.
 
-        The record includes the batch's earlier events. The subscriber is suspended if
-        it wants no more events (HTTP 410) or has been failing for days.
+        This also records that the batch's earlier events were delivered. The subscriber
+        is suspended if it wants no more events (HTTP 410) or has been failing for days.
         """
         now, why = self._store.now(), str(error)
         since = now if progress.failing_since is None else progress.failing_since

@@ -44,7 +44,11 @@ inventory group's leader repeats at most that many.
 _POLL_SECONDS: Final = 2.0
 
 _NUMBER_POLLS_MAX: Final = 5
-"""The times that a mail's shard is asked for the number, which reaches it last."""
+"""The most times that a shard is asked for a document's number before mailing it.
+
+The inventory queues the mail as it assigns the number, and the shard stores the number
+a little later.
+"""
 
 T = TypeVar("T")
 
@@ -125,7 +129,10 @@ class DocumentMailJob:
     async def _attempt_in_turn(
         self, mails: list[DocumentMailRow], renderer: PdfRenderer
     ) -> None:
-        """Send one order's mails, so that a credit note precedes the new invoice."""
+        """Send one order's document mails one after another.
+
+        A credit note is thus sent before the invoice that replaces the cancelled one.
+        """
         for mail in mails:
             await self._attempt(mail, renderer)
 
@@ -146,7 +153,8 @@ class DocumentMailJob:
             outcome = DeferDocumentMail(
                 mail.order_id, mail.document, why, due_at, failed
             )
-        while True:  # If a delivery went unrecorded, the mail would be sent twice.
+        # Retry until the outcome is recorded, or the mail could be sent twice.
+        while True:
             with suppress(ApiError):
                 await self._in_time(self._store.propose(outcome))
                 return
@@ -178,7 +186,8 @@ class DocumentMailJob:
         from cartnet.shop.notifications.document_mail import document_mail
 
         document = await self._numbered(mail)
-        # The document's own address may have been corrected or erased since.
+        # Ask for the order's current e-mail address. The one in the document may have
+        # been corrected or erased since.
         to = await self._call(mail, "read_recipient", Recipient)
         if not to.email:
             return
@@ -186,7 +195,8 @@ class DocumentMailJob:
             raise MailRejected("cartnet.ini has no [mail] section", permanent=True)
         pdf = await renderer.render(document) if can_make_pdfs() else None
         message = document_mail(self._settings, to, document, pdf, mail.queued_at)
-        # After a restore, the same document may be sent under a new number.
+        # The message id includes the document's number, because after a restore the
+        # same document may be sent again with a new number.
         digest = sha256(f"{document.order} {document.number}".encode()).hexdigest()
         await self._send_mail(message, f"document.{digest[:24]}")
 

@@ -84,7 +84,10 @@ def count_failed(tables: Tables) -> int:
 
 
 def recipient(shard: Tables, order_id: str) -> Recipient:
-    """Return where an order's mails go now. A deleted customer gets none."""
+    """Return an order's current e-mail address and the secret of its private link.
+
+    The result is empty if the customer has been deleted.
+    """
     order = orders.find(shard, None, order_id)
     if order is None or order.user == GUEST_PREFIX or order.contact is None:
         return Recipient()

@@ -125,7 +125,8 @@ def _describe(tables: Tables, subscriber: SubscriberRow) -> ReceiverState:
         since, why = deferred[0]
     return ReceiverState(
         name,
-        # The modulo removes the gap in the offsets that a recovery leaves.
+        # A recovery makes the offsets jump by a multiple of ENTRIES_LOST_MAX. The
+        # modulo keeps that jump from being counted as waiting events.
         (feed_offsets.last_offset(tables) - subscriber.place) % ENTRIES_LOST_MAX,
         since,
         why,

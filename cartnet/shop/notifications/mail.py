@@ -118,14 +118,15 @@ def _encode(
             disposition="inline",
             filename="logo.png",
         )
-        html.set_param("type", "text/html")  # RFC 2387 requires it.
+        html.set_param("type", "text/html")  # RFC 2387 requires this parameter.
     for name, media_type, content in message.attachments:
         mail.add_attachment(content, *media_type.split("/"), filename=name)
     domain = _mailbox(sender).rpartition("@")[2]
     if sender == _mailbox(sender):
         sender = f"{_encode_header('From', message.shop.name)} <{sender}>"
-    # The email package would parse these again. It would mangle a non-ASCII local part,
-    # and decode any "=?...?=" in the shop's name, even to a line break.
+    # Write these headers directly, because the email package would parse them again. It
+    # would mangle a non-ASCII local part, and would decode any "=?...?=" in the shop's
+    # name, which could even insert a line break.
     head = (
         f"From: {sender}\r\n"
         f"To: {recipient}\r\n"

@@ -95,7 +95,8 @@ def advise(settings: Mail, reason: str) -> str:
 
     :param reason: The message of the ``Undelivered`` or ``MailRejected`` error.
     """
-    # The reply to RCPT may quote the sender's address, whatever the cause.
+    # A reply may quote the sender's address even if the sender is not at fault. Remove
+    # its placeholder, so that it matches no advice about the sender.
     reason = reason.replace("[sender]", "")
     matches = (text for pattern, text in _ADVICE if re.search(pattern, reason, re.I))
     return next(matches, _NO_ANSWER).format(

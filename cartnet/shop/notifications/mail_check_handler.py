@@ -55,7 +55,8 @@ class MailCheckHandler(Listener):
     async def _send_test_mail(
         self, context: RequestContext[calls.SendTestMailArgs]
     ) -> MailCheck:
-        # Only the leader can make this read, so all callers share one limit.
+        # This read fails on a follower. Test mails are thus sent only by the leader,
+        # and one rate limit covers all callers.
         await self._dispatcher.read_linearizable(context, lambda _: None)
         if self._checker is None:
             raise ApiError(
@@ -69,7 +70,8 @@ class MailCheckHandler(Listener):
         if key not in self._attempts:
             self._admit()
             self._attempts[key] = Deferred.fromCoroutine(self._checker.check(to, by))
-        # Leave the response half of the request's time to reach the caller.
+        # Stop waiting half a request timeout before the deadline, so that the response
+        # has time to reach the caller.
         until = context.deadline - self._dispatcher.request_timeout / 2
         seconds = max(0.0, until - self._clock.seconds())
         with suppress(TimedOut):
@@ -85,4 +87,5 @@ class MailCheckHandler(Listener):
             )
         self._limit.count("")
         if len(self._attempts) == TEST_MAILS_PER_HOUR_MAX:
-            del self._attempts[next(iter(self._attempts))]  # It is an hour old.
+            # Forget the oldest attempt. Given the hourly limit, it is an hour old.
+            del self._attempts[next(iter(self._attempts))]

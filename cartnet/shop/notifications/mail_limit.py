@@ -44,8 +44,9 @@ def applies_to(order: Order) -> bool:
 def count(tables: Tables, now: int, command: CountMail) -> NoResult | CommandRejected:
     """Count an attempt to send a mail, or reject it if the mailbox is at its limit.
 
-    Repeated attempts at one mail count once, from the latest. The subscriber moves up
-    to the mail's event, so that a new leader repeats no mail that came before it.
+    Repeated attempts to send the same mail count once, at the time of the latest
+    attempt. The subscriber's progress is also advanced to just before the mail's event,
+    so that a new leader does not repeat any earlier mail.
     """
     since = now - _HOUR_SECONDS
     expired = "sent_at < ? ORDER BY sent_at, place LIMIT ?"

@@ -75,7 +75,8 @@ class LogoCache:
                 raise RefusedPicture("the picture does not exist")
             png = (await process.make_mail_logo(data)).data
             width, height = struct.unpack(">II", png[16:24])
-            entry.logo = Logo(png, width // 2, height // 2)  # Sharp on phones.
+            # Show the logo at half its size in pixels, so that it is sharp on phones.
+            entry.logo = Logo(png, width // 2, height // 2)
         except (ApiError, RefusedPicture) as error:
             self._logger.warn("mails go without the logo: {why}", why=str(error))
             entry.load_at = self._environment.clock.seconds() + LOGO_RETRY_SECONDS

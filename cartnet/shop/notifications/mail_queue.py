@@ -179,7 +179,8 @@ class MailQueue:
         try:
             return self._subscriber.compose(order) is not None
         except Exception:
-            return True  # The attempt fails in the same way, and records that.
+            # The attempt to send the mail will raise the same error, and record it.
+            return True
 
     async def _attempt(
         self, cursor: str, order: Order, *, is_exempt: bool = False
@@ -211,7 +212,8 @@ class MailQueue:
     async def _admit(self, cursor: str, order: Order, address: str) -> bool:
         """Count a mail if the hourly limit applies, and return whether it may go.
 
-        :raises MailRejected: that cannot be decided yet.
+        :raises MailRejected: the mailbox is at its limit, and the order cannot be read
+            to check whether the limit still applies.
         """
         if (
             not self._subscriber.is_limited
@@ -265,7 +267,8 @@ class MailQueue:
         if found is None:
             await self._propose(RemoveMailFailure(*key))
         else:
-            # A mail that was held back is only due again if staff have asked for it.
+            # A mail that the hourly limit held back only becomes due when staff ask for
+            # a retry. It is then exempt from the limit.
             attempt = self._attempt(*found, is_exempt=mail.why == HELD_BACK)
             await self._record_outcome(mail, attempt)
 
@@ -329,7 +332,8 @@ class MailQueue:
     async def _retry_request(self, request: Callable[[], Deferred[T]]) -> T:
         """Retry a request to the replicated store until it succeeds.
 
-        If a delivery went unrecorded, the mail would be sent twice.
+        Giving up could leave a delivery unrecorded, and the mail would then be sent
+        twice.
         """
         while True:
             with suppress(ApiError):

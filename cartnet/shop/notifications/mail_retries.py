@@ -23,7 +23,8 @@ def after_failure(
 ) -> tuple[bool, int]:
     """Return whether a mail has failed, and when to delete or retry it."""
     waited = now - first_tried_at
-    # An unreachable server never makes a mail fail, however long that lasts.
+    # Only a rejected mail is given up. While the server is unreachable, mails are
+    # retried indefinitely.
     if isinstance(error, MailRejected) and (
         error.permanent or waited >= GIVE_UP_SECONDS
     ):

@@ -161,7 +161,7 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
                 [*_shipment(order.tracking), *_earlier_parcels(order), *_note(order)],
             )
         case ("corrected", _):
-            # The request to pay may have gone to a mistyped address.
+            # Repeat the request to pay, which may have gone to a mistyped address.
             reminder = _payment_request(shop, order)
             return _Announcement(
                 _("We have updated the details of your order %(number)s"),
@@ -275,7 +275,10 @@ def _shipping_address(order: Order) -> Iterator[str]:
 
 
 def _contact_details(order: Order) -> Iterator[str]:
-    """Yield the billing details, and the contact fields that have only a label."""
+    """Yield a labelled paragraph for each of the customer's further details.
+
+    These are the billing address, the VAT ID, and the contact fields that have a label.
+    """
     billing = order.billing_address
     for label, value in [
         (N_("Billing address"), billing and f"{billing.name}\n{order.billing_label}"),
@@ -288,7 +291,11 @@ def _contact_details(order: Order) -> Iterator[str]:
 
 
 def _withdrawal_notice(shop: SettingsCache) -> Iterator[str]:
-    """Yield the owner's notice in full, because a linked page is no durable medium."""
+    """Yield the full text of the shop's notice about the right of withdrawal.
+
+    A link is not enough, because consumer law requires a "durable medium", such as a
+    mail.
+    """
     settings = shop.current
     if settings.withdrawal_notice:
         yield from map(isolate_bidi, re.split(r"\n\s*\n", settings.withdrawal_notice))
@@ -305,7 +312,11 @@ def _note(order: Order) -> Iterator[str]:
 
 
 def _partial_refund(shop: SettingsCache, order: Order) -> _Announcement | None:
-    """Announce a new refund. If a dispute held it, announce its payment instead."""
+    """Return the announcement of a refund to the customer, if one is due.
+
+    A refund is announced when it is created. If a dispute held it up then, it is
+    announced when it has been paid instead.
+    """
     *earlier, change = order.changes or ()
     refund = _find_refund(order, change.refund)
     if refund is None or not refund.amount or refund.disputed:
@@ -330,7 +341,8 @@ def _partial_refund(shop: SettingsCache, order: Order) -> _Announcement | None:
 def _cancellation_reason(order: Order) -> Iterator[str]:
     """Say that an order was cancelled or returned, and why, if staff gave a reason.
 
-    A customer's own reason is never mailed, because the address may be a stranger's.
+    A reason that the customer typed is never mailed. Anyone could otherwise send text
+    to a stranger, by ordering with the stranger's address.
     """
     change = (order.changes or ())[-1]
     if change.by is None:

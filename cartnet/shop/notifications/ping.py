@@ -67,7 +67,9 @@ class Ping:
                 self._url, headers=self._headers, allow_redirects=False, unbuffered=True
             )
         except ValueError:
-            return "its URL is not valid"  # The error would quote a part of it.
+            # The exception's message is not used, because it would quote the secret
+            # URL.
+            return "its URL is not valid"
         except Exception as error:
             # Errors of name resolution, sockets, TLS and HTTP have no common base.
             cause = unwrap_error(error)

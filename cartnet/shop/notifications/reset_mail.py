@@ -68,7 +68,8 @@ class ResetMailer:
     ) -> None:
         """Queue a reset mail, or drop it if too many are waiting or were sent."""
         try:
-            # Anyone can use up a mailbox's limit, by registering with its address.
+            # Anyone can use up a mailbox's limit by registering with its address.
+            # Accounts that have bought something are therefore exempt.
             if not has_bought:
                 self._mailbox_limit.admit(mailbox_key(address))
         except ApiError:

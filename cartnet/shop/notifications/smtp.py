@@ -178,7 +178,11 @@ async def _connect(server: Mail, reactor: Any, clock: IReactorTime) -> _SmtpConn
 
 
 def _require_success(reply: SmtpReply, step: str) -> None:
-    """Raise unless a reply is positive, for a step that no recipient affects."""
+    """Raise ``Undelivered`` unless an SMTP reply is positive.
+
+    This is for steps that do not depend on the recipient, so a failure affects all
+    mails.
+    """
     if reply.code // 100 != 2:
         raise Undelivered(describe_reply(step, reply.code, reply.text))
 
@@ -280,7 +284,8 @@ async def _send_mail(
     if recipient.isascii():
         _require_success(await connection.command("MAIL", command), "MAIL")
     elif "SMTPUTF8" in extensions:
-        # The command depends on the recipient now, and so may its failure.
+        # SMTPUTF8 is requested only for this recipient, so a failure of the command may
+        # concern only this mail.
         await mail_step("MAIL", command + b" SMTPUTF8")
     else:
         raise MailRejected(

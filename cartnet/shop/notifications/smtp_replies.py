@@ -71,7 +71,8 @@ _CAUSES: Final = (
         "a quota is exceeded",
         True,
     ),
-    # Mail providers check the shop's account late, and answer a plain 550 or 554.
+    # Mail providers check the shop's account only when a mail is submitted. They then
+    # answer with a bare 550 or 554, so the cause is recognised by its text.
     _Cause(
         r"not (yet |been )?(verified|validated|confirmed)|unverified|sandbox",
         "the mail provider has not verified an address or domain",
@@ -115,7 +116,10 @@ def rejection(reply: SmtpReply, step: str, sender: str, recipient: str) -> MailR
 
 
 def _hide_addresses(text: str, sender: str, recipient: str) -> str:
-    """Replace each address with its role, and the recipient's bare user name too."""
+    """Replace each e-mail address in a text with a placeholder such as ``[sender]``.
+
+    The part of the recipient's address before the ``@`` is also replaced on its own.
+    """
     roles = {recipient.lower(): "[recipient]", sender.lower(): "[sender]"}
     user = recipient.rpartition("@")[0]
     bare_user = rf"(?<![\w.-])(?:{re.escape(user)}|{re.escape(user.lower())})(?![\w-])"

@@ -113,12 +113,13 @@ class DocumentMailRow(msgspec.Struct, frozen=True, gc=False):
 class AlertRow(msgspec.Struct, frozen=True, gc=False):
     """A problem that has lasted long enough for a mail (since version 8).
 
-    It is kept until its end has been mailed.
+    The row is kept until the owner has been told that the problem is over.
 
     :ivar text: The description of the problem when it began.
-    :ivar reporter: The replica that reported it, if only its host can tell its end.
+    :ivar reporter: The replica that reported the problem. It is set if only that
+        replica's host can tell when the problem is over.
     :ivar ended_at: Null while it lasts.
-    :ivar mailed: 1 if its beginning has been mailed.
+    :ivar mailed: 1 if the owner has been told that the problem began.
     """
 
     kind: str

@@ -90,7 +90,8 @@ class NoteOrder(KeyedCommand, frozen=True, tag="note_order"):
 
     @override
     def key_arguments(self) -> list[Any]:
-        # Erasing a customer does not reach the staff's idempotency keys.
+        # Store only a hash of the note. It may name the customer, and erasing a
+        # customer does not erase the staff's idempotency keys.
         return [self.order, sha256(self.internal_note.encode()).hexdigest()]
 
 
@@ -218,7 +219,8 @@ class AssignOffsets(Command, frozen=True, tag="place_events"):
     """
 
     since = versions.V4
-    locks = None  # On PostgreSQL, the command that records an event does this.
+    # On PostgreSQL, the command that records an event also assigns its offset.
+    locks = None
 
     group_id: str
     events: int

@@ -65,7 +65,8 @@ class EventReporter:
     def on_applied(self) -> None:
         """Schedule a report, because the applied entries may have added events."""
         if self._version != self._store.version:
-            # An inventory that has just been upgraded does not know this shard's name.
+            # Report again after an upgrade, because an inventory that has just been
+            # upgraded does not know this shard's name yet.
             self._version, self._reported = self._store.version, 0
         if self._store.is_leader and versions.FULFILMENT.is_available(
             self._store.version

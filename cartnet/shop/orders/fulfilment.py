@@ -142,10 +142,11 @@ def cancel(
         return PLACED
     if command.by is None and is_clearing(tables, order):
         return CLEARING
-    restock = command.restock or command.by is None  # Only staff can decide not to.
+    # Only staff can cancel an order without restocking it.
+    restock = command.restock or command.by is None
     if refunds.cancels_by_refund(tables, order):
         order = refunds.refund_remainder(tables, index, now, order, restock=restock)
-        restock = False  # The refund does that.
+        restock = False  # The refund restocks the lines instead.
     _cancel(tables, now, order, user, command.reason, restock=restock)
     return orders.response_or_saga(tables, orders.reload(tables, order))
 
@@ -190,7 +191,10 @@ def _cancel(
 
 
 def finish_restock(tables: Tables, order: OrderRow, refund: int | None) -> Order:
-    """Record that the stock of a refund, or else of a cancelled order, is returned."""
+    """Record that the inventory has restocked a refund's lines.
+
+    If ``refund`` is None, record this for the lines of the cancelled order instead.
+    """
     hold = tables.get(HoldRow, order.log_index)
     if refund is not None:
         refunds.finish_restock(tables, order, refund)

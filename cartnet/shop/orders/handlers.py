@@ -102,7 +102,8 @@ class OrderHandlers:
         found = await self._dispatcher.read_linearizable(
             context, lambda tables: orders.find(tables, None, context.args.order)
         )
-        # An older process on PostgreSQL leaves the key when it deletes an account.
+        # Refuse the orders of deleted accounts. On PostgreSQL, an older release does
+        # not erase their access keys when it deletes the account.
         if found is None or found.user == GUEST_PREFIX:
             UNKNOWN.raise_()
         if not hmac.compare_digest(found.access_key or "", context.args.access_key):

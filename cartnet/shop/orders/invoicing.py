@@ -1,8 +1,9 @@
 """Writes an order's invoices and credit notes, in the log entry that changes the order.
 
-No rule says "write a document now". After every command, :func:`write_due` compares the
-order with its documents, and writes what is missing. So for each tax rate, invoices
-minus credit notes always equal the order minus its refunds (guarantee B3).
+The rules that change an order do not write documents themselves. After every command,
+:func:`write_due` compares the order with its documents, and writes what is missing. So
+for each tax rate, invoices minus credit notes always equal the order minus its refunds
+(guarantee B3).
 """
 
 from __future__ import annotations
@@ -124,7 +125,8 @@ def issue(
         new.append(replace(note, cancellation="replaced"))
     invoice = _invoice(order, view, documents.make_id(index, len(new)), at)
     if existing:
-        # The place of a legacy order is only in its invoice.
+        # Copy the country and region of taxation from the old invoice. A legacy order
+        # does not store them itself.
         invoice = replace(invoice, country=new[0].country, region=new[0].region)
         invoice = replace(invoice, replaces=new[0].invoice)
     _store(tables, order, [*new, invoice], order.changes + 1)
@@ -253,7 +255,10 @@ def _buyer(view: Order) -> Buyer | None:
 
 
 def _supplied_at(changes: Sequence[Change], until: int | None) -> int | None:
-    """Return the time of shipment. Marking an order as shipped again keeps it."""
+    """Return the time at which an order was shipped, or None.
+
+    If it was marked as shipped several times in a row, the first time counts.
+    """
     shipped_at = None
     for change in changes:
         if until is not None and change.at > until:
@@ -266,7 +271,7 @@ def _supplied_at(changes: Sequence[Change], until: int | None) -> int | None:
 
 
 def _by_rate(amounts: Credit) -> tuple[RateTotal, ...]:
-    """Divide an amount by rate. The part without a rate comes last."""
+    """Split an amount into its parts for each tax rate. The untaxed part comes last."""
     totals = [RateTotal(each.rate, each.net, each.tax) for each in amounts.taxes]
     gross = amounts.amount - sum([each.net + each.tax for each in totals])
     tax = (amounts.tax or 0) - sum([each.tax for each in totals])

@@ -79,7 +79,8 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
 
 def _pay_by(tables: Tables, order: OrderRow) -> int | None:
     hold = tables.get(HoldRow, order.log_index)
-    # For a past event, the order may have been paid or cancelled since.
+    # An order that was unpaid at a past event may have been paid or cancelled since.
+    # Its deadline is then no longer stored.
     if hold is None or not hold.ends_at:
         return None
     return group.to_wall_time(tables, hold.ends_at - grace_seconds(tables, order))

@@ -103,7 +103,8 @@ class OrderRoutes:
         is_inventory_session = self._rights.is_inventory_session(
             context.request.session
         )
-        # Staff move only their own orders to the cart, and do so as customers.
+        # With `to_cart`, even staff count as customers, so that they can move only
+        # their own orders back to the cart.
         if not context.args.to_cart and (
             is_inventory_session or await self._has_right(context)
         ):

@@ -288,7 +288,8 @@ def place(
     ], "the allocated lines match the ordered lines (S8)"
     breakdown = allocated.breakdown
     if breakdown is not None and not versions.BOOKS.is_available(group.version(tables)):
-        # A replica of an older release drops these fields.
+        # Drop the newer fields, as a replica of an older release does, so that all
+        # replicas store the same row.
         breakdown = replace(breakdown, invoice_at=None, country=None, region=None)
     if breakdown is not None and breakdown.seller is not None:
         # Saved settings replace the terms in the shard's configuration file.
@@ -316,7 +317,8 @@ def place(
     )
     if payment_seconds:
         tables.add(HoldRow(order.log_index, now + payment_seconds))
-        # The response looks for a session, and a cache miss delays all later entries.
+        # Cache that the order has no payment session yet. Building the response looks
+        # for one, and a cache miss would delay all later log entries.
         tables.cache_absent(PaymentSessionRow, order.log_index)
     if versions.FULFILMENT.is_available(group.version(tables)):
         order_events.record(tables, now, placed, placed.status or "placed")

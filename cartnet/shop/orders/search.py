@@ -132,7 +132,8 @@ def _conditions(criteria: OrderFilter) -> tuple[list[str], list[Any]]:
             conditions.append("delivery = ?")
             values.append(delivery)
     if (criteria.status, criteria.delivery) == ("placed", "open"):
-        conditions.append(IS_UNDISPUTED)  # These are the orders to pack.
+        # This search lists the orders to pack, so leave out the disputed ones.
+        conditions.append(IS_UNDISPUTED)
     if criteria.user is not None:
         conditions.append("username = ?")
         values.append(criteria.user)

@@ -52,7 +52,8 @@ class ShardIds:
         listed = next((row for row in rows if row.group_id == group_id), None)
         if listed is not None and listed.state == "lost":
             return None
-        # The map's id may predate a wipe, so it only says which shard to ask first.
+        # A shard gets a new id when it is wiped, so the id in the map may be outdated.
+        # Use the map only to decide which shard to ask first.
         first = None if listed is None else listed.name
         names = sorted(self._shards, key=lambda name: name != first)
         shard = await self._ask(names, group_id, deadline)

@@ -35,7 +35,10 @@ def for_customer(order: Order) -> Order:
 
 
 def for_staff(order: Order) -> Order:
-    """Remove the secret of an order's private link, which outlasts staff rights."""
+    """Remove the secret of an order's private link.
+
+    A staff member could otherwise keep using the link after losing their rights.
+    """
     return replace(order, access_key=None)
 
 

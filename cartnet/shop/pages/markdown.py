@@ -1,6 +1,7 @@
 """Turns Markdown into HTML that is safe, and obeys the content security policy.
 
-The dialect is CommonMark with tables. A line break stays one, as postal addresses need.
+The dialect is CommonMark with tables. Single line breaks are kept, because postal
+addresses need them.
 """
 
 from __future__ import annotations
@@ -75,7 +76,8 @@ def _words_of(token: Token) -> str:
 
 def _parser_for(text: str) -> _Parser:
     parser = _Parser("commonmark", {"html": False, "breaks": True, "xhtmlOut": False})
-    # Pasted text is often indented, and references can repeat a long URL without limit.
+    # Disable indented code blocks, because pasted text is often indented. Disable
+    # reference links, because they can repeat a long URL without limit.
     parser.disable(["code", "reference"])
     lines = re.split(r"\r\n?|\n", text)
     if len(lines) * max(line.count("|") for line in lines) <= TABLE_CELLS_MAX:
@@ -84,7 +86,10 @@ def _parser_for(text: str) -> _Parser:
 
 
 def _number_headings(tokens: list[Token]) -> None:
-    """Start the headings at ``h2``, below the page's title, and skip no level."""
+    """Renumber the headings so that they start at ``h2`` and skip no level.
+
+    The page's title is the ``h1``.
+    """
     outline: list[str] = []
     for token in tokens:
         if token.type == "heading_open":
@@ -98,11 +103,13 @@ def _fit_policy(token: Token) -> None:
     if style := token.attrs.pop("style", None):
         token.attrs["class"] = str(style).replace("text-align:", "align-")
     if token.type == "table_open":
-        token.attrs["tabindex"] = "0"  # A wide table scrolls, also by keyboard.
+        # Make the table focusable, so that a wide one can be scrolled by keyboard.
+        token.attrs["tabindex"] = "0"
     for child in token.children or ():
         source = str(child.attrs.get("src", ""))
         if child.type == "image" and _scheme(source) not in (None, "https"):
-            child.type = "text"  # Its content is the picture's description.
+            # Show the picture's description instead of the picture.
+            child.type = "text"
 
 
 def _scheme(url: str) -> str | None:

@@ -48,7 +48,9 @@ def update(tables: Tables, now: int, order: OrderRow, command: UpdateClearing) -
 def _begin(
     tables: Tables, now: int, order: OrderRow, session: PaymentSessionRow
 ) -> None:
-    ended_at = group.to_wall_time(tables, now)  # From now on, the job follows it.
+    # Treat the session as expired now, so that the background job starts to check on
+    # its payment.
+    ended_at = group.to_wall_time(tables, now)
     tables.put(replace(session, expires_at=ended_at, is_clearing=1))
     if hold := _hold_of_unpaid(tables, order):
         ends_at = now + CLEARING_DAYS * _DAY_SECONDS + SESSION_GRACE_SECONDS
@@ -61,7 +63,8 @@ def _fail(
 ) -> None:
     tables.put(replace(session, is_open=0, is_clearing=0))
     if hold := _hold_of_unpaid(tables, order):
-        # Each failure costs the owner a fee, and has held the stock for days.
+        # Limit the number of attempts, because each failed payment costs the owner a
+        # fee and has held the stock for days.
         earlier = [each.what for each in events.changes(tables, order, None)]
         is_last = earlier.count("payment_failed") + 1 >= PAYMENT_FAILURES_MAX
         seconds = 0 if is_last else PAY_AGAIN_DAYS * _DAY_SECONDS

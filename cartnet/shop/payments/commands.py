@@ -43,7 +43,10 @@ class UpdateClearing(Command, frozen=True, tag="update_clearing"):
 
 
 class RecordUnmatchedPayment(Command, frozen=True, tag="record_unmatched_payment"):
-    """Record money that could not pay for its order. Repeating this has no effect."""
+    """Record a payment that could not be applied to the order that it names.
+
+    Repeating the command has no effect.
+    """
 
     since = versions.V7
     locks = (Lock.UNMATCHED_PAYMENT,)
@@ -59,7 +62,7 @@ class RecordUnmatchedPayment(Command, frozen=True, tag="record_unmatched_payment
 class ResolveUnmatchedPayment(
     KeyedCommand, frozen=True, tag="resolve_unmatched_payment"
 ):
-    """Record that an unmatched payment is no longer due."""
+    """Record that an unmatched payment no longer has to be refunded."""
 
     since = versions.V7
     call = "resolve_unmatched_payment"
@@ -71,7 +74,10 @@ class ResolveUnmatchedPayment(
 
 
 class DisputeUnmatchedPayment(Command, frozen=True, tag="dispute_unmatched_payment"):
-    """Take an unmatched payment off the list because of a dispute, or put it back."""
+    """Record whether an unmatched payment is disputed.
+
+    A disputed payment is not listed among those that have to be refunded.
+    """
 
     since = versions.V8
     locks = (Lock.UNMATCHED_PAYMENT,)

@@ -86,7 +86,8 @@ class PaymentSessionHandlers:
     ) -> object:
         command = UpdateClearing(**asdict(context.args))
         await self._dispatcher.propose(command, context.deadline)
-        self._coordinator.rescan()  # A failure brings the deadline forward.
+        # A failed payment shortens the order's hold on stock, so scan again.
+        self._coordinator.rescan()
         return NoResult()
 
     async def _update_refund(

@@ -173,7 +173,7 @@ class PaymentRecords:
         )
 
     async def resolve(self, order: str, reference: str, by: str) -> None:
-        """Record that a payment is no longer due, if it is an unmatched one."""
+        """Record that an unmatched payment needs no refund. Ignore other payments."""
         try:
             await self.call(
                 self._inventory,
@@ -199,7 +199,7 @@ class PaymentRecords:
         )
 
     async def list_unmatched(self) -> UnmatchedPayments:
-        """Return the unmatched payments that are still due.
+        """Return the unmatched payments that still have to be refunded.
 
         A provider may correct a wrong amount by confirming the same reference again.
         Such payments are resolved here, so that ordinary confirmations need no call to
@@ -226,7 +226,7 @@ def is_paid_by(order: Order, reference: str) -> bool:
 
 
 def _mismatch(payment: Payment, order: Order | None) -> str | None:
-    """Return the reason why a payment cannot pay for an order, if there is one."""
+    """Return why a payment cannot be applied to an order, or None if it can."""
     if order is None:
         return "unknown_order"
     if order.status == "pending" or is_paid_by(order, payment.reference):

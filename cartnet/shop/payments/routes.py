@@ -112,10 +112,11 @@ class PaymentRoutes:
     async def _cancel(
         self, context: RequestContext[order_calls.CancelOrderArgs]
     ) -> object:
-        """End the order's session first, because the customer may just have paid.
+        """Cancel an order, after ending its Stripe session.
 
-        If the session cannot be ended, the order is cancelled anyway. The background
-        job then ends the session, and any money that it took is due to be refunded.
+        The session is ended first because the customer may just have paid. If it cannot
+        be ended, the order is cancelled anyway. The background job then ends the
+        session, and any money that was paid through it is due to be refunded.
         """
         if self._stripe is not None:
             with suppress(ApiError):
@@ -138,7 +139,11 @@ class PaymentRoutes:
     async def _confirm(
         self, context: RequestContext[order_calls.ConfirmPaymentArgs]
     ) -> object:
-        """Confirm a payment. If its order refuses it, record it before failing."""
+        """Confirm a payment.
+
+        If the payment cannot be applied to its order, record it as an unmatched payment
+        before raising the error.
+        """
         try:
             return await self._confirm_payment(context)
         except ApiError as refusal:
@@ -151,8 +156,9 @@ class PaymentRoutes:
         try:
             await self._records.record_if_unmatched(payment)
         except ApiError as error:
-            # Below format version 7 the inventory cannot store it. After any other
-            # error, the caller must repeat the confirmation.
+            # Ignore the error only if the inventory is below format version 7, and so
+            # cannot store unmatched payments. After any other error, the caller must
+            # repeat the confirmation.
             if error.code != "bad_request" and not error.details.get("upgrading"):
                 raise
 
@@ -169,7 +175,8 @@ class PaymentRoutes:
         listing_stuck = self._ask_shards(self._list_stuck_refunds)
         disputed = await self._ask_shards(self._list_disputed)
         disputed.sort(key=lambda each: each.due_by or math.inf)
-        # Disputes last for months, and must not crowd out the errors.
+        # List failed refunds before disputed ones. Disputes last for months, and could
+        # otherwise fill the whole list.
         stuck = sorted(await listing_stuck, key=lambda each: is_dispute(each.failure))
         return StripeStatus(
             "live" if api.livemode else "test",

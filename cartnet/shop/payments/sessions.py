@@ -49,7 +49,7 @@ def is_clearing(tables: Tables, order: OrderRow) -> bool:
 
 
 def is_clearing_after(changes: Sequence[Change]) -> bool:
-    """Return whether a payment was clearing after a part of an order's history."""
+    """Return whether an order's payment was clearing after the given changes."""
     kinds = [each.what for each in changes if each.what in _PAYMENT_EVENTS]
     return kinds[-1:] == ["clearing"] and "paid" not in kinds
 

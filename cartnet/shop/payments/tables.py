@@ -46,7 +46,7 @@ class PaymentSessionRow(msgspec.Struct, frozen=True, gc=False):
     ),
 )
 class UnmatchedPaymentRow(msgspec.Struct, frozen=True, gc=False):
-    """Money that was received, but could not pay for the order that it names.
+    """A received payment that could not be applied to the order that it names.
 
     :ivar reason: ``wrong_amount``, ``already_paid`` or ``unknown_order``.
     :ivar status: ``due``, ``disputed`` or ``resolved``. A resolved payment keeps its

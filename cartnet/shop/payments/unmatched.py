@@ -1,6 +1,7 @@
-"""Records, in the inventory's state machine, money that could not pay for an order.
+"""Records unmatched payments: those that could not be applied to their order.
 
-The inventory group stores these payments because their order may not exist.
+They are stored in the inventory's state machine, and not in a shard, because the order
+that a payment names may not exist.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ UNKNOWN: Final = CommandRejected("not_found", "There is no such unmatched paymen
 
 
 def record(tables: Tables, now: int, command: RecordUnmatchedPayment) -> NoResult:
-    """Record a payment as due, unless it is known already."""
+    """Record an unmatched payment as due for a refund, unless it is known already."""
     if tables.get(UnmatchedPaymentRow, (command.order, command.reference)) is None:
         tables.add(
             UnmatchedPaymentRow(
@@ -49,7 +50,7 @@ def record(tables: Tables, now: int, command: RecordUnmatchedPayment) -> NoResul
 def resolve(
     tables: Tables, command: ResolveUnmatchedPayment
 ) -> NoResult | CommandRejected:
-    """Record that a payment is no longer due."""
+    """Record that an unmatched payment no longer has to be refunded."""
     payment = tables.get(UnmatchedPaymentRow, (command.order, command.reference))
     if payment is None:
         return UNKNOWN
@@ -59,7 +60,7 @@ def resolve(
 
 
 def dispute(tables: Tables, command: DisputeUnmatchedPayment) -> NoResult:
-    """Record whether a dispute keeps a payment from being due."""
+    """Record whether an unmatched payment is disputed, and so must not be refunded."""
     payment = tables.get(UnmatchedPaymentRow, (command.order, command.reference))
     if payment is not None and payment.status != "resolved":
         status = "disputed" if command.is_disputed else "due"

@@ -25,9 +25,10 @@ def find(tables: Tables, urls: Sequence[str]) -> PictureCopies:
 
 
 def use(tables: Tables, index: int, command: UsePictureCopy) -> None:
-    """Record a copy, and replace its address in those items that still have it.
+    """Record the uploaded copy of a linked picture, and make the given items use it.
 
-    It starts from each item's current pictures, so no other change is overwritten.
+    Only items that still link to the picture are changed. Their other pictures stay as
+    they are now, so that no concurrent change is overwritten.
     """
     tables.put(PictureCopyRow(command.url, command.picture))
     copies = {command.url: command.picture}
@@ -36,5 +37,6 @@ def use(tables: Tables, index: int, command: UsePictureCopy) -> None:
         if command.url in links_of(item):
             picture, pictures = with_copies(item, copies)
             change = StagedItem(item.id, picture=picture, pictures=pictures)
-            # It adds no item, and the catalogue may be large in this format version.
+            # Skip the check of the catalogue's size. This change adds no item, and this
+            # format version allows a large catalogue.
             catalogue.put(tables, index, change, skip_size_check=True)

@@ -19,10 +19,11 @@ _CHECKSUM_BYTES: Final = 4
 
 
 class DiskCache:
-    """Keeps the most recently used files. Several processes may share the folder.
+    """A disk cache that keeps the most recently used files.
 
-    Each file starts with a checksum, so files need no sync and damage is only a miss.
-    The methods block, and treat disk errors as misses.
+    Several processes may share its folder. Each file starts with a checksum, so a
+    damaged file is just a cache miss, and files need not be synced. The methods block,
+    and treat disk errors as misses.
     """
 
     def __init__(self, folder: Path, bytes_max: int) -> None:

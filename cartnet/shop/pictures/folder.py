@@ -38,7 +38,8 @@ class PictureFolder:
     def __init__(self, path: Path) -> None:
         self.path = path
         self._incoming = path / "incoming"
-        # A folder's modification time may not change between two quick writes.
+        # Count the writes to each bucket, because a folder's modification time may not
+        # change between two quick writes.
         self._changes: Counter[str] = Counter()
         self._digests: dict[str, tuple[tuple[int, int], str | None]] = {}
 
@@ -64,7 +65,10 @@ class PictureFolder:
         return sorted(n for n in found if n[:2] == bucket and NAME.fullmatch(n))
 
     def digests(self) -> dict[str, str]:
-        """Return a hash of each bucket's names. Only changed buckets are listed."""
+        """Return a hash of the picture names in each bucket that is not empty.
+
+        The hashes are cached, so only the buckets that have changed are read from disk.
+        """
         return {each: digest for each in BUCKETS if (digest := self._digest(each))}
 
     def _digest(self, bucket: str) -> str | None:
@@ -139,10 +143,11 @@ class PictureFolder:
         path.with_name(f"{name}.damaged").unlink(missing_ok=True)
 
     def check(self, name: str) -> int | None:
-        """Return the size of an intact picture, or 0 for a missing one.
+        """Check a picture's file against its hash.
 
-        A damaged file gives None. It is renamed to ``NAME.damaged`` instead of being
-        deleted, in case no better copy exists.
+        Return the size of an intact file, 0 if the file is missing, or None if it is
+        damaged. A damaged file is renamed to ``NAME.damaged`` instead of being deleted,
+        in case no better copy exists.
         """
         path = self.file(name)
         try:

@@ -120,7 +120,8 @@ def make_mail_logo(data: bytes) -> Converted:
 def _decode(data: bytes, extension: str, at_least: int = 0) -> Image.Image | None:
     """Decode the first frame of a picture, or return None if it is damaged.
 
-    :param at_least: lets a JPEG be decoded at a smaller scale, with sides this long.
+    :param at_least: if given, a JPEG may be decoded at a reduced scale, as long as its
+        sides keep at least this many pixels.
     """
     try:
         image = Image.open(BytesIO(data), formats=[_FORMATS[extension]])
@@ -131,7 +132,7 @@ def _decode(data: bytes, extension: str, at_least: int = 0) -> Image.Image | Non
         raise RefusedPicture(_TOO_MANY_PIXELS) from None
     except MemoryError:
         raise
-    except Exception:  # Pillow's decoders raise many kinds.
+    except Exception:  # Pillow's decoders raise many kinds of exception.
         return None
     return image
 

@@ -79,7 +79,8 @@ class PictureLibrary:
         self._legacy = legacy
         self._environment = environment
         self._logger = logger
-        # Separate, so that shoppers and staff never wait for each other.
+        # Uploads and thumbnails have separate child processes, so that staff and
+        # shoppers never wait for each other.
         self._upload_process = ImageProcess(environment)
         self._thumbnail_process = ImageProcess(environment)
         self._threads = IterativeSemaphore(THREADS_MAX)
@@ -210,7 +211,8 @@ class PictureLibrary:
                         modified_at != adopted_at or self._unreadable_legacy
                     ):
                         seconds = await self.adopt_legacy_pictures()
-                        # Pass twice: two quick writes may leave the same time.
+                        # Scan the folder twice for each modification time, because a
+                        # second write soon after the first may not change that time.
                         adopted_at, previous = previous, modified_at
                 except ApiError:
                     pass  # The store is down or not upgraded yet.
@@ -223,9 +225,10 @@ class PictureLibrary:
                 await pause(clock, LEGACY_POLL_SECONDS + LEGACY_PAUSE_FACTOR * seconds)
 
     async def adopt_legacy_pictures(self) -> float:
-        """Copy the folder's pictures into the store, unless the store has them.
+        """Copy the pictures that the store lacks from the folder of earlier releases.
 
-        Return the seconds that it took to find out which those are.
+        Return the number of seconds that it took to find out which pictures are
+        lacking.
         """
         clock, names = self._environment.clock, self._legacy.names()
         count, seconds, since = 0, 0.0, clock.seconds()

@@ -1,8 +1,9 @@
 """Serves one inventory replica's copy of the pictures, and keeps it complete.
 
-Repair compares a hash of each bucket's names with those of the other members, and
-fetches what is missing. The scrub rereads the files, and sets damaged ones aside so
-that repair replaces them.
+Two tasks run in the background. The repair task compares a hash of the names in each
+bucket (a group of pictures) with the other replicas' hashes, and fetches any missing
+pictures. The scrub task rereads the files, and sets damaged ones aside so that the
+repair task replaces them.
 """
 
 from __future__ import annotations
@@ -71,7 +72,8 @@ class PictureReplica(Listener):
         self._threads = IterativeSemaphore(THREADS_MAX)
         self._tasks: list[Deferred[None]] = []
         self._stopped = False
-        # The two digests at which a peer's bucket was last found to have nothing new.
+        # For each peer and bucket: the peer's digest and this replica's, as they were
+        # when the peer last had no picture that this replica lacked.
         self._compared: dict[tuple[str, str], tuple[str, str | None]] = {}
         self._fetched_count = 0
 
@@ -196,7 +198,9 @@ class PictureReplica(Listener):
         try:
             data = await self._peers.read_from(peer, name)
         except ApiError:
-            await self._peers.find_at(peer, [])  # Go on if only this file is at fault.
+            # This raises if the peer is unreachable. If the peer responds, only this
+            # file is at fault, and the repair continues with the next one.
+            await self._peers.find_at(peer, [])
             return
         if data is not None:
             await self._on_disk(self._folder.write, name, data)

@@ -1,7 +1,8 @@
 """The picture store on the inventory's replicas, as its clients see it.
 
-A picture never changes and its name proves its content, so the store needs no leader
-and no log. Writes go to all voters, and one intact copy satisfies a read.
+A picture never changes, and its name is a hash of its content. The store therefore
+needs no leader and no log. A write goes to all voting replicas, and a read needs only
+one intact copy.
 """
 
 from __future__ import annotations
@@ -51,7 +52,8 @@ class ReplicatedStore:
         self._client = client
         self._membership = membership
         self._environment = environment
-        # Few chunks are in flight, so other requests never queue behind many.
+        # Upload one picture at a time, so that other requests never have to wait behind
+        # many chunks.
         self._one_upload = IterativeSemaphore(1)
 
     @property
@@ -110,7 +112,10 @@ class ReplicatedStore:
         return [name for name in names if copies[name] < majority(len(voters))]
 
     async def names_in(self, bucket: str) -> set[str]:
-        """Return the names of a bucket's pictures, from a majority or more."""
+        """Return the names of a bucket's pictures, from all members that respond.
+
+        This fails if too few members respond for the list to be complete.
+        """
         found, errors = await _ask(
             self.members, lambda member: self.list_at(member, bucket)
         )
@@ -143,7 +148,11 @@ class ReplicatedStore:
         return holder
 
     def _require_majority(self, errors: list[ApiError]) -> None:
-        """Raise unless so few members failed that the others have every picture."""
+        """Raise an error if a majority of the voting replicas have failed to answer.
+
+        Every picture is stored on a majority, so with fewer failures at least one
+        replica that has it has answered.
+        """
         errors = [each for each in errors if not isinstance(each, StoreNotUpgraded)]
         if len(errors) >= majority(len(self._voters)):
             raise _unreadable(errors[0])

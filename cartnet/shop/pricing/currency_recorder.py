@@ -61,7 +61,9 @@ class CurrencyRecorder:
         if store.group.kind == "inventory":
             reading = store.read(settings.saved)
             if await with_timeout(clock, timeout, reading, timed_out) is not None:
-                return  # The file no longer decides what a price means.
+                # The saved settings now decide the currency, so ignore the
+                # configuration file.
+                return
         # Naming the currency for the first time does not change what a price means.
         if old and old != Currency(None, new.decimals) and self._logger is not None:
             warn(

@@ -138,13 +138,19 @@ def _reduction(subtotal: int, discount: Discount | None) -> int:
 def _local_rates(
     settings: Settings, choice: Choice, shipping: Shipping
 ) -> tuple[LocalRates, Declined | None]:
-    """Return the rates where the order is taxed, and any missing part of that place."""
+    """Return the tax rates of the place where an order is taxed.
+
+    If the address or the region is still needed to know that place, also return a
+    ``Declined`` that says so.
+    """
     country, region, missing = choice.country, choice.region, None
     if shipping.chosen is not None and shipping.chosen.pickup:
         country, region = home_of(settings)
     elif country is None and settings.tax_rates:
         missing = Declined("address_missing")
-        if settings.prices_include_tax:  # The estimate does not change the total.
+        # Estimate the tax at the shop's own rates. Prices include the tax, so a wrong
+        # estimate does not change the total.
+        if settings.prices_include_tax:
             country, region = home_of(settings)
     elif country and region is None and depends_on_region(settings, country):
         missing = Declined("region_missing")

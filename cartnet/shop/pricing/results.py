@@ -12,8 +12,8 @@ class Choice(
 ):
     """The customer's choices that affect an order's price.
 
-    It has no other part of the address, because the inventory group stores it, and
-    deleting an account does not reach that group.
+    Of the address, it has only the country and region. The inventory group stores these
+    choices, and deleting an account erases nothing in that group.
     """
 
     country: str | None = None

@@ -73,12 +73,14 @@ class PricingRoutes:
     async def _add_uncached(
         self, context: RequestContext, ids: list[str]
     ) -> PricedCart:
-        # Fetch nothing without a session.
+        # This raises unless the session token names a shard, so that anonymous requests
+        # fetch no items.
         self._routes.forwarder.shard_of(context.request)
         args = None
         items: Mapping[str, Item | None] = {}
         if self._catalogue.ready:
-            # Leave the shard at least half of the time.
+            # Spend at most half of the remaining time on fetching the items, and leave
+            # the rest for the call to the shard.
             halfway = (self._clock.seconds() + context.deadline) / 2
             items = await self._tracker.load(ids, halfway)
         if any((item := items.get(each)) is None or item.hidden for each in ids):

@@ -174,7 +174,8 @@ def _price(
     if isinstance(discount, str):
         return Declined(discount)
     prices = quote(lines, settings, choice, discount, version=group.version(tables))
-    # Older releases cannot decode a decline, but their prices cannot reach this limit.
+    # Decline a total that is too large. Shards on older releases cannot decode that
+    # result, but the prices that they allow cannot reach this limit.
     subtotal = sum([item.price * quantity for item, quantity in lines])
     if isinstance(prices, Prices) and max(subtotal, prices.total) > INTEGER_MAX:
         return Declined("total_too_large")

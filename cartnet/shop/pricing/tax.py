@@ -50,7 +50,11 @@ class LocalRates:
             self._by_class = {STANDARD_CLASS: settings.tax}
 
     def of_item(self, tax_class: str | None, own_rate: str | None) -> str | None:
-        """Return an item's rate. Its own rate applies wherever the shop charges tax."""
+        """Return an item's tax rate in this place.
+
+        An item's own rate overrides that of its tax class, unless the shop has tax
+        rates and none of them is for this place.
+        """
         if own_rate is not None and (self._by_class or not self._settings.tax_rates):
             return normalise_percent(own_rate)
         return self._of_class(tax_class)

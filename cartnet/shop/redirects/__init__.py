@@ -1,7 +1,8 @@
 """Redirects from the addresses of the shop that the owner has moved from.
 
-An address leads to the item that has its handle, or else to the target of a stored
-redirect. The inventory group has both.
+If an old address contains an item's handle (its name in URLs), it leads to that item.
+Otherwise, it leads to the target of a stored redirect. The inventory group stores both
+the items and the redirects.
 
 Read in this order::
 

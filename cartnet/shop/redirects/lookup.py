@@ -1,7 +1,8 @@
 """Finds the place to which an old address leads.
 
-These queries work in every format version. A replica that has no data yet fails instead
-of finding nothing, because search engines would remember the 404.
+These queries work in every format version. On a replica that has no data yet, they fail
+instead of reporting "not found", because search engines would remember that 404
+response.
 """
 
 from __future__ import annotations
@@ -29,10 +30,11 @@ FINGERPRINT_DIGITS: Final = 8
 
 
 def find_target(tables: Tables, address: str) -> RedirectTarget:
-    """Return where an address leads. An item's handle comes before a stored redirect.
+    """Return the item or the path to which an old address leads.
 
-    Only the first step of a chain is returned, because a later address may be a page of
-    the shop, which only the web server knows.
+    An item whose handle is in the address takes precedence over a stored redirect. Of a
+    chain of redirects, only the first target is returned. That target may be one of the
+    shop's own pages, and only the web server can tell.
 
     :raises ApiError: ``not_found``, or ``unavailable`` before the group has started.
     """
@@ -43,7 +45,9 @@ def find_target(tables: Tables, address: str) -> RedirectTarget:
         row = _find_row(tables, address)
         if row is None:
             break
-        if row == previous:  # It only corrects the letter case or a final slash.
+        # The redirect matches its own target, so it only corrects the letter case or a
+        # final slash.
+        if row == previous:
             if is_same_path(requested, address):
                 UNKNOWN.raise_()
             break
@@ -51,7 +55,8 @@ def find_target(tables: Tables, address: str) -> RedirectTarget:
             UNKNOWN.raise_()
         address, previous = row.target, row
         targets.append(address)
-    # A product's old address is never a page, so that step can be skipped.
+    # If a redirect points to a product's old address, go straight to the item. Such an
+    # address is never one of the shop's own pages.
     if item is not None and len(targets) <= 1:
         return RedirectTarget(item=item)
     return RedirectTarget(target=targets[0]) if targets else UNKNOWN.raise_()

@@ -43,7 +43,7 @@ def digest_of(address: str) -> str:
     path, _, query = address.partition("#")[0].partition("?")
     segments: list[str] = []
     for segment in path.split("/"):
-        # Resolve dots as browsers do, so that they cannot hide a loop.
+        # Resolve "." and ".." as browsers do, so that they cannot hide a redirect loop.
         name = _fold(unquote(segment, errors="surrogateescape"))
         if name == "..":
             del segments[-1:]
@@ -68,7 +68,7 @@ def path_of(address: str) -> str:
 
 
 def is_same_path(first: str, second: str) -> bool:
-    """Return whether two addresses reach the same page, for which case matters."""
+    """Return whether two addresses have the same path, including its letter case."""
 
     def resolve(address: str) -> str:
         return urljoin("http://shop", unquote(path_of(address)))

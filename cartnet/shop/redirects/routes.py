@@ -1,8 +1,9 @@
 """A balancer's routes for redirects.
 
 Crawlers and scanners ask for countless addresses that have never existed. A balancer or
-web server therefore keeps a fingerprint of each redirect's source, and asks the
-inventory group only about an address that has one of them, or a product's handle.
+web server therefore keeps a fingerprint (short hash) of each redirect's source. It asks
+the inventory group about an address only if the address matches a fingerprint or
+contains a product's handle.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
 """Calculates a refund and its tax from the prices that the customer paid.
 
-Each share is the difference between two running totals, so the refunds of a whole order
-add up to exactly its total and its tax, however the order is divided.
+To avoid rounding errors, a refund is calculated as the rounded total refunded after it,
+minus the rounded total refunded before it. The refunds of a whole order therefore add
+up to exactly its total and its tax, however the order is divided.
 """
 
 from __future__ import annotations
@@ -120,7 +121,10 @@ class Refundable:
 
 
 def split_credit(credit: Credit, amount: int) -> tuple[Credit, Credit]:
-    """Split an amount and its tax off a credit. The second part keeps the lines."""
+    """Split a credit in two: ``amount`` with its share of the tax, and the rest.
+
+    The rest keeps all the lines and the shipping.
+    """
     grosses = [each.net + each.tax for each in credit.taxes]
     shares = spread(amount, [*grosses, credit.amount - sum(grosses)])
     taken = list(map(_tax_share, credit.taxes, grosses, shares))
@@ -146,7 +150,11 @@ def _tax_share(sold: Tax, left: int, gross: int) -> Tax:
 
 
 def _share(amount: int, before: int, count: int, whole: int) -> int:
-    """Return the share of ``count`` units in ``whole``, after ``before`` others."""
+    """Return the share of ``amount`` that falls on ``count`` out of ``whole`` units.
+
+    ``before`` is the number of units whose shares have been taken already. The shares
+    of all units add up to exactly ``amount``.
+    """
     if count == 0:
         return 0
     return divide(amount * (before + count), whole) - divide(amount * before, whole)

@@ -86,11 +86,15 @@ def _statuses(tables: Tables, order: OrderRow) -> set[tuple[int, str]]:
 
 
 def _follow_disputes(tables: Tables, index: int, now: int, order: OrderRow) -> OrderRow:
-    """Hold, settle or release an order's refunds, and return the order to record."""
+    """Hold, settle or release an order's refunds, according to its disputes.
+
+    Return the updated order. The caller records the event.
+    """
     known = disputes.rows_of(tables, order.log_index)
     settled = [r for r in history.rows_of(tables, order) if r.failure == DISPUTE_LOST]
     if sum([row.amount for row in settled]) > disputes.lost_amount(known):
-        # The bank has reversed its decision, so the customer has lost that money again.
+        # The bank has reversed a lost dispute and taken the money back from the
+        # customer. The refunds that the dispute had settled are therefore owed again.
         for row in settled:
             _set(tables, order, row, "pending", DISPUTED)
     if disputes.has_open(known):
@@ -105,7 +109,10 @@ def _follow_disputes(tables: Tables, index: int, now: int, order: OrderRow) -> O
 def _settle(
     tables: Tables, index: int, now: int, order: OrderRow, amount: int
 ) -> OrderRow:
-    """Let the money of lost disputes pay for refunds. The last may be split in two."""
+    """Mark unpaid refunds as done, up to the ``amount`` that lost disputes returned.
+
+    A refund that the amount covers only in part is split in two.
+    """
     for row in filter(disputes.is_unpaid, history.rows_of(tables, order)):
         if amount >= row.amount:
             _set(tables, order, row, "done", DISPUTE_LOST)
@@ -120,7 +127,10 @@ def _settle(
 
 
 def _release(tables: Tables, order: OrderRow) -> None:
-    """Make the refunds due that a dispute has held up without paying them."""
+    """Release the refunds that a dispute held up but did not settle.
+
+    They become due, or done if the payment was only a test.
+    """
     payment = tables.get(PaymentRow, order.log_index)
     assert payment is not None, "the order is paid through Stripe"
     status = "done" if refunds.is_test_payment(tables, payment) else "due"

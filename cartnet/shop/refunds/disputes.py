@@ -73,7 +73,7 @@ def lost_amount(disputes: AnyDisputes) -> int:
 
 
 def unsettled_amount(disputes: AnyDisputes, refunds: AnyRefunds) -> int:
-    """Return the money of lost disputes that has not paid for any refund yet."""
+    """Return the amount of lost disputes that has not been counted towards a refund."""
     settled = [
         r.amount for r in refunds if r.status == "done" and is_dispute(r.failure)
     ]
@@ -109,7 +109,7 @@ def add_to(tables: Tables, order_index: int, order: Order) -> Order:
 
 
 def is_disputed_after(changes: Sequence[Change]) -> bool:
-    """Return whether a dispute was open or lost after a part of an order's history."""
+    """Return whether an order had an open or lost dispute after the given changes."""
     return any(status != "won" for status in _statuses_after(changes).values())
 
 

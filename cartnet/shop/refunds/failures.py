@@ -16,13 +16,16 @@ DISPUTE_CODES: Final = (
 """Stripe's codes for a refund that failed because the payment is disputed."""
 
 DISPUTED: Final = "charge_disputed"
-"""The failure of a refund that would be due if its payment were not disputed."""
+"""The ``failure`` of a refund that is on hold because its payment is disputed."""
 
 DISPUTE_LOST: Final = "dispute_lost"
-"""The failure of a refund that is done because a lost dispute has paid for it."""
+"""The ``failure`` of a refund that is done because the shop lost a dispute.
+
+The customer's bank has returned the money instead.
+"""
 
 DISPUTE_ENDED: Final = "stopped by a dispute, which has ended"
-"""The failure of a refund that a dispute has stopped, but has not paid for."""
+"""The ``failure`` of a refund that is still owed after a dispute stopped it."""
 
 SERVER_ERROR_CODE: Final = "api_error"
 """The code for the status 500 in response to a request that creates a refund."""

@@ -172,7 +172,10 @@ def cancels_by_refund(tables: Tables, order: OrderRow) -> bool:
 def refund_remainder(
     tables: Tables, index: int, now: int, order: OrderRow, *, restock: bool
 ) -> OrderRow:
-    """Refund all that is left of an order, and return the order to record."""
+    """Refund all that is left of an order.
+
+    Return the updated order. The caller records the event.
+    """
     credit = history.refundable(order, history.rows_of(tables, order)).everything()
     if not (credit.amount or credit.lines):
         return order
@@ -183,7 +186,7 @@ def refund_remainder(
 def add_whole_refund(
     tables: Tables, now: int, order: OrderRow, status: str
 ) -> OrderRow:
-    """Store the refund of money that came after the order was cancelled."""
+    """Store a full refund for a payment that arrived after the order was cancelled."""
     whole = history.refundable(order, []).everything()
     return add(tables, order.log_index, now, order, whole, status)
 
@@ -197,7 +200,10 @@ def store_cancellation_refund(tables: Tables, now: int, order: OrderRow) -> Orde
 
 
 def update_due_flag(tables: Tables, order: OrderRow) -> None:
-    """Mark a payment as due exactly if staff owe all of it for a cancelled order."""
+    """Update a payment's ``due`` flag.
+
+    It is set if, and only if, the order is cancelled and staff owe the whole payment.
+    """
     payment = tables.get(PaymentRow, order.log_index)
     if payment is not None and order.refunds:
         owed = [

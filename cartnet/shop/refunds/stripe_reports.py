@@ -108,7 +108,7 @@ def _update(
     rows: Sequence[RefundRow],
     report: UpdateRefund,
 ) -> None:
-    """Copy a Stripe refund's reference and outcome to the shop's refunds it pays."""
+    """Copy a Stripe refund's id and outcome to the shop's refunds that it pays for."""
     if report.outcome == "failed" and _is_disputed(tables, order, report):
         report = replace(report, failure=DISPUTED)
     status = _status_after(tables, order, report)
@@ -139,8 +139,9 @@ def _record_outside_refund(
 ) -> None:
     """Record a refund that was made in Stripe's dashboard, or lost in a restore.
 
-    It pays existing refunds where it can. The rest becomes a new refund. If nothing of
-    an unshipped order is left, the order is cancelled, so that nobody packs it.
+    Its amount first counts towards the order's existing refunds, and any remainder
+    becomes a new refund. If an unshipped order is then refunded in full, it is
+    cancelled, so that nobody packs it.
     """
     stored = refunds.store_cancellation_refund(tables, now, order)
     rows = history.rows_of(tables, stored)
@@ -186,7 +187,9 @@ def _should_cancel(tables: Tables, order: OrderRow, unrefunded: int) -> bool:
 def _refunds_paid_by(
     report: UpdateRefund, rows: Sequence[RefundRow], unrefunded: int
 ) -> list[RefundRow]:
-    """Choose the refunds that an outside refund pays. The last may be paid in part.
+    """Choose the shop's refunds that a refund made outside the shop counts towards.
+
+    The last of them may be covered only in part.
 
     :param unrefunded: The part of the order's total that belongs to no refund.
     """

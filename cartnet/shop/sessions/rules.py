@@ -48,6 +48,7 @@ def extend_session(tables: Tables, now: int, session: str, seconds: int) -> None
     latest = row.latest or row.ends_at
     ends_at = min(now + seconds, latest)
     tables.put(replace(row, ends_at=ends_at, latest=latest))
-    # Bring the cached earliest expiry forward. A replica that has just started has no
-    # cached value, and all replicas must drop the session at the same entry.
+    # Lower the cached time of the earliest expiry if this session now ends sooner. A
+    # replica that has just started has no cached time, and searches the table instead.
+    # Both must delete the session at the same log entry.
     tables.note(SessionRow, min(ends_at, tables.notes.get(SessionRow, 0)))

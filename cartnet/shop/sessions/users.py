@@ -35,7 +35,10 @@ FORBIDDEN: Final = CommandRejected(
 
 
 class AccountIdentity(msgspec.Struct):
-    """A username and creation time, which tell an account from a later namesake."""
+    """The identity of an account: its username and its creation time.
+
+    The creation time distinguishes it from a later account with the same name.
+    """
 
     user: str
     created_at: int

@@ -77,7 +77,10 @@ def _darken(colour: str, steps: int) -> str:
 
 
 def _lighten(colour: str, steps: int) -> str:
-    """Raise all channels alike. Mixing with white would make the colour greyer."""
+    """Lighten a colour by raising its red, green and blue by the same amount.
+
+    Mixing it with white instead would make it greyer.
+    """
     return "#" + bytes(min(each + steps, 255) for each in _channels(colour)).hex()
 
 

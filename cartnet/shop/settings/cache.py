@@ -113,7 +113,9 @@ class SettingsCache:
         if settings.version > self.current.version:
             self._replace(settings)
         elif self.is_loading or settings != self.current:
-            # Either this replica lags, or a restore has brought back older settings.
+            # The received settings are older than the cached ones. Either the replica
+            # that sent them lags, or a restore has brought them back, so ask the
+            # leader.
             self._ask_leader()
         self._stale_events = self._stale_events + 1 if event.stale else 0
         if self._stale_events >= STALE_EVENTS_MAX and self._watch is not None:

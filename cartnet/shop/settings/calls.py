@@ -22,7 +22,8 @@ from cartnet.shop.settings.model import Accepts, Settings
 def _argument(name: str, accepted: Any) -> tuple[str, Any, UnsetType]:
     """Return the name, type and default of the argument that changes a setting."""
     if since := upgrade.NEWER_SETTINGS.get(name):
-        # While an older peer is left, only the default gets past the release gate.
+        # The argument can be left out of calls to older peers. As long as any of them
+        # runs, the release gate lets only the setting's default value through.
         accepted = Annotated[accepted, Omittable(since)]
     return name, accepted | UnsetType | None, UNSET
 
@@ -32,7 +33,9 @@ class _ExpectedVersion(Arguments, frozen=True):
 
 
 if TYPE_CHECKING:
-    _Changes = _ExpectedVersion  # No code reads a single change by its name.
+    # The type checker need not know the generated fields, as no code reads them by
+    # name.
+    _Changes = _ExpectedVersion
 else:
     _Changes = msgspec.defstruct(
         "_Changes",

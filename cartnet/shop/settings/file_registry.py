@@ -52,5 +52,5 @@ def _differing_keys(one: Settings, other: Settings) -> list[str]:
         for key in Settings.__struct_fields__
         if getattr(one, key) != getattr(other, key)
     ]
-    # A file's decimals usually follow from its currency.
+    # A file's decimals usually follow from its currency, so do not report both.
     return [key for key in keys if key != "decimals" or "currency" not in keys]

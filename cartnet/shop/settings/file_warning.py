@@ -54,12 +54,15 @@ class FileWarning:
 
 
 def overridden_keys(from_file: Settings, saved: Settings) -> list[str]:
-    """Return the keys that the file sets to neither their default nor saved value."""
+    """Return the settings for which the saved value overrides the configuration file.
+
+    A setting is left out if the file has its default value.
+    """
     defaults = Settings()
     keys = [
         key
         for key in Settings.__struct_fields__
         if getattr(from_file, key) not in (getattr(defaults, key), getattr(saved, key))
     ]
-    # The file's decimals usually follow from its currency.
+    # The file's decimals usually follow from its currency, so do not report both.
     return [key for key in keys if key != "decimals" or "currency" not in keys]

@@ -91,15 +91,17 @@ class SettingsHandlers(Listener):
     async def _change(self, context: RequestContext[calls.ChangeSettings]) -> object:
         changes = msgspec.to_builtins(context.args)
         expected, by = changes.pop("expected_version"), changes.pop("by", "")
-        # The idempotency key ignores the file, because a retry may take another route.
+        # Leave the file's settings out of the hash that is stored with the idempotency
+        # key. A retry may come through a process that has a different file.
         changes.pop("from_file", None)
         settings = await self._current(context)
         if not settings.version:
             settings = context.args.from_file or settings
         if expected > settings.version:
             rules.version_conflict(settings.version).raise_()
-        # With an older version the command saves nothing. It is still proposed, because
-        # it may be a retry whose idempotency key has a stored outcome.
+        # If the caller expected an older version of the settings, the command saves
+        # nothing. It is still proposed, because the call may be a retry whose
+        # idempotency key has a stored outcome.
         if expected == settings.version:
             if not self._has_mail:
                 reject_mail_features(settings, changes)
@@ -111,7 +113,8 @@ class SettingsHandlers(Listener):
             context.request.key,
             expected,
             msgspec.json.encode(values).decode(),
-            # A retry must have the same hash on a leader of an older release.
+            # Omit the defaults of newer settings, so that a retry gets the same hash
+            # even from a leader that runs an older release.
             sha256(
                 msgspec.json.encode(upgrade.omit_newer_defaults(changes))
             ).hexdigest(),
@@ -125,13 +128,15 @@ class SettingsHandlers(Listener):
 async def _check_ask(
     ask: Iterable[str], dispatcher: Dispatcher, context: RequestContext
 ) -> None:
-    """Refuse to save a contact field while processes that lack it may still run.
+    """Refuse to save a contact field in ``ask`` while older processes may still run.
 
-    They would require the field in every checkout, and accept it in none. The balancer
-    cannot tell from the arguments, because a first save takes ``ask`` from the file.
+    A process that does not know the field would require it in every checkout, but never
+    accept it. The balancer cannot check this from the call's arguments, because the
+    first save takes ``ask`` from the configuration file.
 
-    :raises ApiError: ``conflict``. The balancer then shuts them out, and retries. It
-        would have no time left after ``unavailable``, which its client retries first.
+    :raises ApiError: ``conflict``. The balancer then shuts out the older processes, and
+        retries. The code is not ``unavailable``, because the balancer's client would
+        retry that error until no time was left.
     """
     needed = max((CONTACT_FIELDS[name].since for name in ask), default=versions.FIRST)
     if needed <= versions.SAVED_SETTINGS.since:

@@ -1,9 +1,9 @@
 """Keeps the settings that are marked with ``Since`` safe during a rolling upgrade.
 
 An older process ignores such a setting when it reads the settings, and drops it when it
-saves them. Both are harmless while the setting has its default. So any other value
-first shuts out the older processes, and the default is left out of everything that they
-might compare or send back.
+saves them. Both are harmless while the setting has its default. Before any other value
+is saved, the older processes are therefore shut out. A setting that has its default is
+left out of all data that they might compare or send back.
 """
 
 from __future__ import annotations

@@ -249,7 +249,8 @@ def _payment_methods(
             _reject(f"{prefix}days", "applies only to bank_transfer")
         elif method.id == "stripe":
             currency = Currency(settings.currency, settings.decimals)
-            # Keys that were removed later must not prevent all other changes.
+            # If card payments were already on, do not require Stripe's keys. Otherwise,
+            # removing the keys would block every other change to the settings.
             _check_stripe(currency, has_stripe or previous.takes_cards, f"{prefix}id")
             minimum = _stripe_minimum(method, currency, previous, f"{prefix}minimum")
             checked[at] = replace(method, minimum=minimum)
@@ -282,7 +283,11 @@ def _check_stripe(currency: Currency, is_allowed: bool, field: str) -> None:
 def _stripe_minimum(
     method: PaymentMethod, currency: Currency, previous: Settings, field: str
 ) -> int | None:
-    """Return the owner's minimum, or else Stripe's own, which follows the currency."""
+    """Return the smallest total that can be paid through Stripe.
+
+    This is the minimum that the owner has set, or else Stripe's own minimum for the
+    shop's currency.
+    """
     lowest = stripe_amounts.minimum(currency)
     previous_lowest = stripe_amounts.minimum(
         Currency(previous.currency, previous.decimals)

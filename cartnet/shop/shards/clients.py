@@ -88,7 +88,11 @@ class ShardClients(Mapping[str, Client]):
         return name in self._names and not (self._map and self._map.is_suspended(name))
 
     def is_current(self, name: str, epoch: int) -> bool:
-        """Return whether a username assigned to a shard in ``epoch`` is still there."""
+        """Return whether a cached assignment of a username to a shard is still valid.
+
+        It is not if the shard is lost, or if the shard's epoch has grown beyond
+        ``epoch``.
+        """
         row = self._map.rows.get(name) if self._map else None
         return row is None or (row.state != "lost" and row.epoch <= epoch)
 
@@ -102,7 +106,8 @@ class ShardClients(Mapping[str, Client]):
         """Return the names of the shards that get new users."""
         if self._map is None:
             return self._configured
-        # The configuration may name a shard that the other processes do not know.
+        # Load the shard map first. This process's configuration may name a shard that
+        # the other processes do not know.
         await self._map.load(deadline)
         return self._map.open
 

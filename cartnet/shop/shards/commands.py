@@ -13,10 +13,10 @@ class _MapCommand(Command, frozen=True):
 
 
 class AdoptShards(_MapCommand, frozen=True, tag="adopt_shards"):
-    """Add those shards of the leader's configuration that the map lacks.
+    """Add the shards that are in the leader's configuration, but not yet in the map.
 
-    They start an empty map as ``open``, because they have been in use without it.
-    Otherwise they are ``joining``.
+    If the map is empty, they are added as ``open``, because they were already in use
+    before the map existed. Otherwise they are added as ``joining``.
 
     :ivar shards: The addresses of each shard, by name.
     """
@@ -25,27 +25,36 @@ class AdoptShards(_MapCommand, frozen=True, tag="adopt_shards"):
 
 
 class AddShard(_MapCommand, frozen=True, tag="add_shard"):
-    """Add a joining shard, or give a shard that never opened new addresses."""
+    """Add a shard in the state ``joining``.
+
+    If the shard is in the map already but has never opened, replace its addresses.
+    """
 
     name: str
     addresses: str
 
 
 class SetShardState(_MapCommand, frozen=True, tag="set_shard_state"):
-    """Open, close or lose a shard. A lost shard that is opened has to join again."""
+    """Mark a shard as open, closed or lost.
+
+    A lost shard that is opened becomes ``joining`` first.
+    """
 
     name: str
     state: State
 
 
 class UpdateShard(_MapCommand, frozen=True, tag="update_shard"):
-    """Record what the leader has learned from a shard, which opens it if it is joining.
+    """Record what the directory's leader has learned from a shard.
+
+    If the shard is ``joining``, this also opens it.
 
     :ivar expected_state: The state that the leader saw. If it has changed, nothing is
         recorded.
-    :ivar epoch: The epoch that the leader saw, or the shard's own if that is later
-        because the directory has lost data. If the map has a later one, nothing is
-        recorded; since format version 8.
+    :ivar epoch: The higher of the shard's own epoch and the one that the leader saw in
+        the map. The shard's is higher only if the directory has lost data. If the map
+        now has a still higher epoch, nothing is recorded. This field was added in
+        format version 8.
     """
 
     name: str

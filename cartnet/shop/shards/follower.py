@@ -147,8 +147,9 @@ class ShardMap:
     async def refresh(self, deadline: float | None, *, stale: bool = False) -> None:
         """Read the map from the directory's leader.
 
-        :param stale: Accept any replica's map, which needs no majority. It may be older
-            than the copy, so only its new shards are taken.
+        :param stale: Whether any replica may answer, even without a majority. Its map
+            may be older than this process's copy, so only the shards that the copy
+            lacks are taken from it.
         :raises ApiError: The directory did not respond.
         """
         try:
@@ -181,7 +182,11 @@ class ShardMap:
                 await self.refresh(deadline, stale=stale)
 
     async def record_in_use(self, names: Iterable[str], deadline: float | None) -> None:
-        """Record that these shards hold data, which makes an unknown one missing."""
+        """Record that the given shards hold data.
+
+        Any of them that is in neither the map nor the configuration then counts as
+        missing.
+        """
         if new := set(names) - self._in_use:
             await self.look_for(new, deadline)
             self._in_use |= new

@@ -25,8 +25,10 @@ if TYPE_CHECKING:
 class ShardMapHandlers:
     """Handles the calls of the shard map on the directory's leader.
 
-    Only ``add_shard`` waits at the release gate. Closing or losing a shard must work
-    while that shard is down, so neither waits, although older processes ignore both.
+    Only ``add_shard`` first shuts out the processes of older releases, which needs a
+    response from every group. Closing a shard or declaring it lost must work while that
+    shard is down. These calls therefore skip that step, even though older processes
+    will ignore their effect.
 
     :param keeper: None on PostgreSQL, where the map stays empty.
     """
@@ -56,7 +58,8 @@ class ShardMapHandlers:
         await keeper.adopt(deadline, repairs=row.name)
         _require_free_addresses(row.group, keeper.shard_map)
         _require_configured_addresses(row.group, keeper.shard_map)
-        # The caller retries, and would time out before it got the gate's reason.
+        # Do not wait for an upgrade to finish. The caller retries this call, and would
+        # time out before it learned why the release gate refuses it.
         await keeper.gate.require(versions.SHARD_MAP.since, deadline, wait=False)
         command = AddShard(row.name, row.addresses)
         return ShardList(await keeper.propose(command, deadline))
@@ -68,7 +71,8 @@ class ShardMapHandlers:
         await keeper.adopt(deadline)
         row = keeper.shard_map.rows.get(name)
         if state == "open" and row and row.state == "lost" and row.addresses:
-            # Searches, the feed and backups would wait for the shard again.
+            # Reopen a lost shard only if it responds. Otherwise, searches, the order
+            # feed and backups would all have to wait for it again.
             halfway = (self._clock.seconds() + deadline) / 2
             if not await keeper.is_responding(name, halfway):
                 message = f"shard {name} is not responding: start its replicas first"
@@ -93,7 +97,7 @@ class ShardMapHandlers:
                 f"shard {name} is responding, so it is not lost: to give it no new "
                 "users, use close-shard",
             )
-        # A shard that has never opened has nothing to lose.
+        # A shard that has never opened holds no data that could be lost.
         has_opened = row.state != "joining" or row.group_id is not None
         if has_opened and await keeper.has_live_replica(name, seconds):
             raise ApiError(

@@ -154,7 +154,8 @@ class MapKeeper:
             group_id = shard.group_id
             if shard.has_data and group_id != row.group_id:
                 await self._require_known(name)
-            # An older process would take the shard's events for lost ones.
+            # Shut out older processes first. They would not know the new shard, and
+            # would treat its order events as lost.
             await self.gate.require(
                 versions.SHARD_MAP.since, self._deadline(), wait=False
             )

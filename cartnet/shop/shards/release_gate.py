@@ -72,7 +72,8 @@ class ReleaseGate:
     @property
     def _groups(self) -> list[Client]:
         shards = [self._clients[name] for name in self._shards if name in self._clients]
-        # The inventory comes last, so its minimum version vouches for all groups.
+        # The inventory is updated last. Once it requires a format version, all other
+        # groups are therefore known to require it too.
         return [self._balancers, *shards, self._inventory]
 
     def wrap(
@@ -104,7 +105,8 @@ class ReleaseGate:
             # A group of a later release may need a version that this process lacks.
             if version not in versions.RELEASES:
                 raise
-        # The group has checked the caller's right, and has changed nothing.
+        # The group has checked the caller's right and has changed nothing, so it is
+        # safe to shut out the older processes and repeat the call.
         self._minimum = 0
         await self.require(version, context.deadline)
         return await handler(context)
@@ -221,7 +223,8 @@ async def _require_version(group: Client, version: int, deadline: float) -> None
     except ApiError as error:
         if error.code != "timeout":
             raise
-        # The caller's own write has certainly not happened.
+        # Report `unavailable` instead of `timeout`, because the caller's own write has
+        # certainly not happened.
         raise ApiError(
             "unavailable", f"group {group.group.name} is not responding: try again"
         ) from error

@@ -59,7 +59,7 @@ def epoch(tables: Tables, name: str) -> int:
 
 
 def advance_epoch(tables: Tables, name: str) -> None:
-    """Invalidate all copies of the assignments to a shard of the map."""
+    """Increase a shard's epoch, which invalidates cached assignments to the shard."""
     row = _find(tables, name)
     assert row is not None
     tables.put(replace(row, epoch=row.epoch + 1))
@@ -143,7 +143,9 @@ def _set_state(tables: Tables, name: str, state: State) -> NoResult | CommandRej
         state = "joining"
     tables.put(replace(row, state=state))
     if row.epoch and state == "lost" and row.state != "lost":
-        advance_epoch(tables, name)  # Each return lists only its own released names.
+        # Start a new epoch for each loss, so that the usernames that the shard gives up
+        # on its next return are listed apart from earlier ones.
+        advance_epoch(tables, name)
     return NoResult()
 
 

@@ -26,9 +26,10 @@ class ShardRow(msgspec.Struct, frozen=True, gc=False):
     :ivar addresses: Its replicas, in the format of the setting ``replicas``. A process
         uses them to find the shard if its own configuration does not name it.
     :ivar group_id: The id that the shard last reported, or null.
-    :ivar epoch: Tells whether a copy of an assignment to this shard is still valid. It
-        is 0 until a username is first taken from the lost shard, and from then on grows
-        with each such name and each further loss.
+    :ivar epoch: A counter that shows whether a cached assignment of a username to this
+        shard is still valid. It starts at 0, and grows each time that a username moves
+        away while the shard is lost. Once above 0, it also grows whenever the shard is
+        declared lost again.
     """
 
     name: str
@@ -39,7 +40,11 @@ class ShardRow(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def is_suspended(self) -> bool:
-        """Whether it may have accounts whose usernames now belong to other people."""
+        """Whether the shard is lost, or is rejoining with an epoch above 0.
+
+        It must then serve no customers, because some of its accounts may have usernames
+        that now belong to other people.
+        """
         return self.state == "lost" or (self.state == "joining" and self.epoch > 0)
 
     @property

@@ -95,7 +95,8 @@ class WithdrawalsJob(ShardJob):
             if now < self._idle_until.get(name, 0):
                 return False
             self._idle_until[name] = now + IDLE_POLL_SECONDS
-        # An attempt that ends during the call may still be listed.
+        # Note the running attempts before the call. One that ends during the call may
+        # still be listed as due, and must not be started again.
         under_way = set(self._attempts)
         try:
             due = await self._call(shard, "list_withdrawal_tasks", Tasks)
@@ -170,7 +171,8 @@ class WithdrawalsJob(ShardJob):
                 raise Undelivered(_NO_MAIL)
             await self._send_mail(message, f"withdrawal.{withdrawal.id}.{task.name}")
         except (MailRejected, Undelivered) as error:
-            # An unreachable server never makes a mail fail, however long that lasts.
+            # Only a rejected mail is given up. While the server is unreachable, mails
+            # are retried indefinitely.
             has_failed = isinstance(error, MailRejected) and (
                 error.permanent or task.waited >= GIVE_UP_SECONDS
             )

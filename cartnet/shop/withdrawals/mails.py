@@ -26,9 +26,10 @@ if TYPE_CHECKING:
 
 
 def acknowledgement(shop: SettingsCache, withdrawal: Withdrawal) -> MailMessage:
-    """Return the customer's proof of the statement's content, date and time.
+    """Return the mail that confirms a withdrawal's content, date and time.
 
-    It must not depend on the order, because the address may be a stranger's.
+    The mail goes to the customer. It must reveal nothing about the order, because
+    anyone can submit a withdrawal with any e-mail address.
     """
     with use_language(shop.current.language):
         receipt = _("We received the following statement on %(date)s.")
@@ -80,5 +81,8 @@ def _statement(withdrawal: Withdrawal) -> Iterator[str]:
 
 
 def _as_text(typed: str) -> str:
-    """Keep a stranger's input from becoming a link, or from reordering the mail."""
+    """Format user input so that a mail client shows it as plain text.
+
+    It then forms no link, and right-to-left text cannot reorder the rest of the mail.
+    """
     return isolate_bidi(break_links(typed))

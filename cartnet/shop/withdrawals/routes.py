@@ -74,12 +74,16 @@ class WithdrawalRoutes:
         mailbox = _hash(mailbox_key(args.email))
         statement = {
             **msgspec.to_builtins(args),
-            # A retry has the same id. A key that is reused for other text is no error.
+            # Derive the id from the idempotency key and the arguments, so that a retry
+            # has the same id. Reusing a key with other arguments stores a new
+            # statement.
             "withdrawal": _hash([key, args]),
             "mailbox": mailbox,
             "is_held_back": is_held_back,
         }
-        # A mailbox prefers one shard, which recognises retries and counts its mails.
+        # Try the shards in an order that depends on the e-mail address. Statements from
+        # one mailbox then usually reach the same shard, which can recognise retries and
+        # count the mails to that mailbox.
         shards = self._forwarder.shards
         names = await shards.open_names(context.deadline) or list(shards)
         *preferred, last = sorted(names, key=lambda name: _hash([mailbox, name]))
@@ -143,7 +147,8 @@ class WithdrawalRoutes:
             (each for page in pages for each in page.withdrawals),
             key=lambda each: (each.received_at, each.id),
         )
-        earliest = {each.id: each for each in reversed(found)}  # Drop the copies.
+        # Several shards may have stored the same statement. Keep its earliest copy.
+        earliest = {each.id: each for each in reversed(found)}
         unique = [each for each in reversed(found) if earliest[each.id] is each]
         limit = context.args.limit
         has_more = len(unique) > limit or any(page.next for page in pages)

@@ -45,7 +45,7 @@ _BUSY_SENDER: Final = "its sender made too many statements in an hour"
 def store(
     tables: Tables, index: int, now: int, command: StoreWithdrawal
 ) -> WithdrawalReceipt:
-    """Store a statement with its tasks. None is ever rejected."""
+    """Store a statement of withdrawal with its tasks. The command is never rejected."""
     row = tables.get(WithdrawalRow, command.withdrawal)
     if row is not None:
         return WithdrawalReceipt(row.withdrawal, row.received_at)
@@ -73,7 +73,10 @@ def store(
 
 
 def _mail_time(tables: Tables, now: int, mailbox: str) -> int | None:
-    """Return when the daily limit allows another mail to a mailbox; None if far off."""
+    """Return when the daily limit allows another acknowledgement to a mailbox.
+
+    Return None if the wait would exceed ``ACKNOWLEDGEMENT_DELAY_SECONDS_MAX``.
+    """
     latest = tables.select(
         WithdrawalRow,
         "mailbox = ? AND mail_at > ? ORDER BY mail_at DESC LIMIT ?",

@@ -172,7 +172,8 @@ def _facts(document: Document) -> Iterator[tuple[str, str | None]]:
     if corrected is not None:
         yield _("Invoice number"), corrected.number
         yield _("Invoice date"), _format_day(corrected.date)
-    # In the series `legacy`, the invoice's number is the order's.
+    # In the series `legacy`, the invoice number is the order number, so it is not
+    # printed twice.
     if document.series != LEGACY_SERIES and document.order_number is not None:
         yield _("Order number"), str(document.order_number)
     if document.supplied_at is not None:
@@ -180,7 +181,8 @@ def _facts(document: Document) -> Iterator[tuple[str, str | None]]:
     if corrected is None:
         yield _("Shipping method"), document.shipping_method
         yield _("Payment method"), _name_of(document.payment_method)
-    if not seller.vat_id:  # The tax number may then be a VAT ID.
+    # Without a separate VAT ID, the tax number may itself be a VAT ID.
+    if not seller.vat_id:
         yield _("Seller's tax number"), seller.tax_number
     elif seller.tax_number != seller.vat_id:
         yield pgettext("not a VAT ID", "Seller's tax number"), seller.tax_number
@@ -274,7 +276,11 @@ def discount_label(document: Document) -> str:
 
 
 def _steps_to_total(document: Document) -> list[tuple[str, int]]:
-    """Return the amounts that add up to the total, unless the lines alone do."""
+    """Return the labelled amounts that add up to a document's total.
+
+    These are the subtotal, the discount, the shipping and any added tax. The list is
+    empty if there is only a subtotal.
+    """
     steps = []
     discount = sum(line.discount for line in document.lines)
     if discount or document.discount_code:

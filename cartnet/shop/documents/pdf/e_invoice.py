@@ -159,7 +159,8 @@ class _Writer:
         )
 
     def _line(self, position: int, line: DocumentLine) -> Element | None:
-        # A price that has no exact value for one unit is given for all of them.
+        # If the price cannot be divided evenly among the units, state it for the whole
+        # quantity instead of for one unit.
         price = line.total + line.discount
         units = line.quantity if price % line.quantity else 1
         label = content.discount_label(self._document)
@@ -205,8 +206,9 @@ class _Writer:
             node("SellerOrderReferencedDocument", order),
         )
         supply = date_node("OccurrenceDateTime", self._day(document.supplied_at))
-        # A document does not say whether the goods went to the buyer's address or were
-        # collected. The country is right in both cases, and the element needs content.
+        # The standard requires some content in this element. Without a separate
+        # delivery address, give only the country. It is correct whether the goods were
+        # shipped to the buyer or collected, which the document does not record.
         yield node(
             "ApplicableHeaderTradeDelivery",
             party_node("ShipToTradeParty", buyer.delivery_address)
@@ -246,7 +248,10 @@ class _Writer:
         )
 
     def _breakdown(self) -> Iterator[Element | None]:
-        """Yield the totals of each category. Untaxed parts and 0 % may share one."""
+        """Yield the net amount and the tax of each VAT category.
+
+        Untaxed amounts and those taxed at 0 % may fall into the same category.
+        """
         totals: dict[_Category, tuple[int, int]] = {}
         for each in self._amounts.taxes:
             net, tax = totals.get(category := self._category(each.rate), (0, 0))

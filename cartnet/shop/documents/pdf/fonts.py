@@ -32,7 +32,10 @@ _REGULAR, _BOLD, _LAST_RESORT = "notos", "notosbo", "figo"
 _JOINERS: Final = "\N{ZERO WIDTH NON-JOINER}\N{ZERO WIDTH JOINER}"
 
 _STAND_INS: Final = {"\t": " ", "\N{MINUS SIGN}": "-"}
-"""Noto Sans lacks these, and a discount should not need a further font."""
+"""Replacements for common characters that Noto Sans lacks.
+
+Without them, the minus sign of a discount would cause another font to be loaded.
+"""
 
 _packaged_font = cache(myfont)
 
@@ -98,8 +101,9 @@ class FontSet:
     def add_to(self, pdf: FPDF, folder: Path) -> None:
         """Load the fonts.
 
-        :param folder: Takes the packaged fonts, because fpdf2 only reads files. It must
-            exist until the PDF is complete.
+        :param folder: The packaged fonts are written to this folder, because fpdf2
+            reads fonts only from files. The folder must exist until the PDF is
+            complete.
         """
 
         def add(family: str, style: str, font: str | Path) -> None:

@@ -61,7 +61,8 @@ class Layout:
         self._fonts = fonts
         pdf.set_margin(_MARGIN)
         pdf.c_margin = 0
-        pdf.alias_nb_pages("")  # It would replace "{nb}" in a product's name.
+        # Otherwise, fpdf2 would replace "{nb}" in a product's name with the page count.
+        pdf.alias_nb_pages("")
         self._width = pdf.epw
         self._right = _MARGIN + pdf.epw
 
@@ -174,7 +175,10 @@ class Layout:
     # --- Pages, text and lines -------------------------------------------------------
 
     def _keep_together(self, height: float) -> bool:
-        """Start a page unless this one has room, and return whether one was started."""
+        """Start a new page if ``height`` does not fit on the current one.
+
+        Return whether a page was started.
+        """
         if not self._pdf.will_page_break(height):
             return False
         self._pdf.add_page()
@@ -198,7 +202,11 @@ class Layout:
         return self._pdf.get_string_width(self._fonts.printable(text)) + 0.2
 
     def _lines_of(self, text: _Text) -> list[str]:
-        """Wrap a text. Each of its own lines keeps its own direction of writing."""
+        """Wrap a text into lines that fit its column.
+
+        Each line of the original is wrapped separately, so it keeps its writing
+        direction.
+        """
         pdf, lines = self._pdf, []
         self._use(text.style)
         for line in self._fonts.printable(text.text).splitlines():
@@ -220,8 +228,9 @@ class Layout:
     def _write(self, text: _Text) -> None:
         for line in self._lines_of(text):
             self._use(text.style)
-            # Each line selects its font. After a line in a fallback font, or on an
-            # earlier page, fpdf2 is wrong about the font that the page has.
+            # Make fpdf2 select the font again for every line. It loses track of the
+            # page's current font after a line in a fallback font, or on an earlier
+            # page.
             self._pdf.current_font_is_set_on_page = False
             self._pdf.x = text.left
             height = text.style.line_height

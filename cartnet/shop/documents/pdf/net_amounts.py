@@ -1,8 +1,9 @@
-"""Divides each rate's stored net amount among a document's lines.
+"""Divides the stored net amount of each tax rate among a document's lines.
 
-EN 16931 needs net lines, and a document's lines include tax. Calculating the tax again
-from net lines would often change the total by a cent, so each rate's totals are kept,
-and only its net amount is divided.
+EN 16931 needs line amounts without tax, but a document's lines include tax. Calculating
+the tax again from net lines would often change the total by a cent. The stored net
+amount and tax of each rate are therefore kept, and the net amount is shared out among
+the lines with that rate.
 """
 
 from __future__ import annotations
@@ -47,7 +48,8 @@ def net_amounts(document: Document) -> NetAmounts:
     totals = {each.rate: each for each in document.taxes}
     for line in document.lines:
         totals.setdefault(line.tax_rate, RateTotal(line.tax_rate, 0, 0))
-    # The part of each rate that is in no line is shipping, or else an adjustment.
+    # At each tax rate, the amount that the lines do not account for is either shipping
+    # or an adjustment.
     rests = {rate: each.net + each.tax for rate, each in totals.items()}
     for line in document.lines:
         rests[line.tax_rate] -= line.total
@@ -71,7 +73,8 @@ def net_amounts(document: Document) -> NetAmounts:
             parts[at] = part
     result = NetAmounts([], [], list(totals.values()))
     for part in parts:
-        # A document needs at least one line, and a credit note may have no product.
+        # An e-invoice needs at least one line, but a credit note may refund no product.
+        # Its other parts therefore become lines too, unless they are negative.
         if part.item or (document.kind == "credit_note" and part.total >= 0):
             result.lines.append(part)
         else:

@@ -71,7 +71,10 @@ def _address(
 
 
 def seller_node(seller: Issuer) -> Element | None:
-    """Describe the seller, and look for the town in its address, which is text."""
+    """Build the XML element for the seller.
+
+    The seller's address is free text, so the postcode and town are found by a pattern.
+    """
     assert seller.country is not None, "the document is complete"
     lines = [line.strip() for line in (seller.address or "").split("\n")]
     lines = [line for line in lines if line and line != seller.name]

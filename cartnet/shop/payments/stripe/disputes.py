@@ -26,7 +26,11 @@ if TYPE_CHECKING:
 _READINGS_MAX: Final = 5
 
 _REPORTING_ORDER: Final = ("open", "lost", "won")
-"""A bank may replace one dispute with another. No refund must be released meanwhile."""
+"""The order in which disputes are recorded, by status.
+
+A bank may replace one dispute with another. Open disputes are recorded first, so that
+the order's refunds are not released in between.
+"""
 
 
 class StripeDisputes:
@@ -46,7 +50,8 @@ class StripeDisputes:
         except StripeRefusedError:
             if not order.payment.test:
                 raise
-            # The shop has switched to a live key, so these would stay open for ever.
+            # Stripe no longer knows this test payment, because the shop has switched to
+            # a live key. Close its disputes, which would otherwise stay open for ever.
             for dispute in order.disputes:
                 if dispute.status == "open":
                     await self._report(
@@ -84,7 +89,10 @@ class StripeDisputes:
         )
 
     async def record_unmatched(self, order_id: str, payment: str, left: int) -> None:
-        """Keep an unmatched payment off the list while a bank may return all of it.
+        """Record whether an unmatched payment is disputed, and so must not be refunded.
+
+        It counts as disputed while a dispute is open, or if lost disputes have returned
+        all the money that was left.
 
         :param left: The part that has not been refunded, in Stripe's minor units.
         """

@@ -128,7 +128,8 @@ class StripeJob(ShardJob):
             else:
                 action, run = "update the refunds", self._service.refunds.send
             await self._attempt(f"{action} of order {task.order}", run(task.order))
-            # A finished task is not listed again.
+            # Always schedule another attempt. If the task is finished, the shard does
+            # not list it again, so that attempt never runs.
             schedule.due_at = self._clock.seconds() + schedule.backoff.next()
 
     # --- Disputes --------------------------------------------------------------------

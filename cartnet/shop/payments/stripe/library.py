@@ -101,7 +101,11 @@ class StripeLibrary:
         return Deferred.fromCoroutine(self._check_key(for_dashboard=for_dashboard))
 
     async def _check_key(self, *, for_dashboard: bool) -> None:
-        """Try the key, and each rarely needed permission until it has worked."""
+        """Test the API key by reading Stripe's events.
+
+        The permissions that the shop rarely needs are tested too, each until it has
+        worked once.
+        """
         api = self._api
         reads: dict[str, Callable[[], object]] = {
             _READ_EVENTS: lambda: api.events.list({"limit": 1}),
@@ -118,7 +122,8 @@ class StripeLibrary:
         return self._problems.describe()
 
     def list_key_refusals(self) -> tuple[str, ...] | None:
-        # Anyone can send a webhook request with a wrong signature.
+        # A rejected webhook request does not count, because anyone can send one with a
+        # wrong signature.
         refusals = tuple(
             each for each in self.list_problems() if each != problems.REJECTED_WEBHOOK
         )
@@ -126,10 +131,12 @@ class StripeLibrary:
 
     def create_session(self, session: NewSession) -> Deferred[Session]:
         def create() -> stripe.checkout.Session:
-            # The library draws a key for each call, and keeps it for its own retry.
+            # Stripe's library generates an idempotency key for each call, and reuses it
+            # when it retries that call.
             sessions, params = self._api.checkout.sessions, objects.to_params(session)
             if session.email is not None:
-                # If Stripe rejects the address, its page asks for another.
+                # If Stripe rejects the e-mail address, create the session without it.
+                # Stripe's page then asks the customer for one.
                 with suppress(stripe.InvalidRequestError):
                     return sessions.create({**params, "customer_email": session.email})
             return sessions.create(params)
@@ -222,7 +229,9 @@ class StripeLibrary:
         try:
             event = self._verify(body, signature)
         except ApiError:
-            if "v1=" in (signature or ""):  # Any other request is not from Stripe.
+            # A request without a "v1" signature is not from Stripe, so do not report
+            # it.
+            if "v1=" in (signature or ""):
                 self._problems.report("webhook", problems.REJECTED_WEBHOOK)
             raise
         self._problems.clear("webhook")
@@ -236,7 +245,8 @@ class StripeLibrary:
                 body, signature, self._webhook_secret
             )
         except (stripe.SignatureVerificationError, TypeError, ValueError):
-            # The library raises the last two for a header or body in a wrong encoding.
+            # The library raises TypeError or ValueError if the header or the body has
+            # the wrong encoding.
             raise ApiError(
                 "bad_request",
                 "the header Stripe-Signature is invalid or too old: check [stripe]"

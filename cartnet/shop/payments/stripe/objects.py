@@ -86,7 +86,8 @@ def to_params(session: NewSession) -> SessionCreateParams:
         "expires_at": session.expires_at,
     }
     if session.has_dashboard_methods:
-        # A bank transfer to Stripe can pay a part of the total.
+        # Exclude bank transfers to Stripe, because they might cover just a part of the
+        # total.
         params["excluded_payment_method_types"] = ["customer_balance"]
     else:
         # This includes the wallets that hold cards.
@@ -147,7 +148,8 @@ def to_dispute(dispute: stripe.Dispute) -> StripeDispute:
 
 def _dispute_status(dispute: Mapping[str, Any]) -> Literal["open", "won", "lost"]:
     match dispute:
-        case {"status": "won" | "warning_closed"}:  # The latter ends a bank's inquiry.
+        # "warning_closed" means that a bank's inquiry ended without a chargeback.
+        case {"status": "won" | "warning_closed"}:
             return "won"
         case {
             "status": "prevented",
@@ -155,7 +157,8 @@ def _dispute_status(dispute: Mapping[str, Any]) -> Literal["open", "won", "lost"
         }:
             return "won"
         case {"status": "lost" | "prevented"}:
-            # Unless it was blocked, a dispute is prevented by returning the money.
+            # Unless the dispute was blocked (see above), "prevented" means that the
+            # money was returned to the customer.
             return "lost"
         case _:
             return "open"

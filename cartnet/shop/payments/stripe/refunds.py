@@ -79,7 +79,9 @@ class StripeRefunds:
             return
         references = {refund.reference for refund in order.refunds}
         if any(r.outcome == "pending" and r.id not in references for r in known):
-            return  # Once it succeeds, it may turn out to have paid one of ours.
+            # Stripe has a pending refund that the shop has not recorded. Send nothing
+            # yet, because it may turn out to pay one of the shop's refunds.
+            return
         sent = {each.refund for each in known}
         for refund in order.refunds:
             if refund.id not in sent and self._may_send(refund):
@@ -118,15 +120,17 @@ class StripeRefunds:
             await self._record_failure(order, refund, "failed", _describe(refusal))
         except StripeUnavailableError as error:
             await self._record_delay(order, refund, error.failure)
-            if not is_indeterminate(error.failure):  # That concerns only this key.
+            # A server error concerns only this refund's idempotency key, so the other
+            # refunds can still be sent.
+            if not is_indeterminate(error.failure):
                 raise
         else:
             await self._record(order, created)
 
     async def record_all(self, order: Order, payment: str) -> list[StripeRefund]:
         """Record the state of all of a payment's refunds at Stripe, and return them."""
-        # The shop's own come first, because one that was made in the dashboard may
-        # replace one of them that failed.
+        # Record the refunds that the shop sent before those made in Stripe's dashboard,
+        # because a dashboard refund may replace one of the shop's that failed.
         listed = await self._api.list_refunds(payment)
         refunds = sorted(listed, key=lambda each: each.refund is None)
         unsent = {refund.id for refund in order.refunds if _is_unsent(refund)}

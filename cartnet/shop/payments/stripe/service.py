@@ -179,13 +179,16 @@ class StripeService:
             return
         session_id, session = state.session.session_id, None
         if expire and not state.session.is_clearing:
-            with suppress(StripeRefusedError):  # It is paid or expired already.
+            # Stripe refuses to expire a session that is already paid or expired.
+            with suppress(StripeRefusedError):
                 session = await self.api.expire_session(session_id)
         session = session or await self._get_session(session_id)
         if session is not None:
             await self._record_outcome(session, order_id, state)
         elif not (state.session.is_clearing and state.order.status == "unpaid"):
-            # A payment may still clear in the other account, so nobody must pay again.
+            # The session belongs to another Stripe account or mode, so close it. It
+            # stays open only while an unpaid order's payment may still clear there, so
+            # that the customer does not pay twice.
             await self._close(order_id, session_id)
 
     async def _get_session(self, session_id: str) -> Session | None:
@@ -203,7 +206,11 @@ class StripeService:
     async def _record_outcome(
         self, session: Session, order_id: str, state: PaymentState | None
     ) -> None:
-        """Record a session's payment first, because closing it lets the order lapse."""
+        """Record a Stripe session's payment, and close the session if it has ended.
+
+        The payment is recorded first, because an unpaid order can expire once its
+        session is closed.
+        """
         if session.payment is not None:
             await self._records.accept(_to_payment(session, order_id))
         if state is None or session.status == "open":

@@ -24,7 +24,8 @@ if TYPE_CHECKING:
 
 TASKS_PER_PAGE: Final = 200
 
-# The hold of a paid or cancelled order is gone or has ended.
+# Selects the open sessions that have expired, or whose order no longer holds its stock
+# for a payment. The latter covers overdue, paid and cancelled orders.
 _SESSIONS_TO_END: Final = """is_open = 1 AND log_index > ? AND (
     expires_at <= ? OR NOT EXISTS (
         SELECT 1 FROM holds
