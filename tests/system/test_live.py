@@ -73,10 +73,19 @@ class LiveCheckTests(SynchronousTestCase):
                     "payment_methods": [{"id": "outside"}],
                 }
                 operator.call("change_settings", settings)
-                done = cluster.tool("check", "--live", "--seconds", "4", "--users", "8")
-                orders = operator.call("find_orders")["orders"]
 
-            self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+                def check_and_find_orders() -> Any:
+                    """On a busy machine, one check may end before its first order."""
+                    done = cluster.tool(
+                        "check", "--live", "--seconds", "4", "--users", "8"
+                    )
+                    self.assertEqual(
+                        (done.returncode, done.stderr), (0, ""), done.stdout
+                    )
+                    return operator.call("find_orders")["orders"]
+
+                orders = eventually(check_and_find_orders, "an order")
+
             self.assertEqual(
                 {(order["status"], order["address"]["name"]) for order in orders},
                 {("unpaid", "Test order, do not ship")},

@@ -112,14 +112,16 @@ class Server:
             assert active, journal
             return "serving" in journal
 
-        try:
-            eventually(serves, "the service is serving", pause=0.2)
-        except AssertionError as error:
-            # The server's files vanish with it.
-            for log in sorted(self.path("/var/log/cartnet").glob("*.log")):
-                lines = log.read_text().splitlines()[-20:]
-                error.add_note("\n".join([f"--- {log.name}", *lines]))
-            raise
+        eventually(serves, "the service is serving", pause=0.2)
+
+    def log_tails(self) -> str:
+        """Return the last lines of the service's journal and of each of its logs."""
+        logs = [self.path("/run/journal"), *self.path("/var/log/cartnet").glob("*.log")]
+        return "\n".join(
+            f"{self.machine.address} {log.name}: {line}"
+            for log in sorted(filter(Path.exists, logs))
+            for line in log.read_text().splitlines()[-40:]
+        )
 
 
 @contextlib.contextmanager
@@ -148,7 +150,11 @@ def booted(machine: Machine, root: Path) -> Iterator[Server]:
             assert shell.stdout.readline() == "up\n", "the server did not boot"
             server = Server(machine, shell, root)
             _check_out(server.path(CHECKOUT))
-            yield server
+            try:
+                yield server
+            except Exception as error:
+                error.add_note(server.log_tails())  # Its files vanish with the server.
+                raise
         finally:
             shell.kill()
 
