@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -26,6 +26,8 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.membership_view import MembershipView
     from cartnet.replication.cluster.topology import Group
     from cartnet.shop.pictures.replicated_store import ReplicatedStore
+
+_REPEATS_AFTER_TIMEOUT: Final = 4
 
 
 class MembershipChange(msgspec.Struct, frozen=True):
@@ -144,7 +146,7 @@ class MembershipAdmin:
 
     async def _call_leader(self, group: str, call: str, **args: str) -> None:
         try:
-            response = await self._groups[group].call(call, args, resend=True)
+            response = await _call_patiently(self._groups[group], call, args)
         except ApiError as error:
             if error.code != "bad_request":
                 raise
@@ -162,6 +164,27 @@ class MembershipAdmin:
     ) -> MembershipChange:
         group = self._membership.topology.group(group_name)
         return MembershipChange(name, group.section, group.replicas_setting, already)
+
+
+async def _call_patiently(
+    group: GroupCalls, call: str, args: dict[str, str]
+) -> msgspec.Raw:
+    """Make an idempotent call, and repeat it a few times if its outcome is unknown.
+
+    A group can be slow just after a change, when it needs a host that has only now
+    started. An operator can wait for longer than a customer.
+    """
+    timeout: ApiError | None = None
+    for _ in range(1 + _REPEATS_AFTER_TIMEOUT):
+        try:
+            return await group.call(call, args, resend=True)
+        except ApiError as error:
+            if error.code == "timeout":
+                timeout = error
+            elif timeout is None or error.code != "unavailable":
+                raise
+    assert timeout is not None
+    raise timeout
 
 
 def require_usable_address(configuration: Configuration, address: str) -> None:

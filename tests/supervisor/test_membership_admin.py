@@ -25,11 +25,14 @@ class Leader:
         self.places = {0: "a:1", 1: "b:1"}
         self.index = 0
         self.is_old = False
+        self.errors: list[str] = []  # The codes with which the next changes fail.
 
     async def call(self, call: str, args: dict[str, str], resend: bool) -> bytes:
         if self.is_old:
             raise ApiError("bad_request", f"there is no call {call}")
         if call != "members":
+            if self.errors:
+                raise ApiError(self.errors.pop(0), "failed")
             self.places[slot_of(args["name"])] = args.get("address", "-")
             self.index += 1
         return msgspec.json.encode(report(" ".join(self.places.values()), self.index))
@@ -81,6 +84,16 @@ class MembershipAdminTests(SynchronousTestCase):
         ):
             self.assertIn(why, str(self.failureResultOf(change, ApiError).value))
         self.assertEqual(self.leader.index, 0)
+
+    def test_slow_group_is_asked_again(self) -> None:
+        self.leader.errors = ["timeout", "unavailable"]
+        added = self.successResultOf(self.make_admin().add("s1", "c:1"))
+        self.assertEqual(added, MembershipChange("s1r2", "shard:s1", "a:1 b:1 c:1"))
+
+    def test_unknown_outcome_is_not_reported_as_no_effect(self) -> None:
+        self.leader.errors = ["timeout"] + ["unavailable"] * 10
+        failure = self.failureResultOf(self.make_admin().add("s1", "c:1"), ApiError)
+        self.assertEqual(failure.value.code, "timeout")
 
     def test_older_release(self) -> None:
         self.leader.is_old = True
