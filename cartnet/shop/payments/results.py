@@ -15,7 +15,7 @@ class PaymentPage(msgspec.Struct, frozen=True):
 
 
 class UnmatchedPayment(msgspec.Struct, frozen=True):
-    """Money that could not pay for its order, and so is due to be refunded.
+    """A payment that could not be applied to its order, and so has to be refunded.
 
     :ivar order: The id of the order that the payment named. It may not exist.
     :ivar currency: The ISO 4217 code of ``amount``; null if it is not known.

@@ -48,7 +48,10 @@ def check_folder(use: str, folder: Path) -> Iterator[Finding]:
             os.fsync(file.fileno())
     except PermissionError:
         if existing != folder and os.access(existing, os.X_OK):
-            advice = "Create it for the shop's user, unless the service does that."
+            advice = (
+                "Create it, and make the shop's user its owner. The systemd service"
+                " creates its own folder when it starts."
+            )
             yield warning("disk", f"{name} does not exist yet. {advice}")
         else:
             advice = "Run this check as the shop's user, and let that user own it."
