@@ -88,7 +88,7 @@ _allocated_ports: set[int] = set()
 
 
 @cache
-def _own_ports() -> tuple[socket.socket, range]:
+def reserve_ports() -> tuple[socket.socket, range]:
     """Reserve a port range for this process by binding the port just below it."""
     for first in PORTS[::PORTS_PER_PROCESS]:
         guard = socket.socket()
@@ -108,8 +108,8 @@ def _own_ports() -> tuple[socket.socket, range]:
 def free_ports(count: int) -> list[int]:
     """Return unbound ports that have not been returned before, in ascending order."""
     found: list[int] = []
-    _, ports = _own_ports()
-    for port in random.sample(ports, min(10 * count, len(ports))):
+    _, ports = reserve_ports()
+    for port in random.sample(ports, len(ports)):
         if port in _allocated_ports:
             continue
         with socket.socket() as probe, contextlib.suppress(OSError):

@@ -17,6 +17,8 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from tests.system.clusters import reserve_ports
+
 NEW_NETWORK = 0x4000_0000
 """``CLONE_NEWNET``, which Python defines only from 3.12 on."""
 
@@ -112,6 +114,8 @@ class SharedNetwork:
 @contextlib.contextmanager
 def connected(count: int) -> Iterator[SharedNetwork]:
     """Provide machines at 10.0.0.N, or at 127.10.0.N if namespaces are unavailable."""
+    # Other test processes would not see a reservation that a machine made later.
+    reserve_ports()
     for network, real in (("10.0.0", True), ("127.10.0", False)):
         machines = [Machine(f"{network}.{n + 1}") for n in range(count)]
         cable = SharedNetwork(machines, real=real)
