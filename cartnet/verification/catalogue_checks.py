@@ -18,7 +18,7 @@ _PAGE_ROWS: Final = 2_000
 
 
 def check(inventory: ReplayedGroup, section: ReportSection) -> int:
-    """Check the catalogue's bookkeeping. Return the current number of items."""
+    """Check the catalogue's stored size and import jobs. Return its number of items."""
     found = _measure(inventory)
     catalogue = Tables(inventory.cursor).get(CatalogueRow, 1)
     if catalogue is None:

@@ -1,4 +1,4 @@
-"""Checks that disputed money is not also refunded or due (guarantee P7)."""
+"""Checks that a disputed amount is not also refunded or due for refund (P7)."""
 
 from __future__ import annotations
 

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from cartnet.verification.shop_checks import ReplayedGroup
 
 Amounts = Counter[tuple[str | None, str]]
-"""Maps a tax rate and ``net`` or ``tax`` to an amount. The untaxed part has no rate."""
+"""Amounts by ``(tax rate, "net" or "tax")``. The rate is None for the untaxed part."""
 
 
 def check(shards: Sequence[ReplayedGroup], report: CheckReport) -> None:

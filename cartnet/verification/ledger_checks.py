@@ -1,7 +1,8 @@
 """Checks the ledger's numbers, and compares it with the documents (B1, B2 and B4).
 
 After a restore or a recovery, the ledger and the shards may differ until the shop runs
-again. A difference that the shop repairs without repeating a number is only a note.
+again. If the shop can repair a difference without using a number twice, the report
+lists it as a note, not as a problem.
 """
 
 from __future__ import annotations
@@ -55,7 +56,10 @@ def check(
 
 
 def _series_in_use(inventory: ReplayedGroup) -> str | None:
-    """Return the current series of document numbers, or None if it was interrupted."""
+    """Return the current series of document numbers.
+
+    Return None if a restore or a recovery has ended that series.
+    """
     rows = inventory.rows("SELECT series FROM books WHERE interrupted_at IS NULL")
     return rows[0][0] if rows else None
 
@@ -75,7 +79,8 @@ def _check_all_series(inventory: ReplayedGroup, section: ReportSection) -> None:
         LEGACY_SERIES,
     ):
         section.problems.append(f"the series {series!r} was never started")
-    # A lost legacy document is written again, under the number that it always had.
+    # Skip the lost rows of the legacy series. A legacy document has its order's number,
+    # so it gets the same number when it is written again.
     for number, times, is_test in inventory.rows(
         "SELECT number, COUNT(*), MIN(test) FROM ledger WHERE series <> ? OR lost = 0"
         " GROUP BY number HAVING COUNT(*) > 1 ORDER BY number",
@@ -99,8 +104,8 @@ def _check_series(
         "SELECT count, number, day FROM ledger WHERE series = ? ORDER BY count, day",
         series,
     )
-    # Test payments have numbers of no legal meaning, and their series continues after a
-    # restore. So its problems are only notes.
+    # The documents of test payments have no legal meaning, and their series continues
+    # after a restore. So report any problem in that series only as a note.
     problems = section.notes if series == TEST_SERIES else section.problems
     prefix = "TEST-" if series == TEST_SERIES else series
     if entries != len(rows):
@@ -127,7 +132,10 @@ def _check_series(
 
 
 def _gaps(first: int, last: int, counts: Iterable[int]) -> Iterator[tuple[int, int]]:
-    """Yield the ranges from ``first`` to ``last`` that the ascending counts lack."""
+    """Yield the ranges from ``first`` to ``last`` that are missing from ``counts``.
+
+    ``counts`` must be in ascending order.
+    """
     expected = first
     for at in (*counts, last + 1):
         if expected < at and expected <= last:

@@ -105,7 +105,7 @@ def _refund_problems(tables: Tables, order: OrderRow) -> Iterator[str]:
 
 
 def check_codes(inventory: ReplayedGroup, section: ReportSection) -> None:
-    """Check that each discount code counts exactly the allocations that hold it.
+    """Check each discount code's count of uses against the orders that use it.
 
     A count may exceed its code's limit, because staff can lower the limit.
     """

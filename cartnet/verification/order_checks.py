@@ -194,7 +194,7 @@ def _check_feed_offsets(inventory: ReplayedGroup, section: ReportSection) -> Non
     for offset, group, event, number in inventory.rows(
         "SELECT place, group_id, event, count FROM places ORDER BY place"
     ):
-        # A recovery skips offsets.
+        # A recovery skips ENTRIES_LOST_MAX offsets, so allow multiples of that gap.
         skipped = (offset - number - last) % ENTRIES_LOST_MAX
         # PostgreSQL may publish a single event after one with a higher number.
         is_late = number == 1 and (group, event) not in seen

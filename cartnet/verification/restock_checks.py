@@ -45,7 +45,7 @@ _INVENTORY_CHECKS: Final = (
 
 
 def check_inventory(inventory: ReplayedGroup, section: ReportSection) -> None:
-    """Check that the partial restocks fit their allocations."""
+    """Check each order's partial restocks against the stock allocated to it."""
     with section.reading(f"{inventory.name}: its restocks"):
         for problem, sql in _INVENTORY_CHECKS:
             for group, index in inventory.rows(f"{sql} ORDER BY 1, 2"):

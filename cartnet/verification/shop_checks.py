@@ -366,8 +366,8 @@ def check_usernames(
     returning: set[str] = set()
     if directory is not None:
         homes = dict(directory.rows("SELECT username, shard FROM homes"))
-        # A returning shard may still hold usernames that have moved to another shard.
-        # It gives them up before it opens.
+        # A shard that was lost and is being reopened may still hold usernames that have
+        # moved to another shard. It gives them up before it opens.
         returning = {
             row.name
             for row in all_shards(Tables(directory.cursor))

@@ -20,7 +20,7 @@ _UNACKNOWLEDGED: Final = (
 
 
 def check(shards: Sequence[ReplayedGroup], section: ReportSection) -> None:
-    """Check that each unsent acknowledgement is still due, or has a reason."""
+    """Check that each unsent acknowledgement is queued, or has a recorded failure."""
     stored = 0
     for shard in shards:
         with section.reading(f"{shard.name}: its withdrawals"):

@@ -152,8 +152,9 @@ CONTROL_SHARD: Final = Call(
     "control_shard",
     ControlShard,
     "staff",
-    "Run the `command` `close`, `open` or `lose` on a shard. After `open`,"
-    " `taken_usernames` lists the names registered again while it was lost",
+    "Change a shard's state: `command` is `close`, `open` or `lose`. After `open`,"
+    " `taken_usernames` lists the shard's usernames that were registered again while"
+    " the shard was lost",
     ChangedShard,
     http="POST /cluster/shards/{shard=name}/{action=command}",
     errors=("not_found", "conflict"),

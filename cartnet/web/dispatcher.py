@@ -281,7 +281,7 @@ class ConsoleDispatcher:
         try:
             await self._authorize(context)
         except ApiError as error:
-            # The page polls this call, so only denied requests are audited.
+            # The operator's page polls this call, so only denied requests are audited.
             await self._users.load(context)
             self._audit.log(context, context.request.session, error.code)
             raise

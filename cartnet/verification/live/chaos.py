@@ -85,9 +85,8 @@ class Chaos:
         """
         if not configuration.chaos or configuration.admin_listen is None:
             raise CannotCheck(
-                "--chaos pauses, isolates and kills replicas: "
-                f"{configuration.source} must allow that with [admin] chaos = "
-                "yes and [admin] listen"
+                "--chaos pauses, isolates and kills replicas. To allow that, set "
+                f"[admin] chaos = yes and [admin] listen in {configuration.source}"
             )
         self._configuration = configuration
         self._environment = environment
@@ -117,9 +116,9 @@ class Chaos:
         except (ToolError, ApiError) as error:
             if isinstance(error, ApiError) and error.code == "forbidden":
                 raise CannotCheck(
-                    "--chaos: the running cluster was started with faults switched off;"
-                    " to switch them on put chaos = yes into [admin] of its"
-                    " configuration, and start it again"
+                    "--chaos: the running cluster was started with faults switched off."
+                    " To switch them on, put chaos = yes into [admin] in its"
+                    " configuration file, and restart the cluster"
                 ) from None
             raise CannotCheck(f"--chaos: {error}") from None
 

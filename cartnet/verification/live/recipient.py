@@ -26,11 +26,11 @@ ANY_COUNTRY: Final = "DE"
 
 
 async def checkout_arguments(call: Call, *, sends_mail: bool) -> dict[str, Any]:
-    """Return the arguments without which the shop would refuse a checkout.
+    """Return the checkout arguments that the shop's settings require.
 
     :param call: makes a call as the operator.
-    :param sends_mail: whether the shop mails its customers. No email address is given
-        then, because every test order would leave an undelivered mail.
+    :param sends_mail: whether the shop mails its customers. If it does, the arguments
+        have no email address, because every test order would leave an undelivered mail.
     :raises ApiError: the shop did not respond.
     """
     try:

@@ -183,8 +183,8 @@ class SvgTimeline:
         x, y = self._x(since), self._top(lane) + 4
         width = max(BAR_PIXELS_MIN, (until - since) * self._scale)
         fits = 6.5 * len(text) + 8 < width
-        # Faults are far apart, so a label fits beside the block. Leaders rely on
-        # tooltips.
+        # Faults are far apart, so a label that is too long for its block fits beside
+        # it. A leader's short block has only its tooltip.
         beside = css == "fault" and not fits
         left = x + 4 + (width if beside else 0)
         label = f'<text x="{left:.1f}" y="{y + 13}">{escape(text)}</text>'

@@ -29,10 +29,10 @@ checks that need them are skipped.
   B2     no invoice or credit note has vanished, or differs from its ledger row
   B3     at each tax rate, an order's invoices less its credit notes equal the order
          less its refunds
-  B4     every numbered document is in the ledger; what the shop repairs by itself
-         after a restore is only a note
+  B4     every numbered document is in the ledger; a difference that the shop will
+         repair by itself after a restore is reported as a note, not as a problem
   P7     money that a customer's bank may return is not also refunded or due
-  W1     every withdrawal is acknowledged, due to be, or listed as undelivered
+  W1     every withdrawal's acknowledgement is sent, queued, or listed as undelivered
 """
 CHECK_EPILOG: Final = """\
 exit status: 0 if no problem was found, 1 if a guarantee is violated, 2 if the check

@@ -32,7 +32,7 @@ def read_shard_map(
     configuration: Configuration,
     copy: Callable[[Path, Path], None] = copy_live_database,
 ) -> list[ShardRow]:
-    """Return the map in the balancers' files. It is empty if none can be read."""
+    """Return the shard map from the balancers' files, or [] if no file is readable."""
     return query_files(
         configuration, configuration.topology.balancers, all_shards, copy
     )
@@ -44,7 +44,7 @@ def query_files(
     query: Callable[[Tables], list[T]],
     copy: Callable[[Path, Path], None] = copy_live_database,
 ) -> list[T]:
-    """Run a query on the latest state that a group's files in the data folder have.
+    """Run a query on a group's latest state, read from its files in the data folder.
 
     The result is empty if no file is intact. Reporting damage is left to the caller.
 

@@ -388,7 +388,7 @@ class SimulatedCluster:
             self.world.hosts[name].crash(power_lost=power_lost)
 
     def allow_empty_start(self, name: str) -> None:
-        """Create the start-empty file of a replica's group on the replica's host."""
+        """Create the marker file that lets a replica's group start without any data."""
         group = self.topology.group_of(name).name
         path = self._plan.database(name).with_name(f"{group}{START_EMPTY_SUFFIX}")
         self.world.hosts[name].disk.create_marker(path)

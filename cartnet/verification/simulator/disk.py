@@ -64,8 +64,9 @@ class SimulatedDisk:
     :ivar files: the database files, by path.
     :ivar indexes: the search indexes, by path. Hooks and checkers do not see them, and
         :meth:`restore` leaves them as they are.
-    :ivar marks: the epoch in each join marker. They survive :meth:`wipe`.
-    :ivar markers: the empty marker files, which also survive it.
+    :ivar marks: the epoch in each join marker, a file that makes a replica join its
+        existing group instead of forming a new one. Join markers survive :meth:`wipe`.
+    :ivar markers: the empty marker files, which also survive :meth:`wipe`.
     :ivar before: hooks called before each SQL statement. If a hook raises (a full disk,
         an I/O error, :class:`Killed`), the statement raises the same exception.
     :ivar after: hooks called after each SQL statement, which may also raise.
@@ -77,7 +78,7 @@ class SimulatedDisk:
     :ivar damaged: whether the files are old copies or corrupt. Only a wipe resets this.
     :ivar generation: incremented whenever the files are wiped, replaced or corrupted.
     :ivar tearing: if set, the next power cut loses all or the last part of the unsynced
-        writes. An unfinished sync protects nothing.
+        writes. Writes whose sync has not finished count as unsynced.
     :ivar lost: the number of power cuts that lost data. ``torn`` counts those that kept
         a part of the unsynced writes.
     """
@@ -400,7 +401,7 @@ class SimulatedFile:
 
 
 class SimulatedIndexFile(SimulatedFile):
-    """A search index. Its statements bypass the hooks, which aim at replicas."""
+    """A search index. It bypasses the fault hooks, which target replica databases."""
 
     @override
     def before_statement(self, sql: str) -> None:

@@ -475,7 +475,7 @@ class Simulation:
         return now + convergence.hold_seconds(self.cluster)
 
     def _unsettled(self) -> str | None:
-        """Describe what has not converged, or else the books' remaining work."""
+        """Describe any unconverged state or unfinished bookkeeping, or return None."""
         return self.checks.unconverged() or convergence.unfinished_books(self.cluster)
 
     def _resource_leak(self) -> str | None:

@@ -52,7 +52,7 @@ The last value is long enough for the payment to race with the order's deadline.
 """
 
 FAULT_PROBABILITY: Final = 0.2
-"""The probability of each fault of a webhook."""
+"""The probability that a webhook is lost, and also that it is sent twice."""
 
 REFUND_FAILURE_PROBABILITY: Final = 0.35
 """The probability that a refund fails in the end, even after faults are healed."""
@@ -115,7 +115,7 @@ class SimulatedStripe:
         self._has_faults, self._outage_end = False, 0.0
 
     def visit(self, url: str) -> None:
-        """Open a session's page as a shopper, who pays after a while if that works."""
+        """Open a Checkout Session's page as a shopper, who tries to pay a bit later."""
         seconds = self._random.choice(PAYMENT_SECONDS) * self._random.uniform(0.9, 1.1)
         self._clock.callLater(seconds, self._pay, url.rpartition("/")[2])
 

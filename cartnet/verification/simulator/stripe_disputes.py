@@ -32,9 +32,10 @@ class SimulatedDisputes:
     """Opens disputes, and wins them, loses them or leaves them open.
 
     :ivar by_payment: each payment's disputes by id, oldest first.
-    :ivar refunded_in_inquiry: the payments that were refunded during an inquiry.
-        Stripe allows that, but the shop could have known of it.
-    :ivar has_inquiries: turn this off for release 0.6.0, which does not look for them.
+    :ivar refunded_in_inquiry: the payments that were refunded during an inquiry. Stripe
+        allows such a refund, but the shop should have seen the inquiry and waited.
+    :ivar has_inquiries: whether banks open inquiries. Turn this off for release 0.6.0,
+        which does not look for them.
     :param announce: sends an event to the shop.
     :param later: calls a function after some seconds.
     """
@@ -65,7 +66,7 @@ class SimulatedDisputes:
             self._after_a_while(partial(self.open, payment, total))
 
     def on_refund(self, payment: str, total: int) -> None:
-        """Perhaps start a chargeback that the shop cannot have seen.
+        """Sometimes start a chargeback as a refund arrives, before the shop can know.
 
         :raises StripeRefusedError: a chargeback prevents the refund.
         """

@@ -1,4 +1,4 @@
-"""A customer who withdraws, an unreliable mail server, and the checks of W1."""
+"""Simulates withdrawals from purchases with an unreliable mail server, to check W1."""
 
 from __future__ import annotations
 
@@ -37,7 +37,8 @@ BOUNCING: Final = "nobody@example.org"
 class SimulatedWithdrawals:
     """Submits withdrawals once the owner offers the form, and receives their mails.
 
-    :ivar accepted: the address of each statement that the shop has accepted, by id.
+    :ivar accepted: the email address of each withdrawal that the shop has accepted, by
+        id.
     :ivar delivered: the recipient and text of each mail that the server has accepted.
     """
 
@@ -52,7 +53,7 @@ class SimulatedWithdrawals:
         self._customer: Deferred[None] | None = None
 
     def add_to(self, patches: MonkeyPatcher) -> None:
-        """Add the patches that make only the withdrawals' job use this mail server."""
+        """Add patches so that ``WithdrawalsJob``, and no other job, sends mail here."""
         patches.addPatch(SubscriberList, "has_mail", True)
         patches.addPatch(background_jobs, "WithdrawalsJob", self._make_job)
         patches.addPatch(job, "RETRY_SECONDS_MAX", job.RETRY_SECONDS_MIN)
@@ -87,7 +88,7 @@ class SimulatedWithdrawals:
         self._customer = Deferred.fromCoroutine(self._keep_withdrawing())
 
     def heal(self) -> None:
-        """End the mail server's outages, and make no further statements."""
+        """End the mail server's outages, and submit no further withdrawals."""
         self._is_healed = True
 
     async def _keep_withdrawing(self) -> None:
@@ -111,7 +112,7 @@ class SimulatedWithdrawals:
             yield from self._cluster.plain_cursor(shard.names[0]).execute(sql, values)
 
     def unfinished(self) -> str | None:
-        """Describe the work that is left, apart from mails that a limit delays."""
+        """Describe unfinished work, except mails delayed by the daily mail limit."""
         if self._customer is not None and not self._customer.called:
             return "the customer is still waiting for a response"
         tasks = self._select(
@@ -123,7 +124,7 @@ class SimulatedWithdrawals:
         return ", ".join(f"{task} {withdrawal}" for withdrawal, task in tasks) or None
 
     def check(self) -> None:
-        """Compare the accepted statements with the tables and the delivered mails."""
+        """Compare the accepted withdrawals with the tables and the delivered mails."""
         rows = "SELECT withdrawal, acknowledged_at, mail_problem FROM withdrawals"
         stored = list(self._select(rows))
         for withdrawal, email in self.accepted.items():

@@ -1,4 +1,4 @@
-"""A workload client that starts series, issues invoices and reads the books."""
+"""A workload client that starts invoice series, issues invoices and reads the books."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ class Accountant(WorkloadClient):
                 await self._handle_order()
 
     async def _start_series(self) -> None:
-        """Start a series, whose prefix may have been used before."""
+        """Start an invoice series, sometimes with a prefix that was used before."""
         random = self.random
         args = {"prefix": f"R{random.randrange(6)}-", "first": random.choice((1, 99))}
         started = await self.call(
@@ -92,7 +92,7 @@ class Accountant(WorkloadClient):
             )
 
     async def _check_report(self) -> None:
-        """Compare the tax report with the journal, unless that has grown meanwhile."""
+        """Compare the tax report with the journal, unless the journal has grown."""
         before = await self._read_journal()
         report = await self.call(NAME, "get_tax_report")
         after = await self._read_journal()

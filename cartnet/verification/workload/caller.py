@@ -33,7 +33,8 @@ ATTEMPTS_MAX: Final = 400
 
 KEYS_REMEMBERED: Final = KEYS_PER_USER_MAX // 2
 """A call is retried only if its user has used fewer than this many idempotency keys
-since. This is half the number of keys that the shop remembers per user.
+since its first attempt. This is half the number of keys that the shop remembers per
+user.
 """
 
 REPEAT_PROBABILITY: Final = 0.1

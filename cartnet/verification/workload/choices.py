@@ -33,7 +33,8 @@ class CheckoutForm:
     async def fill_in(self) -> dict[str, Any]:
         """Return the arguments of a checkout at a quoted total.
 
-        Return none if there is no quote, or the owner has not saved the settings yet.
+        Return an empty dict if there is no quote, or if the owner has not saved the
+        settings yet.
         """
         client, random = self._client, self._client.random
         address = {"name": self._user, "line1": "1 Main St", **random.choice(ADDRESSES)}
@@ -53,7 +54,7 @@ class CheckoutForm:
             return {}
         chosen = {**args, "expected_total": quote["total"]}
         if methods := quote["payment_methods"]:
-            # Cards come last, and are the most popular.
+            # Favour the last method, which is card payment if the shop offers it.
             chosen["payment_method"] = random.choice([*methods, *methods[-1:] * 2])[
                 "id"
             ]

@@ -67,7 +67,8 @@ class Clerk(WorkloadClient):
             case 1:
                 await self._send("note_order", order, internal_note=f"Note {number}")
             case 2:
-                # Its country may differ from the order's, which is refused.
+                # The new address may be in another country than the order's. The shop
+                # then refuses the correction.
                 address = {"name": "A", "line1": f"{number} Side St"}
                 field = random.choice(("address", "billing_address"))
                 correction = {field: {**address, **random.choice(ADDRESSES)}}

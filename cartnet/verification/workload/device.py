@@ -38,7 +38,7 @@ PURCHASE_FRACTION: Final = 0.25
 FORM_FRACTION: Final = 0.9
 """The fraction of checkouts that follow a quote, if an owner saves settings.
 
-The other checkouts are sent as programs written for earlier releases send them.
+The other checkouts skip the quote, like clients written for earlier releases.
 """
 
 SALE_TRIES_MAX: Final = 1_000
@@ -341,8 +341,8 @@ class Device(WorkloadClient):
         )
         self._version = cart["version"]
         if not operation.direct:
-            # Trust only a balancer's capabilities, since it may run an older release
-            # than the shard.
+            # Read `checkout_takes` only from a balancer's response. The balancer may
+            # run an older release than the shard, and accept fewer arguments.
             self._checkout_accepts_version = "version" in cart.get("checkout_takes", ())
 
     async def sell_out(self, item: str) -> None:

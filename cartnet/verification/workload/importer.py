@@ -70,7 +70,10 @@ class Importer(InventoryOperator):
             await self._call_job("cancel_import", batch)
 
     def _random_items(self, replaces: bool) -> list[str]:
-        """Choose a job's items. Most replacements keep what shoppers have in carts."""
+        """Choose the items of an import job.
+
+        A job that replaces the catalogue usually keeps the items that shoppers buy.
+        """
         random, extra_share = self.random, self.random.choice((0.0, 0.6))
         own_share = 0.85 if replaces else 0.6
         items = [item for item in self.scope.items if random.random() < own_share]

@@ -117,7 +117,7 @@ class Merchant(WorkloadClient):
 
     async def _random_operation(self, order: dict[str, Any]) -> None:
         random = self.random
-        # An order names its seller once the settings have been saved.
+        # Only orders that were sold under saved settings have the field "seller".
         probability = 0.6 if order["status"] == "placed" else 0.1
         if self._makes_refunds and "seller" in order and random.random() < probability:
             await self._refund_or_extend(order)

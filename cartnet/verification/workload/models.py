@@ -54,7 +54,8 @@ def check(
 
     :param extra: inventory steps that no customer saw a response for.
     :param initial: the inventory's initial state.
-    :param small_items: the most items of a small catalogue, if the model has all items.
+    :param small_items: the most items that a small catalogue can have. Pass it only if
+        the history covers every item in the shop.
     :raises GuaranteeViolation: a history is not linearizable.
     """
     carts: dict[str, list[TimedStep]] = defaultdict(list)

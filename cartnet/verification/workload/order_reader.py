@@ -114,7 +114,8 @@ class OrderFeedReader(WorkloadClient):
             for each in order.get("refunds", ())
             if each["id"] != "cancellation"  # Older releases do not show that refund.
         ]
-        # An older order gets an empty list when it is added to the books.
+        # An order from an older release lacks "documents" until it is added to the
+        # books. The field then appears as an empty list.
         order.setdefault("documents", [])
         known = self.events.setdefault(offset, order)
         self.tally.require(

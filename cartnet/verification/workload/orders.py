@@ -31,7 +31,7 @@ def immutable_fields(order: dict[str, Any]) -> dict[str, Any]:
 
 
 def is_same_order(one: dict[str, Any], other: dict[str, Any]) -> bool:
-    """Return whether two copies of an order agree on all that cannot have changed."""
+    """Return whether two copies of an order agree in their immutable fields."""
     is_corrected = _count_corrections(one) != _count_corrections(other)
     return immutable_fields(one) == immutable_fields(other) and (
         is_corrected or one.get("contact") == other.get("contact")

@@ -66,7 +66,8 @@ class Owner(WorkloadClient):
         if login.outcome != "ok":
             return
         self.session = login.response["session"]
-        # Shoppers try codes once they see saved settings, so the codes come first.
+        # Create the discount codes first, because shoppers try them as soon as the
+        # settings have been saved.
         for code in CODES:
             while not self.stopping and (await self._add_uses(code)).outcome != "ok":
                 await self.pause(self._think_seconds)

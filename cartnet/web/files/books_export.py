@@ -49,7 +49,9 @@ TAX_REPORT_COLUMNS: Final = (
     *("Lost net", "Lost tax"),
 )
 JOURNAL_COLUMNS: Final = ("Date", "Number", "Kind", "Order", *TAX_REPORT_COLUMNS)
-"""Add new columns at the end, because other programs read these files."""
+"""The journal's header row. Add new columns at the end, because other programs read
+these files.
+"""
 
 _PLAIN_INTEGER: Final = re.compile(r"[1-9][0-9]{0,10}")
 """A number that spreadsheets show unchanged."""

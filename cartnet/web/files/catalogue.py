@@ -112,7 +112,7 @@ class CatalogueFileHandlers:
                 status.end_response()
 
     async def import_own_file(self, request: HttpRequest, file: IO[bytes]) -> Report:
-        """Import a file that the server has made, for a user who has the permission."""
+        """Import a server-made file. The caller must check the user's permission."""
         from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
 
         status = _ImportStatus(request, self._environment.clock, needs_client=False)

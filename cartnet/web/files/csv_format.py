@@ -45,7 +45,7 @@ class CsvFormat:
     def encode(
         self, rows: Iterable[Sequence[str]], header: Sequence[str] | None = None
     ) -> bytes:
-        """Return some rows of a file. Its first rows need the ``header``."""
+        """Encode rows as CSV. Pass ``header`` only with the first rows of a file."""
         text = io.StringIO()
         writer = csv.writer(
             text, delimiter=self.separator, lineterminator="\r\n", quoting=csv.QUOTE_ALL

@@ -45,7 +45,8 @@ class ZipDownload:
     """Streams the ZIP file, and holds one PDF file in memory at a time.
 
     Like the journal, it leaves out test documents. Any other document that has no PDF
-    file is listed in ``MISSING.txt``, so that one cannot block the whole period.
+    file is listed in ``MISSING.txt``, so that a single such document cannot make the
+    whole download fail.
     """
 
     def __init__(
@@ -119,7 +120,7 @@ class ZipDownload:
                 raise
             raise PdfFailed("it was lost in a restore, or with its shard") from None
         if document.number is None or document.date is None:
-            raise PdfFailed("it is still being numbered, so download it again")
+            raise PdfFailed("it is still being numbered, so download the ZIP again")
         if document.number != entry.number:
             raise PdfFailed(f"since a restore, it has the number {document.number}")
         return document
@@ -149,7 +150,7 @@ class _ZipStream:
         self._zip = ZipFile(self, "w")
 
     def add(self, stem: str, suffix: str, day: str | None, content: bytes) -> bytes:
-        """Add a file, under a name that differs from all others in more than case."""
+        """Add a file. If its name is taken (ignoring case), append a number to it."""
         names = (f"{stem}{f' ({n})' if n > 1 else ''}{suffix}" for n in count(1))
         name = next(each for each in names if each.lower() not in self._names)
         self._names.add(name.lower())

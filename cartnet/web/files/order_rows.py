@@ -21,7 +21,8 @@ if TYPE_CHECKING:
 
 RATES_PER_ROW: Final = 4
 """The number of tax rates that have columns of their own. The header is written before
-the orders are read, so an order's further rates are added to the last of them.
+the orders are read, so this number is fixed. If an order has more rates, their amounts
+are added into the last rate's columns.
 """
 
 _RATE_COLUMNS: Final = ("Rate", "Net", "Tax", "Refunded net", "Refunded tax")
@@ -102,7 +103,7 @@ class OrderCsvFormat(CsvFormat):
     def _rate_cells(self, order: Order, money: _MoneyFormat) -> list[str]:
         """Return the net amount and the tax, sold and refunded, at each rate."""
         credited = [each for refund in order.refunds for each in refund.taxes]
-        # Without a credit note to offset it, a cancelled order was never a sale.
+        # A cancelled order counts as a sale only if it has refunds that offset it.
         is_sale = order.status != "cancelled" or bool(order.refunds)
         cells = []
         for position in range(RATES_PER_ROW):

@@ -54,8 +54,8 @@ class RedirectProblem(msgspec.Struct, frozen=True):
 class RedirectReport(msgspec.Struct, frozen=True):
     """The result of uploading a file of redirects.
 
-    :ivar skipped: The first of the rows that were left out.
-    :ivar warnings: The first of the rows that were stored, but lead to no page.
+    :ivar skipped: The rows that were left out, up to ``REDIRECT_ROWS_SHOWN_MAX``.
+    :ivar warnings: The rows that were stored but lead to no page, up to the same limit.
     """
 
     added: int
@@ -78,7 +78,8 @@ def plan_upload(
     before = {digest_of(each.source): each.target for each in stored}
     wanted, skipped = _usable_rows(rows)
     after = before | {digest: row.target for digest, row in wanted.items()}
-    # A skipped row leaves the stored redirect in force, which may close another loop.
+    # Repeat until no loop is left. Skipping a row keeps the stored redirect for its
+    # address, and that redirect may form a new loop.
     while loops := [d for d, row in wanted.items() if _end(row.target, after) is None]:
         for digest in loops:
             reason = (
@@ -88,7 +89,7 @@ def plan_upload(
             skipped.append(_problem(wanted.pop(digest), reason))
         after = before | {digest: row.target for digest, row in wanted.items()}
     warnings = [
-        _problem(row, f"This shop has no page at {end}. Add a redirect for it too.")
+        _problem(row, f"This shop has no page at {end}. Redirect that address too.")
         for row in wanted.values()
         if (end := _end(row.target, after)) and not _may_be_page(end)
     ]
@@ -123,7 +124,7 @@ def _usable_rows(
         elif _RESERVED.fullmatch(path_of(row.source)):
             problems.append(_problem(row, "This shop uses that address itself."))
         elif (first := usable.setdefault(row.digest, row)).target != row.target:
-            reason = f"Row {first.row} has another new address for it."
+            reason = f"Row {first.row} has another new address for this old address."
             problems.append(_problem(row, reason))
     return usable, problems
 

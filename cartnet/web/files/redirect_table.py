@@ -47,7 +47,10 @@ class TableRow(NamedTuple):
 
 
 class _Cells(NamedTuple):
-    """The source and the target of a row, and the marks in its other columns."""
+    """The cells of a row that describe a redirect.
+
+    :ivar marks: the (column title, value) pairs that mark it as disabled or a pattern.
+    """
 
     row: int
     source: str

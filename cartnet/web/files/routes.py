@@ -41,7 +41,7 @@ PERIOD_CSV_QUERY: Final[dict[str, dict[str, Any]]] = {
 
 @dataclass(frozen=True)
 class FileRoute:
-    """One staff-only route that accepts or returns a file, or handles the sample.
+    """One staff-only route that accepts or returns a file, or manages sample items.
 
     :ivar response_type: the response struct, or None for a CSV file.
     :ivar content_types: the accepted media types of the body. Empty if there is no
@@ -99,8 +99,8 @@ FILE_ROUTES: Final = (
                 "type": "integer",
                 "minimum": 0,
                 "maximum": IMPORT_HEADER_ROW_MAX,
-                "description": "the row with the titles, or 0 for none; given once, or"
-                " once for each `sheet`",
+                "description": "the number of the row with the column titles, or 0 for"
+                " none; given once, or once for each `sheet`",
             },
             "encoding": {
                 "type": "string",
@@ -136,11 +136,13 @@ FILE_ROUTES: Final = (
             "weights": {
                 "type": "string",
                 "enum": ["g", "kg", "oz", "lb"],
-                "description": "the unit of an export's weights, if it names none",
+                "description": "the unit of the weights in another shop's export, if"
+                " the file does not name one",
             },
             "keep_repeats": {
                 **_FLAG,
-                "description": "give rows that share a SKU ids made from their names",
+                "description": "if several rows share a SKU, make their ids from their"
+                " names",
             },
             "merge_repeats": {
                 **_FLAG,

@@ -33,7 +33,8 @@ SAMPLE: Final = "/api/v1/catalogue/sample"
 class SampleStatus(msgspec.Struct, frozen=True):
     """The number of sample items in the shop, and the changes that a request made.
 
-    :ivar removed: After loading, this counts the demo items A, B and C.
+    :ivar removed: The number of items that the request removed. Loading the sample can
+        remove the demo items A, B and C.
     """
 
     items: int
@@ -83,7 +84,8 @@ class SampleHandlers:
             file = CsvExport(info.decimals).format(DescribedItems(tuple(items), None))
             report = await self._catalogue.import_own_file(request, BytesIO(file))
             added, removed = report.added, report.removed
-            # A shop that is being upgraded refuses these, and keeps the plain sample.
+            # A shop that is being upgraded refuses the fields of format version 8. Its
+            # sample items then go without those fields.
             await shop.call_all("change_item", extras, waits=False)
         status = SampleStatus(len(samples) + added, added, removed)
         return respond(request, msgspec.json.encode(status))

@@ -46,7 +46,7 @@ _BYTES_MAX: Final = {
 async def require_upload_permission(
     calls: CallDispatcher, clock: IReactorTime, request: Request
 ) -> None:
-    """Check that the user may change the catalogue or the settings, which use pictures.
+    """Check that the user may change the catalogue or the settings. Both use pictures.
 
     :raises ApiError: the errors of :func:`require_catalogue_permission`.
     """

@@ -112,7 +112,8 @@ def _finish(body: bytes, request: HttpRequest) -> None:
 
 @cache
 def _encode_openapi(*, secure: bool) -> bytes:
-    from cartnet.web.http.openapi import document  # Most servers are never asked.
+    # Import it only now, because most servers are never asked for the document.
+    from cartnet.web.http.openapi import document
 
     return msgspec.json.encode(document(secure=secure))
 
@@ -251,7 +252,8 @@ class HttpApp:
         self, handle: _Handler, kind: RequestKind = "page"
     ) -> _Handler:
         async def start(request: HttpRequest, params: Mapping[str, str]) -> bytes:
-            # Nobody waits for the response, and Twisted has discarded the body.
+            # Skip the request if its client has disconnected. Nobody waits for the
+            # response then, and Twisted has discarded the request's body.
             return await handle(request, params) if request.is_connected else b""
 
         async def limited(request: HttpRequest, params: Mapping[str, str]) -> bytes:
@@ -470,7 +472,7 @@ class HttpApp:
     async def _stripe_webhook(
         self, request: HttpRequest, _: Mapping[str, str]
     ) -> bytes:
-        """Take an event from Stripe, which signs it, and resends it after an error."""
+        """Handle a signed event from Stripe. Stripe resends the event if this fails."""
         assert request.content is not None, "the body has been received"
         body: bytes = request.content.read()
         signature = header(request, "Stripe-Signature")

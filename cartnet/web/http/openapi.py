@@ -80,8 +80,8 @@ _KEY: Final = {
 _STALE: Final = {
     "name": "stale",
     "in": "query",
-    "description": "allow a possibly outdated response, marked `stale: true`,"
-    " that needs no majority",
+    "description": "allow a possibly outdated response, marked `stale: true`. Such a"
+    " read works even if most replicas are down",
     "schema": {"type": "boolean", "default": False},
 }
 _REQUEST_ID: Final = {

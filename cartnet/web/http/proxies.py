@@ -15,7 +15,9 @@ if TYPE_CHECKING:
     from twisted.web.http_headers import Headers
 
 _ADDRESSES_CACHED_MAX: Final = 4_096
-"""Parsing an address is slow, and each visitor sends many requests."""
+"""The most parsed IP addresses to cache. Parsing is slow, and each visitor sends many
+requests.
+"""
 
 
 class TrustedProxies:

@@ -1,12 +1,12 @@
-"""A queue that keeps the web server responsive when it has more work than time.
+"""A queue that keeps the web server responsive when it is overloaded.
 
 Without it, a rush starts thousands of requests at once. They then all wait for each
 other at every step, reach their timeouts together, and are retried. The reactor's turns
 also grow so long that the replicas in the same process miss their heartbeats.
 
 The active requests may be slow for two reasons. If they are waiting for a group that is
-down, the others must start anyway. If they do get results, the shop is *saturated*, and
-starting more would only make them all time out.
+down, queued requests must start anyway. If they do get results, the shop is
+*saturated*, and starting more would only make them all time out.
 """
 
 from __future__ import annotations
@@ -37,25 +37,27 @@ HTTP_QUEUE_SECONDS_MAX: Final = 9.0
 
 ACTIVE_SECONDS_MAX: Final = 0.75
 """Unless the shop is saturated, a request that has been active for this long is taken
-to be waiting for a group that is down. It gives way to two queued ones, so that the
-queue soon catches up with any number of such requests. It is shorter than a page's wait
-for its fallback.
+to be waiting for a group that is down. Two queued requests then start in its place, so
+the queue soon drains however many requests are stuck. This time is shorter than a page
+waits before it falls back on a cached result.
 """
 
 SLOW_SECONDS: Final = 0.375
 """A call is slow if it takes this long to get its result."""
 
 SLOW_CALLS_MIN: Final = 8
-"""The shop is saturated if this many slow calls have ended in ``ACTIVE_SECONDS_MAX``.
-Fewer prove nothing, because long polls and calls to Stripe are always slow.
+"""The shop is saturated if this many slow calls have ended within the last
+``ACTIVE_SECONDS_MAX``. Fewer slow calls prove nothing, because long polls and calls to
+Stripe are always slow.
 """
 
 TURN_SECONDS_MAX: Final = 0.01
 """After starting requests for this long, the queue lets the reactor do other work."""
 
 RequestKind: TypeAlias = Literal["urgent call", "call", "page"]
-"""The kinds of request. A page is never refused, because nothing would retry it. Its
-result is no sign of saturation either, because it may be the fallback for an outage.
+"""The kinds of request. A page is never refused, because nothing would retry it. A slow
+page does not count as a sign of saturation, because it may have waited for a group that
+is down and then used a cached result.
 """
 
 HEAD_START_SECONDS: Final[dict[RequestKind, float]] = {
@@ -63,8 +65,8 @@ HEAD_START_SECONDS: Final[dict[RequestKind, float]] = {
     "page": 3.0,
     "call": 0.0,
 }
-"""A request queues as if it had arrived this much earlier. Unlike a strict priority,
-that cannot starve the others.
+"""Each kind of request is queued as if it had arrived this much earlier. Unlike a
+strict priority, a head start cannot starve the other kinds.
 """
 
 

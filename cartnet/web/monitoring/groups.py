@@ -175,7 +175,8 @@ def replica_reports(
             **{name: getattr(status, name) for name in status.__struct_fields__},
             lag=max(0, commits[status.group] - status.applied)
             if status.state == "alive"
-            # A larger difference is a jump in log indexes, not a number of entries.
+            # A restore or a recovery makes log indexes jump. A difference beyond this
+            # limit is such a jump, not a real lag.
             and commits[status.group] - status.applied < REVISIONS_BEHIND_MAX
             else None,
             here=status.name in here,

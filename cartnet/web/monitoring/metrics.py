@@ -281,7 +281,7 @@ class _ReportCollector:
             ),
             (
                 "overdue",
-                "1 if the first good backup or the next one is late.",
+                "1 if a successful scheduled backup is overdue.",
                 backups.overdue,
             ),
             ("failing", "1 if the last backup attempt failed.", bool(backups.failures)),

@@ -300,7 +300,8 @@ class ClusterObserver:
         leaders = {group.name: group.leader for group in self._report.groups}
         return msgspec.structs.replace(
             self._report,
-            # Without an inventory leader, the last result may be outdated.
+            # While the inventory has no leader, the last stock check may be outdated,
+            # so report its result as unknown.
             conservation=self._stock_check.last
             if leaders.get(inventory)
             else Conservation(),

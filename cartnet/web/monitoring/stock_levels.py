@@ -22,7 +22,7 @@ SUMMARY_SECONDS: Final = HISTORY_SAMPLE_SECONDS / 2
 
 
 class StockLevels:
-    """Reads a small catalogue's stock from the cache, and polls for a large one's."""
+    """Reads stock levels from the cache, or polls for them in a large catalogue."""
 
     def __init__(
         self, catalogue: CatalogueCache, inventory: Client, clock: IReactorTime
@@ -43,7 +43,7 @@ class StockLevels:
     def read(self) -> dict[str, int]:
         """Return the tracked stock by item id.
 
-        Of a large catalogue, return only the lowest levels and the total.
+        For a large catalogue, return only the lowest levels and the total.
         """
         if not self._catalogue.complete:
             return self._summary

@@ -48,20 +48,20 @@ EXTRA_WAIT_SECONDS_MAX: Final = 0.25
 """The longest that an item's page waits for more products of its category."""
 
 EXTRAS_PAUSE_SECONDS: Final = 5.0
-"""After such a wait was in vain, item pages leave those products out for this long."""
+"""After a call for related products times out, item pages omit them for this long."""
 
 _OUTAGES: Final = frozenset({"unavailable", "not_leader", "overloaded", "timeout"})
 _ENTRY_OVERHEAD_BYTES: Final = 256
 _SHARED_CALLS: Final = frozenset(
     {"get_item", "find_items", "list_categories", "get_shop"}
 )
-"""The calls whose responses stay valid for a generation."""
+"""The calls whose responses pages can share until a new cache ``Generation`` begins."""
 
 T = TypeVar("T")
 
 
 class DisplayItem(Product, frozen=True):
-    """A result of ``get_item`` or ``find_items``, with empty values for absent ones."""
+    """An item from ``get_item`` or ``find_items``, with defaults for missing fields."""
 
     description: str | None = None
     description_markdown: str | None = None
@@ -104,7 +104,8 @@ class DisplayItems(msgspec.Struct, frozen=True):
 class PageCaching:
     """The parts of a web server that cached pages depend on.
 
-    :ivar items: the process's cache of the catalogue, which knows of hidden items.
+    :ivar items: the process's cache of the catalogue. Pages use it to leave out items
+        that have been hidden or removed.
     """
 
     lease: PageLease
@@ -184,7 +185,7 @@ class CatalogueReader:
         self._started_at = clock.seconds()
 
     def use_cache(self, caching: PageCaching, generation: Generation | None) -> None:
-        """Read for a page that will be cached, and so leave out hidden items.
+        """Prepare to read for a page that will be cached. Hidden items are left out.
 
         If there is a ``generation``, its pages share the responses to their calls.
         """

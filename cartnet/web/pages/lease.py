@@ -35,7 +35,7 @@ whether they are current.
 """
 
 PAGE_LEASE_RENEW_SECONDS: Final = 0.25
-"""A request for a page renews a lease of this age in the background."""
+"""Once the lease is this old, the next page request renews it in the background."""
 
 PAGE_LEASE_WAIT_SECONDS_MAX: Final = 0.5
 """The longest that a page waits for a lease. It then reads the catalogue instead."""
@@ -45,7 +45,7 @@ PAGE_LEASE_RETRY_SECONDS: Final = 1.0
 
 CACHED_PAGE_SECONDS_MAX: Final = 60.0
 """A cached page is checked against the catalogue after this long, even without a
-change. That keeps the recent results for outages fresh.
+change. This refreshes the results that pages fall back on during an outage.
 """
 
 SHARED_RESPONSES_BYTES_MAX: Final = 4 * 1024 * 1024
@@ -72,7 +72,7 @@ class Response(NamedTuple):
 
 
 class Generation:
-    """A period in which nothing changes that pages show.
+    """A period during which the data shown on pages stays the same.
 
     :ivar shown_at: the revision that a response must have reached to be current.
     :ivar responses: the current responses, by call and arguments.
@@ -152,7 +152,10 @@ class PageLease:
             self._revoke()
 
     def _on_items_change(self, _: object) -> None:
-        """End the lease early, so that pages rarely lag behind their live values."""
+        """End the lease early if the item cache has seen a change that pages show.
+
+        Cached pages then rarely lag behind the live updates that browsers receive.
+        """
         if self._shown_changes != self._items.shown_changes:
             self._shown_changes = self._items.shown_changes
             self._revoke()

@@ -38,7 +38,7 @@ _SEPARATORS: Final = re.compile(r"[\s\x00-\x1f\x7f-\x9f]+")
 
 
 class _Found(DisplayItems, frozen=True):
-    """The response of ``find_items``, with any words that it searched for instead."""
+    """The response of ``find_items``, with the corrected search text, if any."""
 
     searched_for: str | None = None
 
@@ -52,7 +52,10 @@ def breadcrumbs(levels: Sequence[str]) -> list[Link]:
 
 
 async def home_page(visit: Visit) -> Page:
-    """Build the home page: the owner's category if it has products, or else all."""
+    """Build the home page, which lists the category that the owner chose for it.
+
+    If no category was chosen, or it is empty, the page lists all products.
+    """
     if levels := category_levels(visit.shop.home_category or ""):
         try:
             return await category_page(visit, levels, is_home=True)
@@ -73,7 +76,7 @@ async def category_page(
     filters = _filters(visit.query, "name")
     found = await _find(visit, filters, category=category)
     if category and found is not None and not found.items:
-        # The filters may be what hides the products.
+        # Search again without filters, to find out whether the category exists.
         everything = await visit.catalogue.read(
             DisplayItems, "find_items", category=category, limit=1
         )

@@ -21,7 +21,10 @@ SHAPES: Final = (
 
 
 def placeholder(name: str) -> str:
-    """Return SVG for four shapes chosen by a hash of ``name``, without its text."""
+    """Return an SVG image of four shapes, chosen by a hash of ``name``.
+
+    The name itself does not appear in the markup.
+    """
     bits = 2166136261  # The FNV-1a hash.
     for character in name:
         bits = (bits ^ ord(character)) * 16777619 & 0xFFFFFFFF

@@ -1,4 +1,4 @@
-"""Says what a price includes."""
+"""Builds the notes on tax and shipping that appear below prices."""
 
 from __future__ import annotations
 

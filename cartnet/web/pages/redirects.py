@@ -1,4 +1,4 @@
-"""Answers an old shop's address with a redirect, where there would be a 404."""
+"""Redirects the addresses of a previous shop that would otherwise get a 404."""
 
 from __future__ import annotations
 

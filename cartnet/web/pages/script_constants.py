@@ -4,7 +4,7 @@ The server turns them into a JavaScript module, which is not a file in the check
 
     import { STOCK_MAX } from "../../generated/constants.js";
 
-The templates have the same names as global variables.
+The Jinja2 templates can use the same constants, as global variables.
 
 Browsers cache the module like any other asset, and anyone can read it. A value must
 therefore be public, and the same in every process of a release.

@@ -159,7 +159,8 @@ class StaticFiles:
             styles = accent_styles(f"#{accent[1]}")
             return StaticFile.build(name, styles.encode(), _CACHE_FOREVER)
         if language := _CATALOGUE.fullmatch(name):
-            # Anyone can make up tags, but there are only a few translations to build.
+            # A request can name any language tag. Use the closest translation, so that
+            # only a few modules are ever built.
             return self._catalogue(closest_translation(language[1]))
         return self._assets.get(name)
 

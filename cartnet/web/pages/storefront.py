@@ -56,7 +56,8 @@ class Visit:
     """One request for a page.
 
     :ivar base_url: the prefix of absolute addresses, or "" if it is not known.
-    :ivar knows_decimals: whether ``shop.decimals`` is certain.
+    :ivar knows_decimals: whether ``shop.decimals`` is the shop's real number of
+        decimals, and not just a default.
     :ivar generation: the generation to which the page belongs, if there is a lease.
     """
 
@@ -139,7 +140,8 @@ class Storefront:
         try:
             self._caching.rate_limits.admit(page.calls, HttpCaller(request))
         except ApiError:
-            # The visitor gets this error when the page is rendered and makes its calls.
+            # Bypass the cache. Rendering the page hits the same rate limit, and reports
+            # the error to the visitor.
             return False
         return True
 
@@ -174,7 +176,7 @@ class Storefront:
         return await self._serve(request, lambda v: content_page(v, slug), "page")
 
     async def withdraw(self, request: HttpRequest, _params: Mapping[str, str]) -> bytes:
-        """Serve the frame of the withdrawal form, which a script draws."""
+        """Serve the withdrawal page. A script draws the form in it."""
 
         async def build(visit: Visit) -> Page:
             if not (visit.shop.withdrawal or self._settings.is_loading):

@@ -118,7 +118,10 @@ class Templates:
         currency = Currency(shop.currency, shop.decimals)
 
         def shown_stock(stock: int) -> int:
-            """Make stock look untracked unless it is low, so sales change no page."""
+            """Return the stock if pages show it, or else ``STOCK_MAX`` (untracked).
+
+            Pages show only low stock, so most sales leave them unchanged.
+            """
             is_shown = stock <= (LOW_STOCK_MAX if shop.public_stock else 0)
             return stock if is_shown else STOCK_MAX
 

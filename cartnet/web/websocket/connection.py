@@ -94,7 +94,8 @@ class WebSocketConnection(WebSocketServerProtocol):
     :class:`cartnet.replication.replica.request_dispatcher.RequestConnection`.
 
     :ivar address: the client's host.
-    :ivar counted_session: the session towards whose limit the server counts it.
+    :ivar counted_session: the session that this connection counts towards, for the
+        limit on WebSockets per session.
     :ivar unread_bytes: the bytes written since the client stopped reading.
     """
 
@@ -137,7 +138,7 @@ class WebSocketConnection(WebSocketServerProtocol):
 
     @property
     def session(self) -> str | None:
-        """The session of requests that name none. A login or logout changes it."""
+        """The default session for requests. A login or logout changes it."""
         return self._dispatcher.session
 
     @property

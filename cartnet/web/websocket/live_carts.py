@@ -157,7 +157,8 @@ class _LiveCart:
     def _track(self, ids: Iterable[str]) -> None:
         previous = self._interest
         self._interest = Interest(ids, self._on_items_change, ignore_stock=True)
-        # Add before removing, to keep the values of the items that stay in the cart.
+        # Add the new interest before removing the old one, so that the tracker keeps
+        # its data for the items that are still in the cart.
         self._tracker.add(self._interest)
         self._tracker.remove(previous)
 

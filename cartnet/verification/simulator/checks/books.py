@@ -132,7 +132,10 @@ class LedgerChecker:
         )
 
     def _start(self, prefix: str, first: int) -> None:
-        """Start a series. Simulated prefixes are valid, and collide only if equal."""
+        """Start a series, unless its prefix was used before.
+
+        The workload's prefixes cannot be refused for any other reason.
+        """
         if prefix not in self._next_counts:
             self._series, self._next_counts[prefix] = prefix, first
             self._tally.reached["an invoice series was started"] += 1

@@ -1,4 +1,4 @@
-"""Checks what readers see of the catalogue against the inventory's reference model."""
+"""Compares the catalogue, as clients read it, with the inventory's reference model."""
 
 from __future__ import annotations
 
@@ -151,9 +151,10 @@ def outdated_watcher(cluster: SimulatedCluster, workload: Workload) -> str | Non
 
 
 def outdated_search(cluster: SimulatedCluster, client: GroupClient) -> str | None:
-    """Describe an inventory replica whose index does not list the final items.
+    """Describe an inventory replica whose search index is out of date, if any.
 
-    The filter and the order come from the index, so they show whether it is current.
+    The test searches for items in stock, sorted by price. The index does both the
+    filtering and the sorting, so the result shows whether it is current.
     """
     final = current_items(_cursor(cluster))
     expected = sorted((price, item) for item, (price, stock) in final.items() if stock)

@@ -362,7 +362,10 @@ class ClusterChecks:
                 )
 
     def _check_ledger_complete(self, replayed: dict[str, Any]) -> None:
-        """Check that the books are complete. ``cartnet check`` only notes such gaps."""
+        """Check that no number or document is missing from the ledger.
+
+        ``cartnet check`` reports such gaps only as notes, but here they are failures.
+        """
         inventory, *shards = [
             ReplayedGroup(group.name, replayed[group.name], 0, complete=True)
             for group in (

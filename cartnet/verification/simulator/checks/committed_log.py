@@ -32,8 +32,8 @@ class CommittedLog:
     :ivar led_term: the highest term that has had a leader.
     :ivar digests: for each index, the first replica seen with a digest, and that
         digest.
-    :ivar restored_digests: for each index, the digest that each chain of an off-site
-        backup restores, by the chain's path.
+    :ivar restored_digests: the digests of the states restored from the off-site backup,
+        by log index and then by the path of the backup chain.
     """
 
     group: Group

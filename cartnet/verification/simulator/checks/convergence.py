@@ -23,8 +23,9 @@ _DEADLINES: Final = (
     " AND log_index NOT IN"
     " (SELECT order_index FROM order_events WHERE what = 'clearing')"
 )
-"""Selects the payment deadlines that a simulation waits for. A bank transfer or a
-debit may take days. The parameter is the grace period of an open Stripe session.
+"""Selects the payment deadlines that a simulation waits for. It leaves out bank
+transfers and direct debits, which may take days. The parameter is the grace period of
+an open Stripe session.
 """
 
 
@@ -74,7 +75,7 @@ def stripe_tasks(cluster: SimulatedCluster) -> str | None:
 
 
 def unfinished_books(cluster: SimulatedCluster) -> str | None:
-    """Describe a shard with unnumbered documents or orders outside the books."""
+    """Describe a shard with unnumbered documents or orders not yet in the books."""
     inventory = cluster.plain_cursor(cluster.topology.inventory.names[0])
     if not keeps_books(Tables(inventory)):
         return None

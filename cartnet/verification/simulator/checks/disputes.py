@@ -13,7 +13,7 @@ ELSE (
     SELECT COALESCE(SUM(amount), 0) FROM refunds
     WHERE order_index = log_index AND status = 'due'
 ) END FROM payments WHERE provider = 'stripe'"""
-"""Selects each payment through Stripe, with the amount that staff are told to send."""
+"""Selects each payment through Stripe, with the amount that staff must refund."""
 
 
 def check_shard(stripe: SimulatedStripe, cursor: Any, tally: Tally) -> None:
@@ -48,7 +48,7 @@ def check_shard(stripe: SimulatedStripe, cursor: Any, tally: Tally) -> None:
 
 
 def check_unmatched(stripe: SimulatedStripe, cursor: Any, tally: Tally) -> None:
-    """Check that the inventory lists an unmatched payment while any of it is owed."""
+    """Check that an unmatched payment stays listed while any of it must be refunded."""
     rows = cursor.execute("SELECT reference, amount, status FROM unmatched_payments")
     for payment, total, status in rows.fetchall():
         if payment in stripe.refunds:

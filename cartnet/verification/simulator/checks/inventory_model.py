@@ -65,9 +65,9 @@ class InventoryModel(LogModel):
     :ivar restocked_units: the units of each order that are back in stock.
     :ivar settings: the saved settings; empty while the configuration file applies.
     :ivar code_limits: the most uses of each discount code, or None for no limit.
-    :ivar code_uses: the discount code of which each order holds a use.
-    :ivar sales: the production decisions of the last entry that were new sales under
-        saved settings.
+    :ivar code_uses: the discount code that each order currently counts towards.
+    :ivar sales: the new sales in the last entry, as the production code decided them.
+        Only sales under saved settings are included.
     :ivar batch: the kinds of decision that the last entry made, if it was a batch.
     :ivar feed: the shard id and event number of each order feed event, from offset 1.
     :ivar subscriber_offsets: the last feed offset delivered to each subscriber.
@@ -242,7 +242,10 @@ class InventoryModel(LogModel):
             self.keys[command["key"]] = kind
 
     def _may_grow_to(self, table: Table) -> bool:
-        """Return whether a catalogue is small, or older releases are shut out."""
+        """Return whether the catalogue may grow to ``table``.
+
+        It may become large only once the group's minimum format version is 7 or higher.
+        """
         if self.is_small(table):
             return True
         sql = "SELECT minimum_version FROM machine"
@@ -340,7 +343,7 @@ class InventoryModel(LogModel):
     def _accept_amounts(
         self, decision: dict[str, Any], lines: list[tuple[str, int, int]]
     ) -> Purchase | None:
-        """Return the purchase at the production code's amounts, or None if refused."""
+        """Return the purchase as the production code priced it, or None if refused."""
         if decision["type"] != "taken":
             return None
         self.sales.append(decision)
@@ -376,7 +379,7 @@ def _flat_purchase(
     free_from: int | None,
     tax: int | None,
 ) -> Purchase:
-    """Price lines with flat shipping, and one tax rate that prices include."""
+    """Price an order with flat shipping and one tax rate, included in the prices."""
     total = sum(count * price for _, count, price in lines)
     if shipping and free_from is not None and total >= free_from:
         shipping = 0

@@ -55,7 +55,8 @@ class MembershipChecker:
         """Check that a replica's voters are those of the latest configuration in its
         log.
         """
-        # Until it receives a configuration, a new file uses all members ever admitted.
+        # A replica with a new database file has no configuration at first. Until it
+        # receives one, it treats every member ever admitted as a voter.
         if configuration.index or raft.is_leader:
             self._tally.require(
                 "R9 the voters are those of the latest configuration in the log",

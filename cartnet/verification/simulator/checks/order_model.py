@@ -74,8 +74,8 @@ class OrderModel:
     :ivar parcels: the tracking number of each parcel, oldest first.
     :ivar held_until: the time, by the replicated clock, until which stock is held for
         payment; 0 if a restock is due; None if no stock is held.
-    :ivar should_restock: whether the order was cancelled with restocking, and no refund
-        does that.
+    :ivar should_restock: whether the order's cancellation must put its items back into
+        stock. It is False if a refund restocks them instead.
     :ivar has_saved_settings: whether the order was sold under saved settings.
     :ivar has_refunds: whether the shard stores refunds for the order.
     :ivar pays_on_delivery: whether the customer chose to pay on delivery.
@@ -323,7 +323,7 @@ class ShardOrdersModel:
         reference, amount = command["reference"], command["amount"]
         if amount != order.purchase.total or order.payment is not None:
             return
-        # "settled" is the payment of an order that was placed without waiting for it.
+        # The event is called "settled" if the order was placed before it was paid.
         kind = "settled" if order.status == "placed" else "paid"
         if order.status == "unpaid":
             order.status, order.held_until = "placed", None

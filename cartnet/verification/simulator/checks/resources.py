@@ -12,7 +12,7 @@ IDLE_TIMERS_MAX: Final = 19
 """The most timers that an idle replica needs for ticks, pings, polls and feeds."""
 
 TIMERS_PER_SHARD_MAX: Final = 3
-"""The further timers with which the inventory's leader polls each shard for work."""
+"""The extra timers that the inventory's leader needs for each shard that it polls."""
 
 
 def find_leak(cluster: SimulatedCluster) -> str | None:

@@ -100,7 +100,10 @@ class ShardModel(LogModel):
                 self._apply_once(index, kind, command)
 
     def _release(self, username: str, created_at: int) -> None:
-        """Erase an account whose name has moved. It must not have any orders."""
+        """Erase an account whose username now belongs to another shard.
+
+        The account must not have any orders.
+        """
         if self._created_at.get(username) != created_at:
             return
         del self.accounts[username], self._created_at[username]

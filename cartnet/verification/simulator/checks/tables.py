@@ -175,7 +175,7 @@ def _check_sale(
 
 
 def _check_codes(model: InventoryModel, cursor: Any, index: int, tally: Tally) -> None:
-    """Check that each code counts the orders that hold one of its uses."""
+    """Check each discount code's count of uses against the model."""
     if model.code_limits:
         used = dict(cursor.execute("SELECT code, used FROM discounts WHERE used <> 0"))
         tally.require(

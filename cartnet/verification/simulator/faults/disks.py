@@ -184,9 +184,10 @@ class DiskFaults:
             if loses_markers:
                 disk.markers.clear()
         cluster.start(*disks)
-        # Put the databases back in time. A shard that cannot reach the balancers for
-        # longer forms an empty Raft group. That group accepts no data, but the checks
-        # would compare its log with the old group's.
+        # Put the databases back before WITNESS_WAIT_SECONDS have passed. After that, a
+        # shard without markers that cannot reach the balancers forms an empty Raft
+        # group. That group accepts no data, but the checks would compare its log with
+        # the old group's.
         seconds_max = 0.9 * WITNESS_WAIT_SECONDS if loses_markers else 4
         cluster.run_for(self._random.uniform(1, seconds_max))
         cluster.kill(*[name for name in disks if name in cluster.replicas])

@@ -20,7 +20,7 @@ ADDED_SHARDS_MAX: Final = 2
 ADDED_SIZES: Final = (1, 1, 2, 3, 3)
 
 START_DELAYS: Final = (0.0, 0.0, 0.0, 0.0, 0.5, 3.0)
-"""The possible seconds between the addition of a shard and the start of a replica."""
+"""The possible delays in seconds between adding a shard and starting each replica."""
 
 POLL_SECONDS: Final = 0.1
 """The interval at which the operator asks about a shard that has not opened yet."""
@@ -79,7 +79,7 @@ class ShardChanges:
         self._await_opening(group)
 
     def _start(self, name: str) -> None:
-        """Start a new replica, unless the fault injector has taken it over."""
+        """Start a new replica, unless fault injection has started or crashed it."""
         has_crashed = self._cluster.world.hosts[name].incarnation > 0
         if name not in self._cluster.replicas and not has_crashed:
             self._cluster.start(name)

@@ -1,4 +1,7 @@
-"""The off-site backup in a simulated cluster, and the checks of U1 to U5.
+"""The off-site backup in a simulated cluster, and checks of guarantees U1 to U5.
+
+The backup consists of *chains*. A chain begins with a full backup, its *base*. Each
+*round* then adds the log entries that the groups have committed since the last one.
 
 Read in this order::
 

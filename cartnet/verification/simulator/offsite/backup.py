@@ -38,7 +38,7 @@ FAULT_PAUSE_SECONDS: Final = 2.0
 """The mean time between two faults of the backup."""
 
 FAULT_SECONDS: Final = (0.1, 0.5, 1.5, 4.0)
-"""The possible durations of such a fault."""
+"""The possible durations of a fault in the off-site backup."""
 
 
 class SimulatedBackup:
@@ -185,7 +185,7 @@ class SimulatedBackup:
         return bucket.heal
 
     def heal(self) -> None:
-        """End the faults, but take the bucket down if the options say so."""
+        """End the faults. With the option ``heals_last``, take the bucket down."""
         self._is_healed = self.pictures.is_stopping = True
         for child in self.children:
             child.host.resume()
@@ -199,19 +199,22 @@ class SimulatedBackup:
         return "the photographer is waiting for a response" if is_busy else None
 
     def lag(self, since: float) -> str | None:
-        """Describe why the backup may lack writes from before ``since``, if it may."""
+        """Describe why the backup may lack writes from before ``since``.
+
+        Return None if it has caught up.
+        """
         status = self.status()
         if status is None or (status.uploaded_at or 0) < since or status.failure:
             return f"the leader reports {status}"
         return None
 
     def check(self) -> None:
-        """Replay the chains. Call this before the logs are checked."""
+        """Restore each backup chain. Call this before the logs are checked."""
         stored = self.pictures.stored
         check_restores(self.checker.archive, self._logs, stored, self._tally)
 
     def stop(self) -> None:
-        """End all uploaders, which would otherwise unwind during a later run."""
+        """End all uploaders, so that no clean-up runs during a later simulation."""
         for child in self._spawned:
             if child.is_running:
                 child.signalProcess("KILL")

@@ -90,7 +90,8 @@ class SimulatedBucket:
     ) -> Deferred[Any]:
         """Call a function for a process, with the delays of a request to the bucket.
 
-        Neither cancelling the call nor killing the process recalls the request.
+        The request still reaches the bucket if the call is cancelled or the process is
+        killed.
         """
         done: Deferred[Any] = Deferred()
         clock = self._world.clock

@@ -65,7 +65,7 @@ class BucketChecker:
     # --- The uploaders ---------------------------------------------------------------
 
     def on_round_read(self, new: Round, acknowledged: Indexes) -> None:
-        """Check a round against the indexes that were acknowledged before it began."""
+        """Check that an upload round has every write acknowledged before it began."""
         self.tally.reached["a round was cut into parts"] += new.time is None
         self.tally.reached["a round marked a silent shard"] += bool(new.silent)
         for name, segment in new.groups.items() if new.time is not None else ():
@@ -83,8 +83,9 @@ class BucketChecker:
     ) -> None:
         """Check an uploader's report.
 
-        :param acknowledged: the indexes at each time that the uploader has read.
-        :param term: the term in which its parent started it.
+        :param acknowledged: maps each reading of the uploader's wall clock to the log
+            indexes that had been acknowledged by then.
+        :param term: the Raft term in which the inventory's leader started the uploader.
         """
         if progress.uploaded_at is not None:
             missing = self.missing(acknowledged[progress.uploaded_at])
@@ -104,7 +105,8 @@ class BucketChecker:
         """Describe a write up to these indexes that a restore would lack, if any."""
         if self.chosen is None:
             return "no chain is complete"
-        # The replay checks that a chain has every shard that has not been lost.
+        # Look only at the chain's own groups. `check_restores` checks that the chain
+        # has every shard that has not been lost.
         for name, end in self._ends[self.chosen.path].items():
             committed = self._logs[name].committed
             for index in range(end + 1, indexes.get(name, 0) + 1):
@@ -157,7 +159,10 @@ class BucketChecker:
         )
 
     def _record(self, name: str, data: bytes) -> None:
-        """Check a chain's new object, and record what the chain needs and has."""
+        """Check an object that was added to a backup chain.
+
+        Also record which objects the chain needs, and where its logs end.
+        """
         path = _chain_of(name)
         needed = self._needed_objects.setdefault(path, set())
         needed.add(name)

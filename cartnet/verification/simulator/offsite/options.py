@@ -26,7 +26,7 @@ FAULTS: Final = (
     "uploader cut",
     "paused parent",
 )
-"""The kinds of fault that strike the backup alone, or its parent process."""
+"""The kinds of fault that hit only the backup, or the uploader's parent process."""
 
 _RETRY_SECONDS_MAX: Final = 2.0
 _HOLD_SECONDS: Final = 6.0
@@ -37,8 +37,9 @@ _COPY_IDLE_SECONDS: Final = 4.0
 class OffsiteOptions:
     """The limits and faults of a run with an off-site backup.
 
-    :ivar round_seconds: the interval between rounds.
-    :ivar chain_seconds: the interval between bases.
+    :ivar round_seconds: the interval between rounds (uploads of new log entries).
+    :ivar chain_seconds: the interval between bases (full backups). Each base begins a
+        new chain.
     :ivar kept_seconds: the age at which a chain is deleted.
     :ivar round_bytes: a larger round is uploaded as several objects.
     :ivar read_bytes: the most that a replica reads from its log at once.
@@ -71,7 +72,7 @@ class OffsiteOptions:
 
     @property
     def settings(self) -> Offsite:
-        """The ``[backup]`` section, with fractions that a file could not have."""
+        """The ``[backup]`` section, with fractional values that cartnet.ini forbids."""
         return cast("Any", Offsite)(  # type: ignore[no-any-return]
             BUCKET_URL,
             encryption_key=ENCRYPTION_KEY,

@@ -24,7 +24,9 @@ def check_restores(
     pictures: Mapping[str, bytes],
     tally: Tally,
 ) -> None:
-    """Replay the chains, and add their digests to ``logs``, whose replay compares them.
+    """Restore each backup chain, and record its state digests in ``logs``.
+
+    The digests are checked later, when the committed logs are replayed.
 
     :param pictures: the shop's pictures, by name.
     :raises GuaranteeViolation: a check failed.

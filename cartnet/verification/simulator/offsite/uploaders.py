@@ -1,4 +1,4 @@
-"""Runs the children of the real ``UploaderProcess``, each on a simulated host."""
+"""Runs each child process of the real ``UploaderProcess`` on a simulated host."""
 
 # ruff: noqa: N802 - the names are those of Twisted's interfaces.
 
@@ -43,7 +43,9 @@ PARENT_POLL_SECONDS: Final = 0.1
 
 
 class Parent:
-    """The process of one inventory replica, which is also its own reactor.
+    """The process of one inventory replica, which starts uploaders as its children.
+
+    It also stands in for the reactor through which ``UploaderProcess`` spawns them.
 
     :ivar uploads: the production code that starts and stops the children.
     :ivar child: the latest child, which may have ended.
@@ -118,7 +120,8 @@ class Child:
 
     async def _upload(self) -> None:
         parent = self._parent
-        # A child reads the file again, which may list other members by now.
+        # Each child reads the configuration file anew, and may find different members
+        # in it than its parent did.
         file = self._cluster.configuration_of(parent.host.name)
         configuration = replace(file, offsite=parent.configuration.offsite)
         environment = replace(
