@@ -43,7 +43,7 @@ class ItemRead(NamedTuple):
 
 
 def item_read(operation: Operation) -> ItemRead | None:
-    """Return the items in an operation's response, or None if it is no item read."""
+    """Return the items in an operation's response, or None if it read no items."""
     response, args = operation.response, operation.args
     if operation.outcome != "ok" or not {"revision", "items"} <= {*response}:
         return None

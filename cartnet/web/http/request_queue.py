@@ -5,7 +5,7 @@ other at every step, reach their timeouts together, and are retried. The reactor
 also grow so long that the replicas in the same process miss their heartbeats.
 
 The active requests may be slow for two reasons. If they are waiting for a group that is
-down, queued requests must start anyway. If they do get results, the shop is
+down, queued requests must start anyway. If the active ones do get results, the shop is
 *saturated*, and starting more would only make them all time out.
 """
 
