@@ -49,7 +49,7 @@ def make_picture_replica(
     membership: MembershipView,
     logger: Logger,
 ) -> PictureReplica:
-    """Create the copy of the pictures that lies beside an inventory replica's file."""
+    """Create an inventory replica's picture store, next to its database file."""
     peers = connect_to_replicas(name, configuration, environment, membership)
     folder = PictureFolder(folder_beside(database))
     return PictureReplica(name, folder, peers, environment, logger)
@@ -61,7 +61,7 @@ def make_picture_library(
     environment: Environment,
     logger: Logger,
 ) -> PictureLibrary:
-    """Create a console's access to the pictures."""
+    """Create the library through which the web server reads and stores pictures."""
     cache = DiskCache(
         configuration.data / "picture-cache", configuration.picture_cache_mib * 1024**2
     )

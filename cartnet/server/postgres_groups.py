@@ -73,7 +73,8 @@ class DatabaseGroups:
         on_fatal_error: Callable[[Failure], None],
     ) -> None:
         """
-        :param name: this process's name, unique among those with its data directory.
+        :param name: this process's name, unique among the processes that share its data
+            directory.
         :param health: supplies the backups, which only the elected process runs.
         """
         assert configuration.engine is not None
@@ -224,8 +225,8 @@ class DatabaseGroups:
             except Exception as error:
                 # The database may still be starting, or another process may be creating
                 # the tables.
-                # The reason is public, so only these two errors are shown in it. Other
-                # errors may contain host names.
+                # Anyone can read `not_ready_reason`, so only these two errors are shown
+                # in it. Other errors may contain host names.
                 if isinstance(error, ShardMismatch):
                     self._pool.not_ready_reason = f"configuration mismatch: {error}"
                 elif isinstance(error, LostSchema):

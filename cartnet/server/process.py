@@ -155,7 +155,7 @@ class Process(Service):
         for line in configuration.warnings:
             self._logger.warn("{line}", line=line)
             print_line(f"warning  {line}")
-        # This comes last, so that a start that is refused above makes no copy.
+        # Copy the data last, so that no copy is made if a step above fails.
         copy_before_upgrade(self._plan, self._announce_upgrade)
         if self._console is not None:
             self._console.start()
@@ -236,8 +236,7 @@ class Process(Service):
 
     @property
     def _creates_operator(self) -> bool:
-        """Whether this process will probably generate the ``operator`` account's
-        password.
+        """Whether this process will probably generate the operator's password.
 
         The replica that wins the inventory group's first election generates it.
         """

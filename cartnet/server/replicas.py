@@ -76,12 +76,13 @@ class ReplicaFactory:
             any.
         :param hasher: the password hasher, Argon2id by default.
         :param groups: the groups that the gateways serve, if the shop is on PostgreSQL.
-        :param startup_scrub_bytes: a replica with a larger file starts before verifying
-            it.
+        :param startup_scrub_bytes: a replica whose database exceeds this size starts
+            before checking it for damage.
         :param membership: the process's view of the cluster's members. By default, a
             new one.
-        :param health: the process's checks. Without it, backups and the warnings about
-            the file are off, and each replica follows the shard map itself.
+        :param health: the process's health checks. If it is None, there are no backups
+            and no warnings about the configuration file, and each replica follows the
+            shard map itself.
         """
         self._shard_map = health.shard_map if health else None
         self._health = health
@@ -217,9 +218,10 @@ class ReplicaFactory:
                 asking.stop()
                 return outcome
 
-            # Disconnect in a callback, not in a finally block. Such a block would also
-            # run when an abandoned search is garbage-collected. Disconnecting would
-            # then fail the search's calls, and so resume it.
+            # Disconnect in a callback, not in a finally block. A finally block would
+            # also run when an abandoned `find_witness` coroutine is garbage-collected.
+            # Disconnecting would then fail its pending calls, and so resume the
+            # coroutine.
             return ensureDeferred(
                 find_witness(group, configuration.topology, asking, environment.clock)
             ).addBoth(disconnect)

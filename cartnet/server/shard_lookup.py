@@ -1,4 +1,8 @@
-"""Reads the shard map before a process starts, to run a shard that it was not given."""
+"""Fetches the shard map from the balancers before a process starts.
+
+A process needs the map if it is told to run a shard that its configuration does not
+list.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +33,7 @@ def fetch_shards(configuration: Configuration, name: str) -> list[Group]:
     :param name: the replica, or ``console``, whose TLS certificate is used.
     :raises ConfigurationError: if that certificate cannot be loaded.
     """
-    # A reactor cannot be restarted, so the process's own must stay unused.
+    # A reactor cannot be restarted, so use a temporary one instead of the main reactor.
     reactor: Any = SelectReactor()
     outcomes: list[list[Group] | Failure] = []
 

@@ -169,7 +169,7 @@ def _set_dead_peer_timeouts(protocol: Any) -> Any:
 
 @implementer(IStreamServerEndpoint)
 class _KeepAliveEndpoint:
-    """A server endpoint whose connections send keep-alive probes early, if enabled."""
+    """A server endpoint that shortens the TCP keep-alive timers of its connections."""
 
     def __init__(self, endpoint: IStreamServerEndpoint) -> None:
         self._endpoint = endpoint
@@ -269,8 +269,9 @@ _MACOS_DESCRIPTORS_MAX: Final = 10_240
 def limit_retained_memory() -> None:
     """Make glibc return large blocks to the system as soon as they are freed.
 
-    By default it adapts to the largest block seen so far. Every thread that has hashed
-    a password would then keep Argon2's 19 MiB for good.
+    By default, glibc raises its threshold for "large" to the largest block freed so
+    far. Every thread that has hashed a password would then keep Argon2's 19 MiB for
+    good.
     """
     if platform.libc_ver()[0] == "glibc":
         mallopt = ctypes.CDLL(None).mallopt

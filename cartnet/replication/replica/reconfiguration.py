@@ -2,10 +2,11 @@
 
 See the Raft dissertation, ch. 4.
 
-Adding a replica takes three log entries: one makes it a learner, one admits its file,
-and one promotes it to a voter. An operator requests the first, and the current leader
-appends the others automatically. Removing a replica takes one entry. A member that has
-lost its file needs only an admission.
+Adding a replica takes three log entries: one makes it a learner, one registers its
+database file with the group (an "admission"), and one promotes it to a voter. An
+operator requests the first, and the current leader appends the others automatically.
+Removing a replica takes one entry. A member that has lost its database needs only the
+admission of its new one.
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ if TYPE_CHECKING:
 
 
 class Reconfiguration:
-    """Handles membership requests, and admits and promotes caught-up replicas."""
+    """Handles membership requests, and registers and promotes caught-up replicas."""
 
     def __init__(
         self,
@@ -71,8 +72,8 @@ class Reconfiguration:
     def members(self) -> MembershipReport:
         """Return the members according to this replica's applied log.
 
-        :raises ApiError: ``unavailable`` until this replica is admitted, because its
-            view may be out of date.
+        :raises ApiError: ``unavailable`` until this replica's database is registered
+            with the group, because its list of members may be out of date.
         """
         if not self._raft.admitted:
             raise ApiError(
@@ -266,9 +267,10 @@ class Reconfiguration:
     def _has_durable_admission(self, name: str) -> bool:
         """Return whether a learner has durably committed its own registration entry.
 
-        Otherwise, after a power cut, the learner would not know that it may vote, and
-        its vote may be needed to elect a leader. If it has not, propose a no-op entry,
-        because storing that entry also stores the commit index.
+        If it were promoted earlier, then after a power cut the learner would not know
+        that it may vote, and its vote may be needed to elect a leader. If the
+        registration is not durable yet, propose a no-op entry, because storing that
+        entry also stores the commit index.
         """
         raft = self._raft
         if name in raft.uncounted:

@@ -84,17 +84,18 @@ HandlerFactory: TypeAlias = (
 
 
 class Replica:
-    """One incarnation of a replica: claimed, started, then stopped or crashed.
+    """One run (incarnation) of a replica, from its start until it stops or crashes.
 
     An instance cannot be restarted. The supervisor creates a new one.
 
     :ivar restart_at_once: after a failure, the supervisor should restart it at once.
     :ivar restart_later: after a failure, it should be restarted after a delay.
     :ivar must_quarantine: its database is quarantined when it ends.
-    :ivar has_lost_files: its files, or a predecessor's, disappeared while in use.
+    :ivar has_lost_files: its files disappeared while in use, in this run or an earlier
+        one.
     :ivar waits: a description of what its start is waiting for, if anything.
     :ivar failed: fires with the reason when the replica has to stop by itself.
-    :ivar gate: the fault gate, which can pause or isolate it.
+    :ivar gate: the fault-injection switch that can pause or isolate the replica.
     :ivar atomic_checkout: see :class:`~cartnet.replication.objects.store.Store`.
     """
 
@@ -124,7 +125,8 @@ class Replica:
         :param ended: called when the replica ends, to stop its clients of other groups.
         :param started: called once the replica is running.
         :param gate: the fault gate that the environment and those clients use, if any.
-        :param find_witness: asks the other groups before this one is bootstrapped.
+        :param find_witness: asks the other groups whether this group once had data. It
+            is called before this group is bootstrapped.
         """
         self.config = config
         self.name = config.name
@@ -205,7 +207,11 @@ class Replica:
         return opened.addErrback(self._on_open_failed)
 
     def _on_open_failed(self, reason: Failure) -> Any:
-        """Fail the replica if a restart may help, and otherwise fail the start."""
+        """Handle a database that could not be opened.
+
+        If a restart may help, the replica is reported as failed. Otherwise the error is
+        passed to the caller of :meth:`start`.
+        """
         if self._ended:
             return None
         is_storage_error = is_damage(reason.value) or is_disk_error(reason)
@@ -410,7 +416,8 @@ class Replica:
 
     def send(self, voter: str, message: PeerMessage) -> None:
         sessions = self._open_components.sessions
-        # Release 0.1.0 rejects unknown fields, so its members get no clock.
+        # Release 0.1.0 rejects unknown fields, so omit `clock_ms` from the messages to
+        # members that run it.
         if type(message) is Heartbeat and sessions.peer_version(voter) > versions.FIRST:
             message = replace(message, clock_ms=self._log_time.now_ms)
         elif (
@@ -466,7 +473,8 @@ class Replica:
         if self._ended:
             return
         if self._storage.is_unverified and is_unexplained(reason):
-            # Damaged rows may be the cause, and would cause it again at every start.
+            # Damaged rows may have caused the error, which would then recur at every
+            # start.
             self._logger.error(
                 "checking the tables for damage after the error {why!r}",
                 why=reason.value,
@@ -535,7 +543,7 @@ class Replica:
         )
 
     def _reject_older_clients(self) -> None:
-        """Disconnect the clients that connected before they became too old."""
+        """Disconnect the clients whose release is now too old for the shop's data."""
         self._listener.reject_clients(self._older_client_reason)
 
     def on_inbound_peer(self, identity: Identity) -> None:
@@ -613,7 +621,7 @@ class Replica:
         assert isinstance(arguments, TakeCopy)
         if isinstance(arguments, ReadCopy):
             return succeed(self._backup_source.read(arguments.copy, arguments.part))
-        # A linearizable read first, so that the copy has every acknowledged write.
+        # Do a linearizable read first, so that the copy has every acknowledged write.
         barrier: Deferred[Any] = driver.read(lambda _: None)
         return barrier.addCallback(lambda _: self._backup_source.take(arguments.copy))
 

@@ -28,8 +28,8 @@ LAG_WARNING_ENTRIES: Final = 100
 """A leader logs that a follower lags once it is this many entries behind."""
 
 QUORUM_LOST_WARNING_SECONDS: Final = 3.0
-"""A group that has lost too many files to form a quorum logs this once the condition
-has lasted this long.
+"""The delay before a group logs that it has lost too many database files to form a
+quorum.
 """
 
 
@@ -207,11 +207,12 @@ class StatusReporter:
         self._differing = differing
 
     def log_lost_files(self, ticks: int) -> None:
-        """Log once if too many files are lost for the group to reach a majority."""
+        """Log once if the group has lost so many databases that it has no majority."""
         stopped = self._bootstrap.stopped_reason
         before = self._ticks_stopped
         self._ticks_stopped = before + ticks if stopped is not None else 0
-        # Wait a little, because this replica's admitted ids may be slightly stale.
+        # Wait a little before logging, because this replica's list of registered
+        # databases may be slightly stale.
         if before < _STOPPED_TICKS <= self._ticks_stopped:
             self._logger.error(
                 "the group has stopped: {why}; {see}", why=stopped, see=_REPAIR_HINT

@@ -165,7 +165,8 @@ class RequestDispatcher:
 
     :ivar in_flight: the requests that have no reply yet, by id, oldest first.
     :ivar watches: the active watches, by the id of the request that started each.
-    :ivar session: the last login's session, used for requests that name none.
+    :ivar session: the session of the connection's last login. Requests without a
+        session token use it.
     """
 
     def __init__(

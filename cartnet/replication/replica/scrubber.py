@@ -93,7 +93,7 @@ def is_unexplained(reason: Failure) -> bool:
 def diagnose(
     reason: Failure, examined: Deferred[ScrubResult], report: Callable[[Failure], None]
 ) -> None:
-    """After a failure, report any database damage found, or else ``reason``."""
+    """Check the database after a failure, and report its damage or else ``reason``."""
 
     def on_compared(comparison: ScrubResult) -> None:
         difference = comparison.difference
@@ -111,7 +111,7 @@ class ScrubSchedule:
     """Staggers a group's scrubs, so that only one member is slowed at a time.
 
     This needs no messages. Each member has its own slot in every minute of the wall
-    clock, or in every 2, 4, ... minutes if a scrub would not fit.
+    clock, or in every 2, 4, ... minutes if a scrub takes longer than such a slot.
 
     :ivar rank: the member's position in the order of leader preference, from 0.
     """

@@ -157,9 +157,10 @@ class SnapshotTransfers:
         copied.addErrback(self._on_failure)
 
     def _on_copy_failed(self, voter: str, reason: Failure) -> None:
-        """Handle a failed copy. Unless the cause is damage, the replica keeps running.
+        """Handle a failure to take a snapshot.
 
-        Raft requests another snapshot after a timeout.
+        The replica keeps running unless its database is damaged. Raft requests another
+        snapshot after a timeout.
         """
         self._copying = False
         if is_damage(reason.value):
@@ -274,7 +275,8 @@ class SnapshotTransfers:
     ) -> bool:
         """Start to install a fully received snapshot, unless a write is in progress.
 
-        :param on_installed: called with the snapshot's index, founders and version.
+        :param on_installed: called with the snapshot's index, registered database ids
+            and format version.
         :return: whether an installation is in progress, which blocks all other writes.
         """
         if self._installing is not None:

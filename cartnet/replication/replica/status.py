@@ -50,10 +50,11 @@ class OffsiteStatus(msgspec.Struct, frozen=True):
     """The off-site backup, as the process that leads the inventory group sees it.
 
     :ivar interval_seconds: the time between two uploads.
-    :ivar started_at: when the process began to upload, in Unix seconds; 0 if it does
-        not lead, and reports only that a bucket is configured.
+    :ivar started_at: when the process began to upload, in Unix seconds; 0 if it is not
+        the leader. The status then only says that a bucket is configured.
     :ivar uploaded_at: the bucket has every write that was acknowledged before this
-        time. None until the process has completed a chain.
+        time. None until the process has completed a chain (a full copy of the shop,
+        followed by its changes).
     :ivar chain: the path in the bucket of the newest chain that it has completed.
     :ivar failure: why an upload is failing, or None.
     :ivar warnings: messages about what the backup lacks, and about other chains in the
@@ -92,7 +93,7 @@ class DiskStatus(msgspec.Struct, frozen=True):
 
 
 class DeliveryFailure(msgspec.Struct, frozen=True):
-    """A webhook or mail subscriber that does not get what is sent to it.
+    """A webhook or mail subscriber whose deliveries are failing.
 
     :ivar suspended: nothing more is sent to it until staff resume it.
     """
@@ -135,8 +136,8 @@ class Status(msgspec.Struct, frozen=True):
         reported only to the cluster's own processes.
     :ivar offsite: the off-site backup, if this replica's process could upload it.
     :ivar deliveries: the failing deliveries, if this replica's process sends them.
-    :ivar stripe_refusals: sentences about Stripe's refusals of the process's key; None
-        until Stripe has accepted or refused it.
+    :ivar stripe_refusals: messages that describe how Stripe has refused this process's
+        API key; None until Stripe has accepted or refused the key.
     """
 
     name: str

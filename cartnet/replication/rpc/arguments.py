@@ -1,4 +1,4 @@
-"""The base class of call arguments, and those of a replica's built-in calls."""
+"""The arguments of a replica's built-in calls, and the base class of all arguments."""
 
 from __future__ import annotations
 
@@ -37,7 +37,10 @@ class ReadCopy(TakeCopy, frozen=True):
 
 
 class ReadLog(Arguments, frozen=True):
-    """Reads the committed entries after an index, or only where the log ends."""
+    """Reads the committed entries after the index ``after``.
+
+    Without ``after``, the response only says where the log ends.
+    """
 
     after: Index | None = None
 
@@ -63,7 +66,7 @@ class AddReplica(Arguments, frozen=True):
 
 
 class RequireVersion(Arguments, frozen=True):
-    """Shuts out the processes that do not support the format version ``version``."""
+    """Makes the group refuse processes that do not support the format ``version``."""
 
     version: Index
 

@@ -17,7 +17,7 @@ class ArgumentDecoder(Protocol):
     def __call__(self, call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments:
         """Decode and validate a call's arguments, or raise ``ApiError``.
 
-        :param trusted: whether the caller has proved the cluster secret.
+        :param trusted: whether the caller has proved that it knows the cluster secret.
         """
 
 

@@ -17,7 +17,7 @@ class DirectWriter:
 
     Twisted registers the socket with the reactor, waits until it is writable, and
     unregisters it. That is three extra system calls for a line that nearly always fits.
-    After one partial write, all later data takes Twisted's path.
+    After one partial write, all later data is written through Twisted's transport.
 
     :ivar reactor: the socket's reactor, or None if the transport is not a plain socket.
     """

@@ -16,9 +16,10 @@ finds a mismatch describes it in one line and closes the connection.
 
 A challenge starts with the sender's newest format version, as in ``r3.8f1c...``, and
 the proofs cover it. The version goes there because release 0.1.0 accepts any challenge,
-but rejects a hello with an unknown field. That release sends no version and expects no
-hello with a proof. Its replicas therefore get the full hello at once, if their group
-still accepts them, and its clients get only the brief one.
+but rejects a hello with an unknown field. That release sends no version, and does not
+expect the listener's proof to come with a hello. A 0.1.0 replica therefore gets the
+full hello at once, if its group still accepts that release. A 0.1.0 client gets only
+the brief hello.
 """
 
 from __future__ import annotations
@@ -66,7 +67,8 @@ class Identity(
     :ivar group: the replica's group; empty if the sender is not a replica.
     :ivar replica: the name of the replica or tool.
     :ivar purpose: ``peer`` to send Raft messages, ``client`` to send requests, or
-        ``supervisor`` to send only ``supervise``, which bypasses the fault gate.
+        ``supervisor`` to send only ``supervise``, which reaches even a paused or
+        isolated replica.
     :ivar members: a hash of the group's members in the sender's configuration.
     :ivar incarnation: a random id, chosen when the replica started.
     :ivar file: the random id of its database; null until that is open.
@@ -79,7 +81,7 @@ class Identity(
     :ivar leads: whether the sender leads its group.
     :ivar address: where the sender listens. Sent only after a membership change or when
         joining, because the receiver may not know the sender then.
-    :ivar epoch: the latest restore or recovery of its data; 0 for none.
+    :ivar epoch: the number of the latest restore or recovery of its data; 0 for none.
     :ivar speaks: the sender's newest format version. The receiver fills this in from
         the challenge, and it is never sent here.
     """
@@ -119,10 +121,11 @@ class Identity(
         return same_group and bool(other.founders) and self.epoch > other.epoch
 
     def brief_for(self, dialer: Identity) -> Identity:
-        """Return the part that a dialer gets before it is authenticated.
+        """Return the part of this identity that an unauthenticated dialer gets.
 
-        A superseded replica also gets the epoch, so that it completes the handshake
-        even if it expected another name at this address.
+        A dialer whose data predates the last restore or recovery also gets the epoch,
+        so that it completes the handshake even if it expected another name at this
+        address.
         """
         return Identity(
             self.cluster,
@@ -189,7 +192,8 @@ class Handshake:
         """
         :param identity: returns the local identity at the moment when it is sent.
         :param challenge: a random string that was never used before.
-        :param secrets: this side proves the first, and accepts a proof of any.
+        :param secrets: the cluster secrets. This side makes its proof with the first,
+            and accepts a proof made with any of them.
         :param check: returns the reason to reject the remote identity, or None. It may
             raise :class:`PeerNotReady`.
         """
@@ -253,7 +257,8 @@ class Handshake:
             self._lines["dialer"] = line
             send_full = remote.purpose == "peer" and not _supports_brief_hello(remote)
             return self._make_hello(local if send_full else local.brief_for(remote))
-        # A brief hello has no members hash, so assume a match until the full one.
+        # A brief hello has no members hash, so assume a match until the full hello
+        # arrives.
         brief = _supports_brief_hello(remote)
         self._accept(replace(remote, members=local.members) if brief else remote)
         self._lines["listener"] = line

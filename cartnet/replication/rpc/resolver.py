@@ -29,8 +29,8 @@ are this machine.
 """
 
 LOCAL_HOSTS_RETRY_SECONDS: Final = 1.0
-"""The delay before start-up resolves unknown host names again, while none has resolved
-to this machine.
+"""The delay before start-up retries the host names that did not resolve. It retries
+until one of the hosts proves to be this machine, or all have resolved.
 """
 
 

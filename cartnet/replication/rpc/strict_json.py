@@ -1,7 +1,8 @@
 """A strict JSON parser (RFC 8259) that limits size and depth and names each fault.
 
-It reads HTTP bodies, and the few lines that typed decoding rejects or cannot vouch for.
-Parsing continues after a fault, so the error reply can carry the request's id.
+It reads HTTP bodies, and the few lines that the faster msgspec decoder rejects or
+cannot fully check. Parsing continues after a fault, so the error reply can carry the
+request's id.
 """
 
 from __future__ import annotations
@@ -24,7 +25,8 @@ JSON_DEPTH_MAX: Final = 32
 
 
 _INTEGER_DIGITS_MAX = len(str(INTEGER_MAX))
-# Possessive, and accepts an unterminated string, so matching is never quadratic.
+# The pattern is possessive and accepts an unterminated string, so matching is never
+# quadratic.
 _TOKENS = re.compile(r'"(?:[^"\\]++|\\.)*+"?|[\[{]++|[\]}]++', re.DOTALL)
 _PUNCTUATION = '",[]{}'
 BACKSLASH, COLON = b"\\:"
@@ -165,10 +167,10 @@ def has_invalid_characters(value: object) -> bool:
 
 
 def _truncate_depth(text: str, depth_max: int) -> str | None:
-    """Replace everything deeper than ``depth_max`` with null; None if nothing is.
+    """Return the JSON text with everything deeper than ``depth_max`` set to null.
 
-    This is iterative, because the sender chooses the depth. Unbalanced text stays
-    invalid.
+    Return None if nothing is that deep. This does not recurse, because the sender
+    chooses the depth. Unbalanced text stays invalid.
     """
     depth = 0
     kept: list[str] = []

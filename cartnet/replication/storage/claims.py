@@ -23,7 +23,7 @@ _TRANSIENT_ERRORS: Final = (
     sqlite3.SQLITE_FULL,
     sqlite3.SQLITE_IOERR,
 )
-"""SQLite errors that may be temporary, and so do not prevent the claim."""
+"""SQLite errors that may be temporary, and so do not make :func:`claim` fail."""
 
 
 def claim(path: Path, claimant: Owner) -> FileLock:

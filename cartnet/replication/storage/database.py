@@ -39,7 +39,9 @@ It leaves the GIL to the threads that serve requests.
 
 
 FIXED_VERSIONS: Final = ((3, 44, 6), (3, 50, 7), (3, 51, 3))
-"""The first release of each SQLite branch with the fix. Later branches all have it."""
+"""The first release of each SQLite branch that fixes the WAL reset bug. All later
+branches have the fix.
+"""
 
 WAL_PAGES_MAX: Final = 4_000
 """The size of the WAL, in 4 KiB pages, at which a commit runs a checkpoint."""
@@ -114,7 +116,10 @@ class ThreadedDisk(LocalFiles):
         return worker
 
     def open_scratch(self, path: Path) -> Worker:
-        """Use Python's own library, as ``pysqlite3`` ignores ``temp_store = FILE``."""
+        """Return a worker for a scratch database, using Python's own ``sqlite3``.
+
+        ``pysqlite3`` is not used, because it ignores ``temp_store = FILE``.
+        """
         return ThreadWorker(self._reactor, "sqlite3", path.absolute(), False, {})
 
     def yield_to_threads(self) -> None:

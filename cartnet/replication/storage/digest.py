@@ -111,7 +111,7 @@ def record(cursor: Cursor, tables: Tables, index: int) -> str:
 
 
 def replace(tables: Tables, digest: str) -> None:
-    """Set the digest after all rows were replaced, and clear the recorded ones."""
+    """Set the digest after all rows were replaced, and delete the earlier digests."""
     tables.cursor.execute("DELETE FROM digests")
     write_digest(tables.cursor, digest)
     tables.digest_delta = 0

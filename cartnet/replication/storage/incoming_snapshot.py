@@ -1,7 +1,7 @@
 """Stages the parts of a received snapshot, then installs them atomically.
 
 The digest is verified before any table is changed, so the installation needs no
-savepoint. With one, SQLite's time per row would grow with the number of rows.
+savepoint. With a savepoint, SQLite's time per row would grow with the number of rows.
 """
 
 from __future__ import annotations

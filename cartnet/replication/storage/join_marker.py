@@ -47,8 +47,9 @@ def highest_epoch(folder: Path) -> int:
 def inherit(database: Path) -> None:
     """Give a new database a join marker if its folder has one for the same group.
 
-    It may be the same replica under another name, because omitting a ``-`` from
-    ``replicas =`` shifts the names.
+    The existing marker may belong to the same replica under another name. Replicas are
+    named by their position in ``replicas =``, so omitting a ``-`` (a vacant position)
+    there shifts the names.
 
     :raises MarkerWriteError: if the marker cannot be written.
     """

@@ -146,7 +146,7 @@ def _fetch_single_row(cursor: Cursor, table: str) -> tuple[Any, ...]:
 
 
 def last(cursor: Cursor) -> tuple[int, int]:
-    """Return the index and term of the last entry, or of the base if there is none."""
+    """Return the last entry's index and term, or :func:`base` if the log is empty."""
     cursor.execute("SELECT idx, term FROM log ORDER BY idx DESC LIMIT 1")
     index, term = cursor.fetchone() or base(cursor)
     return index, term

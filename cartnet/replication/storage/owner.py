@@ -1,7 +1,8 @@
 """The ``meta`` table: a database's owner, format version and membership.
 
 Each database has a random database id (``file_id``). ``founders`` maps each replica to
-the database id that its group has admitted. One row is a checksum of all the others.
+the database id that is registered with its group. One row is a checksum of all the
+others.
 """
 
 from __future__ import annotations
@@ -52,7 +53,7 @@ class Owner:
     :ivar members: the name and address of every member of the group.
     :ivar members_hash: the hash of those members, which peers also compare.
     :ivar can_bootstrap: whether the members may bootstrap a group, which requires that
-        no slot is vacant.
+        the configured list of replicas has no vacant position (``-``).
     """
 
     cluster: str
@@ -111,7 +112,7 @@ def renew(cursor: Cursor, owner: Owner) -> None:
     """Update the stored members, and mark the file with the newest format version.
 
     Older releases refuse the file afterwards. Only storage's own tables change here.
-    The state machine's are migrated by a log entry
+    The state machine's tables are migrated by a log entry
     (:mod:`cartnet.replication.storage.apply`).
     """
     meta = read(cursor)
@@ -159,8 +160,8 @@ def save_founders(cursor: Cursor, admitted: dict[str, str]) -> None:
     """Store the database ids that are registered with the group.
 
     :raises StorageReplacedError: if this database was registered and no longer is. It
-        must not be registered again under the same id, because peers may remember later
-        starts on it.
+        must not be registered again under the same id, because peers may remember a
+        higher start count for that id.
     """
     meta = read(cursor)
     own = meta["file_id"]
@@ -336,7 +337,7 @@ def _difference(stored: str, owner: Owner) -> str:
     for name in sorted(actual.keys() | expected.keys()):
         if actual.get(name) != expected.get(name):
             parts.append(
-                f"{name} is {actual.get(name, 'no member')} there and"
-                f" {expected.get(name, 'no member')} in the configuration"
+                f"{name} is {actual.get(name, 'not listed')} in that file but"
+                f" {expected.get(name, 'not listed')} in the configuration"
             )
     return ", ".join(parts) or "their order or kind differs"

@@ -71,13 +71,13 @@ def force_single_voter(
     """Apply the whole log, and make this replica the only voter of a new epoch.
 
     The other members become learners. The log continues after a gap, as after a
-    snapshot, because order ids contain log indexes and other groups remember the lost
-    ones. The caller manages and syncs the transaction.
+    snapshot, because order ids contain log indexes and other groups may remember the
+    ids of lost orders. The caller manages and syncs the transaction.
 
     :param now_ms: Unix time in milliseconds, which gives a later recovery a higher
         epoch.
     :param members: further addresses by name, from other files or the configuration.
-    :param slot_count: the most replica names known to have been assigned.
+    :param slot_count: the number of replica names that the group is known to have used.
     :param last: the highest index known to have been used.
     :raises StartError: if the group cannot be recovered from this database.
     """

@@ -102,7 +102,7 @@ def _definitions(cursor: Cursor) -> dict[str, str]:
 
 
 def _stored_definitions(cursor: Cursor) -> dict[str, str]:
-    # Release 0.6.0 also stored the definitions of foreign tables.
+    # Release 0.6.0 also stored the definitions of other programs' tables.
     return _without_foreign(_decode(owner.read(cursor)["schema"]))
 
 

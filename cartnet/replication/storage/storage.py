@@ -170,8 +170,9 @@ class Storage:
     ) -> None:
         """Prepare the storage without touching the disk.
 
-        :param token_bytes: the source of a new database's database id.
-        :param startup_scrub_bytes: a larger database is opened without a scrub.
+        :param token_bytes: generates the random id of a new database.
+        :param startup_scrub_bytes: a database above this size is opened without being
+            checked for damage first.
         """
         self._startup_scrub_bytes = startup_scrub_bytes
         self._path = path
@@ -192,8 +193,8 @@ class Storage:
         # The number of pending writes of incarnations or storage ids. No entry may be
         # applied, and so answered, before they are durable.
         self._membership_writes = 0
-        # Entries that are applied but not yet in any write, and the last index that was
-        # logged early for a flush.
+        # Entries that are applied but not yet in any write, and the index of the last
+        # such entry that a flush had to write to the log early.
         self._unlogged: list[Entry] = []
         self._logged_index = 0
         self._captured_flush: tuple[Flush, Deferred[WriteResult]] | None = None
@@ -234,7 +235,7 @@ class Storage:
         return recovered.addCallback(self._open_reader)
 
     def write(self, write: Write) -> Deferred[WriteResult]:
-        """Commit one Ready in one transaction, and apply the committed entries.
+        """Store one batch of Raft's output atomically, and apply committed entries.
 
         Writes commit in the order in which they are requested. If one fails, all later
         ones fail too, and the database keeps the state from before it.
@@ -408,7 +409,7 @@ class Storage:
         return self._read_ahead is not None and not self._cache_writes
 
     def read_ahead(self) -> Deferred[None]:
-        """Load the next batch of the objects that the machine expects to need."""
+        """Preload the next batch of objects that the state machine expects to need."""
         return self._write_tables(self._load_batch, sync=False)
 
     def _load_batch(self, writer: WriterState) -> None:
@@ -572,8 +573,8 @@ class Storage:
             configuration=configuration,
             check=self._raise_if_stopped,
         )
-        # Flush in a separate transaction, because an invalid snapshot rolls its own
-        # back.
+        # Flush in a separate transaction, because the installation's transaction is
+        # rolled back if the snapshot is invalid.
         flushed = self.flush()
         if configuration is not None:
             flushed.addCallback(lambda _: self.write_join_marker(0))
@@ -605,8 +606,8 @@ class Storage:
         """
         self._crashed = True
         self._fence.close()
-        # An interrupt also aborts the checkpoint of the closing connection. That is the
-        # last chance to save the writes in a WAL that was deleted.
+        # Do not interrupt SQLite if files were lost. That would also abort the final
+        # checkpoint, which is the last chance to save the writes in a deleted WAL.
         if not (self._is_closed or self._has_lost_files):
             for worker in (self._writer, self._reader, *self._scan_workers):
                 if worker is not None:
@@ -673,7 +674,8 @@ class Storage:
             # different ages.
             raise Damaged(f"{self._path}: the row of hard_state is older than the log")
         if last_index:
-            # A restored database has no marker yet, nor has one of an older release.
+            # The data marker is still missing if the database was restored, or was
+            # written by an older release.
             self.traces.write_marker()
             self._has_data_marker = True
         self._open_files = OpenFiles(self._path, self._disk)

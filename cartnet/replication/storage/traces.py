@@ -1,8 +1,9 @@
 """The files in a data folder that show that a replica once had its group's data.
 
 A replica whose database is gone would otherwise be indistinguishable from a new one.
-The *data marker* is an empty file that outlives the database. The operator overrides
-all traces with another empty file, the *start-empty file*.
+The *data marker* is an empty file that outlives the database. To let the group start
+without data despite these files, the operator creates another empty file, the
+*start-empty file*.
 """
 
 from __future__ import annotations
@@ -24,7 +25,8 @@ QUARANTINE_INFIX: Final = ".set-aside-"
 class Traces:
     """Finds and writes the files that show that a replica once had data.
 
-    :ivar start_empty_file: the file with which the operator lets the group begin again.
+    :ivar start_empty_file: the file with which the operator allows the group to start
+        again without data.
     """
 
     def __init__(self, database: Path, owner: Owner, disk: Disk) -> None:

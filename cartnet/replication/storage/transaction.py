@@ -44,7 +44,7 @@ T = TypeVar("T")
 
 
 class Write(msgspec.Struct, frozen=True):
-    """A request to write one Ready, or other state, in one transaction.
+    """A request to store a batch of Raft's output, or other state, atomically.
 
     :ivar hard_state: the new term and vote, or None if they are unchanged.
     :ivar entries: the entries to append, replacing any from the first one's index on.
@@ -55,8 +55,8 @@ class Write(msgspec.Struct, frozen=True):
     :ivar founders: the registered database ids to store, or None.
     :ivar epoch: the epoch to store with ``founders``.
     :ivar lives: the other members' incarnations to store, or None.
-    :ivar compact_through: the index up to which to delete entries, or 0. It must be
-        flushed by the end of this write.
+    :ivar compact_through: the index up to which to delete entries, or 0. Their effects
+        must be in the tables by the end of this write.
     :ivar flush: whether to write all applied changes to the tables.
     """
 
@@ -106,7 +106,7 @@ class WriteResult(msgspec.Struct, frozen=True):
     At most ``APPLY_ENTRIES_MAX`` entries are applied, and the next write continues.
 
     :ivar applied_index: the last applied index, or 0 if the write did not ask to apply.
-    :ivar admitted: the admissions that were applied.
+    :ivar admitted: the applied entries that registered a replica's new database.
     :ivar digests: ``(index, digest)`` for each digest that was recorded.
     :ivar version: the format version after a migration, or None if there was none.
     :ivar flushed_index: the last index whose effects are in the tables.
@@ -149,7 +149,7 @@ class Job(Generic[T]):
     :ivar sync: whether the commit must be durable before the Deferred fires. Real
         workers ignore this, because the job sets SQLite's ``synchronous`` itself. A
         simulated power failure must preserve synced jobs and all before them, and may
-        lose a suffix of the rest.
+        lose the later jobs from any point on.
     """
 
     sync: bool = False

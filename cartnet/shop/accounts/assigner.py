@@ -27,10 +27,11 @@ if TYPE_CHECKING:
 
 
 class ShardAssigner:
-    """Assigns a responding shard to each username that is new or whose shard is lost.
+    """Assigns a reachable shard to each username that is new or whose shard is lost.
 
     :param shards: The names of the configured shards.
-    :param keeper: None on PostgreSQL, where no shard can fail or be lost on its own.
+    :param keeper: Maintains the shard map. It is None on PostgreSQL, where no shard can
+        fail or be lost on its own.
     """
 
     def __init__(
@@ -115,8 +116,8 @@ class ShardAssigner:
     ) -> None:
         """Prepare to move a username away from its lost shard.
 
-        This shuts out the processes of older releases, and removes the staff rights of
-        the account that had the username.
+        This makes the cluster refuse processes of older releases, and removes the staff
+        rights of the account that had the username.
         """
         keeper, deadline = self._keeper, context.deadline
         assert keeper is not None, "only a shard map can have a lost shard"

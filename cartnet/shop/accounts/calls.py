@@ -88,9 +88,11 @@ class CredentialsArgs(Arguments, frozen=True):
 
 
 class CreateAccountArgs(CredentialsArgs, frozen=True):
-    """With ``keep_orders``, the orders of the calling guest move to the account.
+    """The arguments of ``create_account``.
 
-    Only balancers may set ``shard_epoch``, which comes with the username's assignment.
+    With ``keep_orders``, the orders of the calling guest move to the account. Only
+    balancers may set ``shard_epoch``, which the directory returns when it assigns the
+    username to a shard.
     """
 
     email: Email | None = None
@@ -109,15 +111,21 @@ class CreateAccountArgs(CredentialsArgs, frozen=True):
 
 
 class LoginArgs(CredentialsArgs, frozen=True):
-    """Only balancers may set ``retry_after``. It is the number of seconds for which the
-    client's address may only log in with an earlier session of the account.
+    """The arguments of ``login``.
+
+    Only balancers may set ``retry_after``. They do so if the client's address has had
+    too many failed logins. For that many seconds, a login is refused unless it presents
+    an earlier session token of the account.
     """
 
     retry_after: Annotated[Trusted[Total], Omittable(versions.V8)] | None = None
 
 
 class ChangePasswordArgs(Arguments, frozen=True):
-    """Only balancers may set ``address``, which is the client's address."""
+    """The arguments of ``change_password``.
+
+    Only balancers may set ``address``, which is the client's network address.
+    """
 
     password: Password
     new_password: Password
@@ -150,7 +158,10 @@ class ChangeAccountArgs(DeleteAccountArgs, frozen=True, kw_only=True):
 
 
 class RequestResetArgs(Arguments, frozen=True):
-    """Only balancers may set ``address``, which is the client's address."""
+    """The arguments of a request for a password reset link.
+
+    Only balancers may set ``address``, which is the client's network address.
+    """
 
     username: Logged[Username]
     address: ClientAddress | None = None
@@ -198,7 +209,7 @@ class LocateArgs(Arguments, frozen=True):
 
 
 class AssignArgs(LocateArgs, frozen=True):
-    """Assigns ``username`` a shard unless it has one that is not lost."""
+    """Assigns ``username`` a shard if it has none, or if its shard is lost."""
 
     preferred_shard: Annotated[GroupName, Omittable(versions.V7)] | None = None
 
@@ -288,8 +299,8 @@ GET_ACCOUNT: Final = Call(
     "get_account",
     AccountArgs,
     "user",
-    "Get the caller's account or, for staff, that of `user`. `sessions` is the"
-    " number of open sessions",
+    "Get the caller's account. Staff can name another account in `user`. `sessions`"
+    " is the number of open sessions",
     OwnAccount,
     http="GET /account",
     errors=("not_found",),
@@ -340,8 +351,8 @@ DELETE_ACCOUNT: Final = Call(
     "delete_account",
     DeleteAccountArgs,
     "user",
-    "Delete an account and anonymise its orders. It is a `conflict` while orders"
-    " are in progress",
+    "Delete an account and anonymise its orders. It fails with `conflict` while"
+    " orders are in progress",
     http="DELETE /account",
     errors=("not_found", "conflict", "rate_limited"),
     right="customers",
@@ -354,7 +365,7 @@ REQUEST_RESET: Final = Call(
     RequestResetArgs,
     "anyone",
     "Mail a password reset link. The response is the same if the account does not"
-    " exist. It is `forbidden` if the shop sends no mail",
+    " exist. The call fails with `forbidden` if the shop sends no mail",
     http="POST /password-reset",
     errors=("rate_limited", "forbidden"),
     group="account",
@@ -377,7 +388,7 @@ CREATE_RESET: Final = Call(
     "create_reset",
     CreateResetArgs,
     "staff",
-    "Create a password reset link for staff to pass on",
+    "Create a password reset link that staff can give to the account's owner",
     ResetLink,
     http="POST /password-reset/link",
     errors=("not_found",),

@@ -139,7 +139,7 @@ class CommonAccountHandlers:
 class CustomerAccountHandlers(CommonAccountHandlers):
     """Handles the calls about customers' accounts, on the shard that stores them.
 
-    :param mail_link: None if the shop sends no mail.
+    :param mail_link: Mails password reset links; None if the shop sends no mail.
     :param has_bought: A query for whether a user has a paid or shipped order.
     """
 

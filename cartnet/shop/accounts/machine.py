@@ -1,4 +1,4 @@
-"""The accounts' part of each state machine."""
+"""The account tables and commands of each group's state machine."""
 
 from __future__ import annotations
 

@@ -26,7 +26,9 @@ HASH_BYTES: Final = 32
 MEMORY_KIB: Final = 19_456
 PASSES: Final = 2
 LANES: Final = 1
-"""Argon2id with m = 19 MiB, t = 2, p = 1 (OWASP's second choice; RFC 9106)."""
+"""The Argon2id (RFC 9106) parameters m = 19 MiB, t = 2, p = 1, which are the second set
+that OWASP recommends.
+"""
 
 
 def is_weak(password_hash: str) -> bool:

@@ -32,8 +32,8 @@ RESET_REQUESTS_PER_MINUTE_MAX: Final = 10
 
 REGISTRATIONS_PER_MINUTE_MAX: Final = 30
 """The most registrations, and the most new guests, per minute from one client address,
-unless ``address_limit`` names the call. Further ones are ``rate_limited``. Loopback is
-exempt.
+unless ``address_limit`` sets a limit for the call. Further requests are
+``rate_limited``. Loopback is exempt.
 """
 
 REGISTRATION_ADDRESSES_MAX: Final = 10_000

@@ -64,7 +64,7 @@ class ShardLocator:
     async def assign(
         self, username: str, deadline: float, preferred: str | None = None
     ) -> ShardAssigned:
-        """Return the shard of ``username``, assigning one if it has none or a lost one.
+        """Return the shard of ``username``. If it is missing or lost, assign one.
 
         This always asks the directory, because a cached assignment may name a shard
         that has just been declared lost.

@@ -34,7 +34,9 @@ RESET_SECONDS_MAX: Final = 3600
 """The lifetime of a password reset link."""
 
 RESETS_PER_USER_MAX: Final = 10
-"""The most valid password reset links per account. A new one revokes the oldest."""
+"""The number of password reset links that an account can have at once. A further link
+revokes the oldest.
+"""
 
 
 AccountCommand = (

@@ -57,7 +57,7 @@ class StaffHandlers:
         if is_old and "settings" in context.args.rights:
             # Replicas on an older release do not know this right.
             raise still_upgrading(
-                "the inventory", "grant the right settings when that has finished"
+                "the inventory", "grant the staff right 'settings' after the upgrade"
             )
         return await self._dispatcher.propose_command(context)
 
@@ -93,7 +93,7 @@ class StaffHandlers:
     async def _identify_staff(
         self, context: RequestContext[calls.LocateArgs]
     ) -> AccountList:
-        """List the staff accounts that have a username, or one that looks like it."""
+        """List the staff accounts whose name equals or resembles the given one."""
         key = directory_key(context.args.username)
         rows = await self._dispatcher.read_linearizable(
             context,

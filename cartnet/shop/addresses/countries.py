@@ -94,7 +94,7 @@ def normalise_place(
 
     The region is None if it is blank, or if the country's addresses have none.
 
-    :param prefix: The path of the two fields, for errors.
+    :param prefix: The text that precedes the two fields' names in errors.
     :raises ApiError: ``bad_request`` with the detail ``field``.
     """
     found = _find(country, f"{prefix}country")
@@ -117,7 +117,7 @@ def normalise_place(
 def normalise_address(given: AddressArgs, prefix: str = "address.") -> PostalAddress:
     """Check that an address is complete, and return it in its standard form.
 
-    :param prefix: The path of its fields, for errors.
+    :param prefix: The text that precedes a field's name in errors.
     :raises ApiError: ``bad_request`` with the detail ``field``.
     """
     country, region = normalise_place(given.country, given.region, prefix)
@@ -176,7 +176,7 @@ def format_address(address: PostalAddress, version: int = versions.NEWEST) -> st
 
 
 def _normalise_postcode(country: _Country, given: str, path: str) -> str:
-    """Return a valid postcode in capitals, without the prefix that labels add."""
+    """Return a valid postcode in capitals, without a country prefix like ``L-``."""
     postcode = " ".join(given.upper().split())
     if country.printed_prefix and postcode.startswith(country.printed_prefix):
         postcode = postcode.removeprefix(country.printed_prefix).lstrip(" -")
@@ -250,7 +250,8 @@ def _load(code: str) -> _Country:
         for region in regions
         for text in (region.name, region.code)
     }
-    # The data for a country's further languages may use a region's name as its key.
+    # In a country with several languages, the library may key a translated region by
+    # its name instead of its code.
     region_codes = {
         text.casefold(): own_codes.get(key.casefold(), key)
         for key, name in rules.country_area_choices

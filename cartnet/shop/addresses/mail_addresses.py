@@ -1,4 +1,4 @@
-"""E-mail addresses: their encoding for SMTP, syntax check and mailbox.
+"""Checks e-mail addresses, encodes them for SMTP, and normalises their spelling.
 
 Only syntax is checked. Dotless domains (``root@localhost``) and reserved ones
 (``shop.example``) are valid, and nothing is looked up.

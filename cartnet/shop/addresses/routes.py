@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 class AddressRoutes:
-    """Responds from the library's data, without asking a group."""
+    """Serves the address calls locally, from the data of google-i18n-address."""
 
     def __init__(self, routes: Routes) -> None:
         routes.add(calls.LIST_COUNTRIES, self._list_countries)

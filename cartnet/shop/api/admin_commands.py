@@ -41,7 +41,7 @@ _ALL: Final = (
         "The next columns are term, commit index and applied index. `stopped` "
         "means that the group serves no clients until it is repaired. The "
         "line ends with the group's format version and, on a leader, the "
-        "members that delay the next one (see [Upgrading](#upgrading)). "
+        "members that delay an upgrade (see [Upgrading](#upgrading)). "
         "`removed` and `not added` mark replicas that are in the "
         "configuration but not in the group",
         is_write=False,
@@ -122,8 +122,8 @@ _ALL: Final = (
     AdminCommand(
         "add-shard NAME HOST:PORT...",
         "adds a shard with replicas at these addresses",
-        "It opens once its replicas run. A process that runs all of its host's shards "
-        "starts those on that host",
+        "The shard takes new users once its replicas run. A process that runs all of "
+        "its host's shards starts the new replicas on that host",
     ),
     AdminCommand(
         "close-shard NAME",

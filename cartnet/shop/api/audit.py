@@ -1,4 +1,4 @@
-"""Writes calls to the audit log, with the details that their definitions allow."""
+"""Writes calls to the audit log, and masks the arguments that could be secret."""
 
 from __future__ import annotations
 

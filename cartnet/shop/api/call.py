@@ -37,7 +37,7 @@ Destination = Literal[
 ]
 """The Raft group that serves a call.
 
-For the first four, a balancer has a default route:
+A balancer has a default route for the first four values in this list:
 
 - ``session``: the group that issued the session. That is a shard for a shopper, and the
   inventory for the operator.
@@ -54,8 +54,10 @@ AuditKind = Literal["staff", "account", "username"]
 """The way in which the audit log records a call.
 
 - ``staff``: as an action of the staff.
-- ``account``: as a customer's action on their own account, unless it has ``user``.
-- ``username``: the same, but the caller has no session and is named by ``username``.
+- ``account``: as a customer's action on their own account, unless the request names an
+  account in ``user``.
+- ``username``: as the action of a customer who has no session, and whom the argument
+  ``username`` names.
 """
 
 
@@ -89,8 +91,8 @@ class Call(Generic[A_co]):
         misread the data that the call writes. The call's first use then makes all
         groups refuse those processes. If that depends on the arguments, this is a
         function that returns the version to require, or 0.
-    :ivar audit: None if the audit log omits the call. The default for a command by
-        staff is ``staff``.
+    :ivar audit: How the audit log records the call, or None if it does not. The default
+        for a command by staff is ``staff``.
     :ivar count_nested_keys: See :class:`~cartnet.shop.api.decoder.ArgumentDecoder`.
     """
 

@@ -99,7 +99,8 @@ class Dispatcher:
         # A dict serves as an ordered set, so that cancellation order is deterministic.
         self._in_flight: dict[Deferred[object], None] = {}
         self._stopped = False
-        # Every group serves the calls of the release gate.
+        # Every group serves the calls with which the cluster stops accepting processes
+        # of older releases.
         self.serve(calls.GET_VERSIONS, self._get_versions)
         self.serve(calls.REQUIRE_VERSION, self._require_version)
 
@@ -120,7 +121,7 @@ class Dispatcher:
         self._served[call.name] = call, self.session_keep_alive.wrap(handler)
 
     def serve_rest(self, definitions: Iterable[Call[Arguments]]) -> None:
-        """Serve this group's calls that have a command or query, but no handler."""
+        """Give a default handler to this group's remaining commands and queries."""
         for call in definitions:
             if self.store.group.kind in call.kinds and not self.serves(call.name):
                 if call.command is not None:
@@ -192,13 +193,13 @@ class Dispatcher:
                 is_shard = self.store.group.kind == "shard"
                 raise still_upgrading(
                     "this shard" if is_shard else "the inventory",
-                    f"omit {mark.noun} until that has finished",
+                    f"omit {mark.noun} until the upgrade has finished",
                 )
         return await handler(context)
 
     def _still_upgrading(self) -> ApiError:
         name = self.store.group.name
-        return still_upgrading(name, "try again when that has finished")
+        return still_upgrading(name, "try again when the upgrade has finished")
 
     def _audited(self, handler: Handler, context: RequestContext) -> Awaitable[object]:
         """Run a handler, and write the call to the audit log.

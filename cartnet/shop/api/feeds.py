@@ -158,6 +158,6 @@ class StoreFeed(Feed[S]):
 
 
 STALE_EVENTS_MAX = 2
-"""The number of consecutive events marked stale after which the cache subscribes to
-another inventory replica, because the current one may be partitioned.
+"""The number of consecutive events marked stale after which a cache that follows a feed
+subscribes to another inventory replica, because the current one may be partitioned.
 """

@@ -1,4 +1,4 @@
-"""Marks on a call's arguments, for the code that treats all calls alike.
+"""Marks that say how an argument is treated, for example whether it may be logged.
 
 A mark is metadata in an ``Annotated`` type. Decoding ignores it::
 
@@ -56,15 +56,18 @@ class Needs:
 
 @dataclass(frozen=True)
 class Advertised:
-    """A response lists the argument once every process has the format version
-    ``since``. Clients that must work during an upgrade send it only then.
+    """Responses tell clients when they can start to send the argument.
+
+    A response lists the argument (as a cart does in ``checkout_takes``) once every
+    process has the format version ``since``. Clients that must work during an upgrade
+    wait for that.
     """
 
     since: int
 
 
 def marked_fields(struct: type, mark_type: type[T]) -> dict[str, T]:
-    """Return a struct's fields that have a mark of a type, each with that mark."""
+    """Return the marks of type ``mark_type`` on a struct's fields, by field name."""
     return {
         name: mark
         for name, hint in _hints(struct).items()

@@ -16,7 +16,7 @@ class OwnStatus(msgspec.Struct):
 
 
 class ShopId(msgspec.Struct):
-    """The id of the shop, which is null until it has started for the first time."""
+    """The shop's id, which is null until the shop has started for the first time."""
 
     id: str | None
 

@@ -196,8 +196,8 @@ class AddressLoginLimit:
         address = client_network(context.caller.address)
         if not address:
             return await self._login(context)
-        # The limit is checked both before and after the login. If many guesses are sent
-        # at once, those that finish after the limit is reached then do not reveal
+        # The limit is checked both before and after the login. Many guesses may be sent
+        # at once, and those that finish after the limit is reached must not reveal
         # whether the password was right.
         if (wait := self._failures.seconds_to_wait(address)) is None:
             try:

@@ -47,7 +47,7 @@ CALLS: Final[dict[str, Call[Arguments]]] = {
 }
 """The calls of the line protocol (one JSON request per line, over TCP)."""
 
-assert len(CALLS) == sum(len(each.calls) for each in FEATURES), "a name is used twice"
+assert len(CALLS) == sum(len(each.calls) for each in FEATURES), "two calls share a name"
 
 ROUTED: Final = {
     name: call
@@ -64,7 +64,7 @@ _OMITTABLE: Final = {
 def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments:
     """Decode and validate a call's arguments.
 
-    :param trusted: Whether the caller has proved the cluster secret.
+    :param trusted: Whether the caller has proved that it knows the cluster secret.
     :raises ApiError: ``bad_request`` with a message that explains the invalid argument,
         or ``forbidden`` if an untrusted caller makes an internal call.
     """

@@ -74,7 +74,8 @@ class DirectoryHandlers:
 
     :param shards: The names of the configured shards.
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
-    :param shard_map: None if the configured shards are fixed, as on PostgreSQL.
+    :param shard_map: This process's copy of the shard map; None if the configured
+        shards are fixed, as on PostgreSQL.
     :param clients: A client for each group, by name; needed only with a shard map.
     """
 

@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from cartnet.shop.shards.keeper import MapKeeper
 
 Topic = Literal["shopping", "accounts", "catalogue", "orders", "settings"]
-"""The tables of calls in docs/protocol.md."""
+"""The topic under which docs/protocol.md lists a feature's calls."""
 
 
 @dataclass(frozen=True)
@@ -49,7 +49,7 @@ class InDirectory:
     """The objects that a balancer's replica shares among its handlers.
 
     :ivar shards: The names of the configured shards.
-    :ivar keeper: None on PostgreSQL, which has no shard map.
+    :ivar keeper: Maintains the shard map; None on PostgreSQL, which has no such map.
     """
 
     dispatcher: Dispatcher
@@ -62,7 +62,7 @@ class InShard:
     """The objects that a shard's replica shares among its handlers.
 
     :ivar inventory: The client of the inventory group.
-    :ivar mail_link: None if the shop sends no mail.
+    :ivar mail_link: Mails password reset links; None if the shop sends no mail.
     """
 
     dispatcher: Dispatcher
@@ -82,9 +82,9 @@ class InInventory:
 
     :ivar shop: The section ``[shop]`` of the configuration.
     :ivar has_stripe: Whether Stripe's keys are configured.
-    :ivar search_index: None if this replica does not search.
-    :ivar pictures: None if this replica keeps no pictures.
-    :ivar mail_checker: None if the shop sends no mail.
+    :ivar search_index: The search index's storage; None if this replica has no index.
+    :ivar pictures: This replica's copy of the pictures, if it keeps one.
+    :ivar mail_checker: Sends test mails; None if the shop sends no mail.
     """
 
     dispatcher: Dispatcher
@@ -105,7 +105,7 @@ class InRouter:
 
     :ivar locate_locally: Looks a username up in a balancer's own copy of the directory.
     :ivar mail: Whether the shop mails password reset links.
-    :ivar stripe: None if the shop takes no cards.
+    :ivar stripe: The service for card payments; None if the shop takes no cards.
     """
 
     routes: Routes

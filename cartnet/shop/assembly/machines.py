@@ -141,7 +141,7 @@ COMMANDS: Final = tuple(
 
 
 def _tagged_commands(base: type[Command]) -> Iterator[type[Command]]:
-    """Yield the commands below ``base``, but not the base classes among them.
+    """Yield the subclasses of ``base``, except those that are only base classes.
 
     A base class declares no tag, so its tag is its class name.
     """

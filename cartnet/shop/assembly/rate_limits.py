@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 def unknown_calls(shop: ShopConfig) -> list[str]:
-    """Return the calls that have a configured rate limit but are not routed."""
+    """Return the names in the configured rate limits that match no routed call."""
     limited = dict(shop.address_limit + shop.account_limit)
     return sorted(limited.keys() - ROUTED.keys() - {ALL_CALLS})
 

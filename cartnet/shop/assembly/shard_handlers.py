@@ -49,7 +49,7 @@ class ShardHandlers:
     :param inventory: The client of the inventory group.
     :param passwords: The password hasher, which all replicas of this process share.
     :param settings: This process's copy of the shop's settings.
-    :param mail_link: None if the shop sends no mail.
+    :param mail_link: Mails password reset links; None if the shop sends no mail.
     :param shard_map: This process's copy of the shard map; None on PostgreSQL.
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """

@@ -52,16 +52,18 @@ _FIRST_FIELDS: Final = (
     "shipping_methods",
     "ships_to",
 )
-"""The published order of the response's first fields. A new field needs no entry."""
+"""The published order of the response's first fields. New fields need not be added
+here.
+"""
 
 
 def shop_info(settings: Settings, *, mail: bool, stripe: bool) -> msgspec.Struct:
     """Return a shop's public settings.
 
     Clients of earlier releases choose no shipping or payment method, so the fields that
-    those releases had describe such a checkout. The flat ``shipping`` cost is null if
-    the shop has shipping methods, and the flat ``tax`` is null if it has tax rates or
-    adds tax to its prices.
+    they know describe a checkout without those choices. The flat ``shipping`` cost is
+    null if the shop has shipping methods, and the flat ``tax`` is null if it has tax
+    rates or adds tax to its prices.
 
     :param mail: Whether the shop mails password reset links.
     :param stripe: Whether Stripe's keys are configured.

@@ -54,7 +54,7 @@ class KnownGroups(msgspec.Struct, frozen=True):
 
 
 class WitnessHandlers:
-    """Tells another group's replicas which groups this replica knows."""
+    """Reports which other groups have had data, as far as this replica knows."""
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
@@ -98,7 +98,8 @@ async def find_witness(
     would get no users without them anyway. No other group has to answer, since it may
     never have been started.
 
-    :raises ApiError: ``unavailable`` if too few balancers have answered a shard.
+    :raises ApiError: ``unavailable`` if ``group`` is a shard, and too few balancers
+        have answered.
     """
     is_shard = group.kind == "shard"
     silent = [BALANCERS, INVENTORY] if is_shard else [s.name for s in topology.shards]

@@ -1,8 +1,11 @@
-"""The books: numbers the shards' documents, and keeps their ledger in the inventory.
+"""Bookkeeping: numbers invoices and credit notes, and lists them in a ledger.
+
+Invoices and credit notes are called documents. The shards store them, and the inventory
+group stores the ledger.
 
 A shard writes each document without a number. A job then asks the inventory for the
 number, and stores it in the shard. Each of its steps can be repeated, so a failover
-leaves no gap.
+leaves no gap in the numbers.
 
 Read in this order::
 

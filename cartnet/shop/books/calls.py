@@ -1,4 +1,4 @@
-"""API calls and their arguments for the books."""
+"""API calls and their arguments for invoices, credit notes and the tax report."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ PREFIX_CHARACTERS_MAX: Final = 20
 """The longest prefix of a series of invoice numbers."""
 
 FIRST_COUNT_MAX: Final = 10**12
-"""The highest count with which a series of invoice numbers can start."""
+"""The highest number with which a series of invoice numbers can start."""
 
 Prefix = Annotated[
     str,
@@ -106,7 +106,7 @@ class PeriodArgs(Arguments, frozen=True):
             try:
                 date.fromisoformat(day or date.min.isoformat())
             except ValueError:
-                raise ValueError(f"{name} is not a day of the calendar") from None
+                raise ValueError(f"{name} is not a valid date") from None
 
 
 class ListDocumentsArgs(PeriodArgs, frozen=True):
@@ -119,8 +119,8 @@ START_INVOICE_SERIES: Final = Call(
     "start_invoice_series",
     StartInvoiceSeriesArgs,
     "staff",
-    "Number further invoices and credit notes with a `prefix` that was never used,"
-    " counting from `first`",
+    "Start a new series of numbers for invoices and credit notes. It counts from"
+    " `first`, and its `prefix` must never have been used",
     SeriesList,
     http="POST /invoice-series 201",
     errors=("conflict",),

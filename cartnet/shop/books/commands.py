@@ -75,7 +75,7 @@ class FinishDocuments(Command, frozen=True, tag="finish_documents"):
 
 
 class EraseBuyers(Command, frozen=True, tag="erase_buyers"):
-    """Erase deleted customers from one batch of the documents issued before a date."""
+    """Erase deleted customers' details from a batch of documents older than a date."""
 
     since = versions.V8
     locks = (Lock.BOOKS,)

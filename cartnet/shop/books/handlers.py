@@ -1,4 +1,4 @@
-"""The inventory's handler that numbers documents."""
+"""The inventory group's handler that numbers invoices and credit notes."""
 
 from __future__ import annotations
 
@@ -28,7 +28,8 @@ class LedgerHandlers:
 
     The handler works out their date, because ``apply`` must not depend on time zones.
 
-    :param shop: Has the settings that apply until they are first saved.
+    :param shop: The ``[shop]`` section of the configuration, which applies until the
+        shop's settings are first saved.
     """
 
     def __init__(self, dispatcher: Dispatcher, shop: ShopConfig) -> None:

@@ -1,4 +1,4 @@
-"""The background job that numbers the shards' documents."""
+"""The background job that numbers the shards' invoices and credit notes."""
 
 from __future__ import annotations
 
@@ -39,12 +39,14 @@ if TYPE_CHECKING:
     from cartnet.shop.settings.cache import SettingsCache
 
 COMPARISON_SECONDS: Final = 300
-"""The interval at which each shard's documents are counted against the ledger. They
-are also counted after every outage.
+"""The interval at which each shard's count of invoices and credit notes is compared
+with the ledger's. The counts are also compared after every outage.
 """
 
 ERASURE_SECONDS: Final = 24 * 3600
-"""The interval at which deleted customers are erased from expired documents."""
+"""The interval at which deleted customers' details are erased from invoices and credit
+notes whose retention period has ended.
+"""
 
 T = TypeVar("T")
 
@@ -52,7 +54,7 @@ T = TypeVar("T")
 class BooksJob(ShardJob):
     """Numbers new documents, adds older orders to the books, and checks the ledger.
 
-    :param store: This process's access to the inventory, which it leads.
+    :param store: The store of the inventory group, whose leader runs this job.
     """
 
     def __init__(
@@ -75,7 +77,7 @@ class BooksJob(ShardJob):
 
     @override
     async def prepare(self) -> None:
-        """Wait until the shop keeps books, then compare the ledger with every shard.
+        """Wait until bookkeeping is on, then compare the ledger with every shard.
 
         The ledger may have been restored from an old copy. Without the comparison, it
         would then issue numbers that the shards' documents already have.
@@ -169,7 +171,7 @@ class BooksJob(ShardJob):
         entered = await self._call(
             self._inventory, "count_ledger", LedgerCounts, group_id=stored.group_id
         )
-        # An unnumbered document may be in the ledger already, or not yet.
+        # A document that has no number in its shard may already be in the ledger.
         surplus = entered.entries - stored.numbered
         if not 0 <= surplus <= stored.unnumbered:
             await self._reconcile(shard, stored.group_id, entered.position)

@@ -43,7 +43,7 @@ decode_taxes = msgspec.json.Decoder(tuple[RateTotal, ...]).decode
 
 
 def group_id_of(entry: LedgerEntry) -> str:
-    """Return the id of the shard that has a document."""
+    """Return the id of the shard that stores a ledger entry's document."""
     return entry.order.rpartition("-")[0]
 
 
@@ -69,7 +69,7 @@ def to_entry(row: LedgerRow) -> LedgerEntry:
 
 
 def counts(tables: Tables, group_id: str) -> LedgerCounts:
-    """Count a shard's entries, for comparison with its documents."""
+    """Count a shard's ledger entries, for comparison with its number of documents."""
     position = _last_position(tables)
     tables.cursor.execute(
         "SELECT COUNT(*) FROM ledger WHERE group_id = ? AND lost = 0", (group_id,)
@@ -118,7 +118,8 @@ def _queue_mail(tables: Tables, now: int, entry: LedgerEntry) -> None:
 
 def _rows_for(tables: Tables, entries: Sequence[LedgerEntry]) -> list[LedgerRow]:
     indexes = sorted({parse_id(entry.id)[0] for entry in entries})
-    # Pad to a power of two, because PostgreSQL prepares a statement for each length.
+    # Pad the list's length to a power of two, because PostgreSQL prepares a statement
+    # for each length.
     indexes += indexes[:1] * (2 ** (len(indexes) - 1).bit_length() - len(indexes))
     marks = ", ".join("?" * len(indexes))
     return tables.select(

@@ -1,4 +1,4 @@
-"""The books' part of the state machines."""
+"""The bookkeeping tables and commands of the inventory's and shards' state machines."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Reads the journal from the inventory's ledger, and sums it for the tax report."""
+"""Lists the ledger's invoices and credit notes, and sums them for the tax report."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ ROWS_SUMMED_AT_ONCE_MAX: Final = 200
 """The most ledger rows that one read sums, so that a long report delays nobody."""
 
 MISSING_NUMBERS_MAX: Final = 100
-"""The most missing numbers that the tax report lists."""
+"""The tax report lists at most this many missing invoice numbers."""
 
 _DAY_MAX: Final = 99_999_999
 
@@ -126,7 +126,7 @@ def _sort_key(row: TaxReportRow) -> tuple[str, int, str, str, int]:
 
 
 def _missing_numbers(tables: Tables) -> Iterator[str]:
-    """Yield the gaps in the ledger, which only the loss of data can leave."""
+    """Yield the issued numbers that the ledger lacks. Only data loss causes these."""
     with_gaps = (
         "entries <= last_count - first_count AND series <> ?"
         " ORDER BY started_at, series"

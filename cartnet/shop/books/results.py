@@ -8,7 +8,9 @@ from cartnet.shop.documents.results import DocumentKind, Issuer, RateTotal
 
 
 class LedgerEntry(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
-    """A document's amounts, without any personal data. A credit note's are negative.
+    """The amounts of an invoice or credit note, without any personal data.
+
+    A credit note's amounts are negative.
 
     :ivar country: Together with ``region``, the place where the order was taxed.
     :ivar series: The prefix of ``number``, or else ``legacy`` or ``test``.
@@ -65,7 +67,8 @@ class TaxReport(msgspec.Struct, frozen=True):
         them. They are not included in ``rows``.
     :ivar missing_numbers: The first few numbers that were issued, but are in neither
         the ledger nor a shard. The list does not depend on the period.
-    :ivar keeps_books: False in an upgraded shop until its owner starts a series.
+    :ivar keeps_books: Whether the shop numbers its invoices. In a shop upgraded from an
+        older release, it is false until the owner starts a series of numbers.
     :ivar awaits_older_orders: Whether the shop is still adding the orders from before
         that series, so that the sums are incomplete.
     """
@@ -87,11 +90,11 @@ class PartialReport(msgspec.Struct, frozen=True):
 class Series(msgspec.Struct, frozen=True):
     """A series of document numbers.
 
-    :ivar first: The count in its first number.
-    :ivar last: The count in its latest number; ``first - 1`` while it has none.
+    :ivar first: Its first number, without the prefix.
+    :ivar last: Its latest number, without the prefix; ``first - 1`` while it has none.
     :ivar started_at: The time at which it was started, in Unix seconds.
-    :ivar after_restore: Whether the shop started it, after a restore, a recovery or a
-        wrong clock.
+    :ivar after_restore: Whether it was started automatically, after a restore, a
+        recovery or a wrong clock.
     """
 
     prefix: str
@@ -119,9 +122,11 @@ class DocumentTasks(msgspec.Struct, frozen=True):
     """The work that one shard has for the job that numbers documents.
 
     :ivar entries: The oldest unnumbered documents.
-    :ivar legacy_times: For those of the series ``legacy``, the times that date them.
+    :ivar legacy_times: The time that gives each entry of the series ``legacy`` its
+        date, by document id.
     :ivar has_more: Whether further documents are unnumbered.
-    :ivar has_legacy_orders: Whether any order is outside the books.
+    :ivar has_legacy_orders: Whether any order from before the shop began bookkeeping
+        still lacks its documents.
     """
 
     entries: tuple[LedgerEntry, ...] = ()
@@ -142,9 +147,9 @@ class AssignedNumber(msgspec.Struct, frozen=True):
 class AssignedNumbers(msgspec.Struct, frozen=True):
     """The result of numbering some documents.
 
-    :ivar new_series: The prefix of a series that this has started after a restore.
-    :ivar misdated: The prefix of a series that this has ended, because its latest date
-        is in the future.
+    :ivar new_series: The prefix of a series that the command started after a restore.
+    :ivar misdated: The prefix of a series that the command ended, because its latest
+        date is in the future.
     """
 
     numbers: tuple[AssignedNumber, ...]

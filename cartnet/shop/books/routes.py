@@ -28,7 +28,7 @@ _decode_tasks = msgspec.json.Decoder(DocumentTasks).decode
 
 
 class BooksRoutes:
-    """Routes the calls that no single request to a group can answer."""
+    """Routes the bookkeeping calls that need more than one request to the groups."""
 
     def __init__(self, routes: Routes, ids: ShardIds, clock: IReactorTime) -> None:
         self._routes = routes

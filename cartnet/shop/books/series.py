@@ -102,7 +102,9 @@ def interrupt(tables: Tables, at: int) -> None:
 
 
 def end_if_misdated(tables: Tables, now: int, today: str) -> str | None:
-    """End and return the current series if a wrong clock has dated it in the future.
+    """End the current series if a wrong clock has dated it in the future.
+
+    Return the prefix of the series that was ended, or None.
 
     Within a series, dates never go back, so every later document would get that future
     date. The series is kept if every document in the ledger is dated after today,

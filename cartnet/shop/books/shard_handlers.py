@@ -18,13 +18,13 @@ if TYPE_CHECKING:
     from cartnet.shop.api.request_context import RequestContext
 
 _LEGACY_ORDERS_IN_FLIGHT: Final = 8
-"""The older orders that are added to the books at once. On PostgreSQL, each takes a
-connection that a checkout might need.
+"""The number of orders from before bookkeeping began that get their documents
+concurrently. On PostgreSQL, each takes a connection that a checkout might need.
 """
 
 
 class DocumentHandlers:
-    """Handles the calls of the books' job, and reads documents for a balancer."""
+    """Serves a shard's invoices and credit notes to the numbering job and balancers."""
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher

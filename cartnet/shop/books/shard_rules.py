@@ -1,4 +1,7 @@
-"""A shard's side of the books: lists, finishes and erases its documents."""
+"""A shard's bookkeeping rules for its documents (invoices and credit notes).
+
+They list the documents, store their numbers, and erase deleted customers' details.
+"""
 
 from __future__ import annotations
 
@@ -33,10 +36,12 @@ if TYPE_CHECKING:
     from cartnet.shop.documents.results import Document
 
 DOCUMENTS_AT_ONCE_MAX: Final = 256
-"""The most documents, or orders outside the books, that one step of the job handles."""
+"""The most documents, or older orders without documents, that one step of the numbering
+job handles.
+"""
 
 _ENTRY_DELIMITERS_MAX: Final = JSON_DELIMITERS_MAX * 9 // 10
-"""The part of a request that its ledger entries may fill."""
+"""The most JSON quotes, commas and brackets in the ledger entries of one request."""
 
 _LEGACY_ORDERS: Final = (
     "invoice_at IS NULL AND placed_at IS NOT NULL ORDER BY log_index LIMIT ?"
@@ -105,7 +110,7 @@ def list_tasks(tables: Tables) -> DocumentTasks:
 
 
 def legacy_orders(tables: Tables) -> list[str]:
-    """Return the ids of the oldest orders that are outside the books."""
+    """Return the ids of the oldest orders that have yet to be added to the books."""
     rows = tables.select(OrderRow, _LEGACY_ORDERS, DOCUMENTS_AT_ONCE_MAX)
     return [order.order_id for order in rows]
 
@@ -191,7 +196,7 @@ def _with_letterhead(invoice: Document, letterhead: Letterhead) -> Document:
 
 
 def _earlier_invoice(tables: Tables, invoice_id: str) -> Document:
-    """Return the invoice that a later document names. It has been numbered first."""
+    """Return the already numbered invoice that a later document refers to."""
     row = tables.get(DocumentRow, documents.parse_id(invoice_id))
     assert row is not None, "documents are never deleted"
     return documents.to_document(row)

@@ -18,9 +18,9 @@ from cartnet.replication.objects.layout import stored
 class LedgerRow(msgspec.Struct, frozen=True, gc=False):
     """A numbered document. Only ``lost`` ever changes.
 
-    :ivar position: Counts the rows from 1.
-    :ivar group_id: The random id of the document's shard, in which ``log_index`` and
-        ``part`` are its key.
+    :ivar position: The row's position in the ledger, starting at 1.
+    :ivar group_id: The random id of the document's shard. Within that shard,
+        ``log_index`` and ``part`` identify the document.
     :ivar count: The number without its prefix; null in the series ``legacy``.
     :ivar day: Its date as YYYYMMDD.
     :ivar taxes: The net amount and the tax at each rate, as JSON.
@@ -54,7 +54,8 @@ class SeriesRow(msgspec.Struct, frozen=True, gc=False):
     :ivar series: Its prefix, or ``test``.
     :ivar chosen_prefix: The prefix that the owner chose. It differs from ``series`` if
         the shop started this series after a restore.
-    :ivar last_count: The count in its latest number, or ``first_count - 1``.
+    :ivar last_count: Its latest number without the prefix, or ``first_count - 1`` while
+        it has none.
     :ivar entries: The number of its rows in the ledger.
     :ivar day: The date of its latest document as YYYYMMDD, or 0.
     """

@@ -37,8 +37,8 @@ if TYPE_CHECKING:
 class CartHandlers(Listener):
     """Handles the calls that read, watch and change a cart.
 
-    :param checkout_arguments: Returns the advertised arguments of ``checkout`` at a
-        format version.
+    :param checkout_arguments: Returns the newer arguments of ``checkout`` that a given
+        format version accepts.
     """
 
     def __init__(
@@ -169,7 +169,10 @@ class CartHandlers(Listener):
         )
 
     async def _merge(self, context: RequestContext[calls.MergeCartArgs]) -> Cart:
-        """Add several items atomically, first checking any that the balancer lacks."""
+        """Add several items to the cart atomically.
+
+        Items that are not in the balancer's cache are first looked up in the inventory.
+        """
         command = self._build_command(context)
         assert isinstance(command, MergeCart)
         if context.args.unchecked:

@@ -90,7 +90,7 @@ class CartProposer:
     ) -> CommandResult | None:
         """Return a command's result if it is known in advance, as it is for a retry.
 
-        :param look_up: The ``known_result`` of the command's state machine part.
+        :param look_up: The state machine's ``known_result`` function for this command.
         """
         now = self._store.now()
 

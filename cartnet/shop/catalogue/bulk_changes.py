@@ -72,7 +72,7 @@ def _values_by_id(command: ChangeItems) -> dict[str, dict[str, Any]]:
 
 
 def _change(item: str, values: dict[str, Any], old: ItemRow | None) -> StagedItem:
-    """Return one item's change, with its ``quantity_change`` turned into a stock."""
+    """Return one item's change, with the new stock in place of ``quantity_change``."""
     if difference := values.pop("quantity_change", 0):
         stock = values.get("stock", old.stock if old and old.track_stock else 0)
         values["stock"] = min(max(stock + difference, 0), STOCK_MAX)

@@ -26,8 +26,8 @@ CACHED_ITEMS_MAX: Final = 50_000
 """The most items of a large catalogue that a balancer or web server keeps in memory."""
 
 CACHED_ABSENCES_MAX: Final = 5_000
-"""The most ids for which a balancer or web server remembers that no item has them. They
-are counted separately, so that requests for unknown ids evict no items.
+"""The most ids of non-existent items that a balancer or web server remembers. They are
+counted separately, so that requests for unknown ids evict no items.
 """
 
 
@@ -57,7 +57,7 @@ class CatalogueCache:
     :ivar stale: Whether the values may be outdated, because the feed is disconnected or
         its replica knows no leader.
     :ivar shown_changes: The number of events that may have changed the shop's pages.
-    :param capacity: The most items that an incomplete cache keeps, if not
+    :param capacity: The most items that an incomplete cache keeps; by default
         :data:`CACHED_ITEMS_MAX`.
     """
 
@@ -163,7 +163,7 @@ class CatalogueCache:
         """Return the changes to a complete cache since ``from_revision``.
 
         Return the full catalogue if that revision is None, ahead of the cache or too
-        old, or if there are more changes than a small catalogue can have items.
+        old, or if the number of changes exceeds a small catalogue's limit on items.
         """
         if (
             from_revision is None
@@ -311,7 +311,7 @@ class CatalogueCache:
 
 
 def _is_ordinary_sale(old: Item | None, new: Item | None) -> bool:
-    """Return whether an item has only lost stock, and still has plenty."""
+    """Return whether an item's only change is a lower stock, with plenty still left."""
     if old is None or new is None or not LOW_STOCK_MAX < new.stock < old.stock:
         return False
     return msgspec.structs.replace(old, stock=new.stock) == new

@@ -29,7 +29,7 @@ QUIET_SECONDS_MAX = WATCH_KEEPALIVE_SECONDS - TICK_SECONDS / 2
 """
 
 EVENT_BYTES_MAX = LINE_BYTES_MAX - 1024
-"""The size of an event that leaves room in its line for the request's id."""
+"""The largest event. The rest of a protocol line is reserved for the request's id."""
 
 _ENCODER = msgspec.json.Encoder()
 

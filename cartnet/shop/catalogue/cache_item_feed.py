@@ -26,8 +26,8 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.cache_tracker import ItemTracker
 
 WATCHED_ITEMS_MAX: Final = 50_000
-"""The most different items that the clients of one balancer or web server can watch.
-Beyond it, ``watch_items`` fails with ``overloaded``.
+"""The maximum number of distinct items that the clients of one balancer or web server
+can watch. Beyond it, ``watch_items`` fails with ``overloaded``.
 """
 
 WATCHED_IDS_MAX: Final = 500_000

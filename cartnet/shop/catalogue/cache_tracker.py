@@ -41,7 +41,7 @@ class Interest:
     """A set of item ids whose values an :class:`ItemTracker` keeps up to date.
 
     :ivar on_change: Called with the ids whose value has changed. It is also called,
-        possibly with no ids, when a value that was in doubt has been confirmed.
+        possibly with no ids, when a possibly outdated value turns out to be current.
     :ivar ignore_stock: Whether to skip changes that affect only the stock.
     """
 
@@ -58,10 +58,10 @@ class Interest:
 
 
 class ItemTracker:
-    """Follows the items that somebody is interested in, whatever the cache evicts.
+    """Keeps the items of each :class:`Interest` current, even if they are evicted.
 
-    Each missing item is fetched once, however many interests contain it. A complete
-    cache lacks nothing, so the inventory of a small shop never gets a request.
+    Each missing item is fetched once, however many interests contain it. A small
+    catalogue is cached in full, so its items never need to be fetched.
 
     :ivar values: The last known value of each tracked id; None if there is no such
         item. An id is absent until its first value has arrived.

@@ -137,7 +137,8 @@ class PutItemArgs(ChangeItemArgs, frozen=True):
 class SharedChangeArgs(ItemDetails, frozen=True):
     """The arguments of ``change_item``, for all the items in ``ids``.
 
-    :ivar quantity_change: Is added to each item's stock, which stops at 0.
+    :ivar quantity_change: The amount to add to each item's stock. A negative result
+        becomes 0.
     """
 
     ids: Logged[ItemIds]
@@ -228,8 +229,8 @@ GET_INVENTORY: Final = Call(
     "get_inventory",
     GetInventoryArgs,
     "anyone",
-    "List all items with their prices and stock, sorted by id. A large catalogue is"
-    " `too_large`",
+    "List all items with their prices and stock, sorted by id. It fails with"
+    " `too_large` if the catalogue is large",
     Items,
     http="GET /inventory",
     errors=("too_large",),
@@ -351,7 +352,8 @@ UPDATE_INVENTORY: Final = Call(
     "update_inventory",
     ChangeStockArgs,
     "staff",
-    "Add to or subtract from an item's stock. A negative result is a `conflict`",
+    "Add to or subtract from an item's stock. It fails with `conflict` if the stock"
+    " would fall below 0",
     Items,
     errors=("not_found", "conflict", "too_large"),
     right="catalogue",
@@ -422,7 +424,7 @@ BEGIN_IMPORT: Final = Call(
     "staff",
     "Start an import job of any size. `replace` removes the items that are not in"
     " the import, and `total` announces its number of items. While another job"
-    " runs, this is a `conflict`",
+    " runs, the call fails with `conflict`",
     ImportStatus,
     http="PUT /imports/{batch}",
     errors=("conflict", "too_large"),
@@ -479,7 +481,7 @@ GET_IMPORT: Final = Call(
     "get_import",
     GetImportArgs,
     "staff",
-    "Get the progress of an import job. Without `batch`, get that of the latest",
+    "Get the progress of an import job. Without `batch`, the latest job is used",
     ImportStatus,
     http="GET /imports",
     errors=("not_found",),

@@ -15,7 +15,8 @@ from cartnet.shop.machines.commands import StaffCommand
 from cartnet.shop.machines.locks import Lock
 
 _CHANGES_ANY_ITEM: Final = (Lock.SETTINGS, Lock.CATALOGUE)
-"""The locks that keep checkouts, restocks and staff away from all items."""
+"""The locks that stop checkouts, restocks and staff from changing any item meanwhile.
+"""
 
 _OPTIONAL_FIELDS: Final = (
     "description",
@@ -23,8 +24,9 @@ _OPTIONAL_FIELDS: Final = (
     *(each.name for each in DETAILS),
 )
 
-# A struct can inherit fields from only one base class, and would inherit their limits
-# too. So only the type checker sees this as a subclass of ItemChange.
+# A struct can inherit fields from only one base class, and would inherit the fields'
+# validation limits too. So only the type checker sees these classes as subclasses of
+# ItemChange.
 if TYPE_CHECKING:
 
     class _ItemCommand(ItemChange, StaffCommand, frozen=True): ...
@@ -98,7 +100,8 @@ class SharedChange(
 ):
     """An ``ItemChange`` with several ``ids`` in place of ``item``.
 
-    :ivar quantity_change: Is added to each item's stock, which stops at its limits.
+    :ivar quantity_change: The amount to add to each item's stock. The result is clamped
+        to the valid range.
     """
 
     ids: tuple[str, ...]
@@ -174,7 +177,7 @@ class ImportItems(StaffCommand, frozen=True, tag="import_items"):
 
 
 class BeginImport(StaffCommand, frozen=True, tag="begin_import"):
-    """Start an import job, or keep it from expiring.
+    """Start an import job. Repeating the command keeps the job from expiring.
 
     :ivar replace: Whether to remove the items that are not in the import.
     :ivar total: The number of items that will follow, if it is known.

@@ -1,8 +1,8 @@
 """The fields of an item, from which its calls, commands and responses are built.
 
-An optional field is declared in :class:`ItemDetails`, with its limits, and has a column
-in :class:`~cartnet.shop.catalogue.tables.ItemRow`, with its format version. A text, an
-integer or a flag needs no other code.
+To add an optional field, declare it with its limits in :class:`ItemDetails`, and add a
+column with its format version to :class:`~cartnet.shop.catalogue.tables.ItemRow`. A
+text, integer or boolean field needs no other code.
 """
 
 from __future__ import annotations
@@ -124,7 +124,9 @@ def _describe(name: str, hint: Any) -> Detail:
     assert column.since > versions.FIRST, f"the column {name} needs a Since mark"
     value_type = get_args(hint)[0]
     is_flag = value_type is bool
-    assert column.required == is_flag, f"the column {name} is nullable unless a flag"
+    assert column.required == is_flag, (
+        f"the column {name} must be required if it is a flag, and nullable otherwise"
+    )
     default = bool(column.default) if is_flag else None
     return Detail(name, column.name, value_type, default, column.since)
 
@@ -132,13 +134,13 @@ def _describe(name: str, hint: Any) -> Detail:
 DETAILS: Final = tuple(_describe(*each) for each in get_type_hints(ItemDetails).items())
 
 SALES_DETAILS: Final = tuple(each for each in DETAILS if each.since > versions.V6)
-"""The details that release 0.5.0 lacks."""
+"""The optional item fields that were added after release 0.5.0."""
 
 
 def required_version(changes: Sequence[ItemChange], *, above: int) -> int:
-    """Return the format version that the details and values of some changes need.
+    """Return the format version needed to store the given item changes.
 
-    Return 0 if they need none that is higher than ``above``.
+    Return 0 if the version ``above`` is enough.
     """
     needed = [
         detail.since

@@ -134,8 +134,9 @@ class CatalogueHandlers(Listener):
             return WatchResult(subscribe)
 
         async def confirm() -> None:
-            # A stale read is enough, and also works on a follower. The replica applies
-            # a token's removal before any later change to an item.
+            # A stale read is enough, and also works on a follower. Entries are applied
+            # in order, so the replica knows that a token was revoked before it sees any
+            # later change to an item.
             await self._dispatcher.store.read(self._right_query(context), stale=True)
 
         logger = self._dispatcher.logger
@@ -278,7 +279,8 @@ def _reject_newer_fields(command: Command, version: int) -> None:
         if not versions.ITEM_DETAILS.is_available(version) and _sets_v5_field(command):
             raise still_upgrading(
                 "the inventory",
-                "items can only have a name, price and stock until then",
+                "set only an item's name, price and stock, or try again after the"
+                " upgrade",
             )
     else:
         return
@@ -287,8 +289,8 @@ def _reject_newer_fields(command: Command, version: int) -> None:
         release = versions.RELEASES.get(version, "0.5.0")
         raise still_upgrading(
             "the inventory",
-            f"items can only have the fields and limits of release {release} until"
-            " then",
+            f"keep to the item fields and limits of release {release}, or try again"
+            " after the upgrade",
         )
 
 

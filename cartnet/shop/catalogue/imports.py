@@ -111,7 +111,8 @@ def _dry_run(
         unchanged += catalogue.is_unchanged(tables, old, item)
     rejection = size.check(tables, new_size)
     # A dry run ignores a rejection that only asks for a newer format version, because
-    # acting on it would shut out older releases.
+    # the caller would then require that version, and older releases could no longer
+    # run.
     if rejection and not (command.check and NEEDS_VERSION in rejection.details):
         return rejection
     matched = len(existing)

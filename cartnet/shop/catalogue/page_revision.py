@@ -18,9 +18,10 @@ if TYPE_CHECKING:
 class PageRevision(msgspec.Struct, frozen=True):
     """The response of ``get_page_revision``.
 
-    :ivar history: The inventory's id. Revisions of different ids cannot be compared.
+    :ivar history: The inventory's id. Two revisions can be compared only if this id is
+        the same.
     :ivar revision: The catalogue's revision.
-    :ivar shown_at: A revision after which nothing has changed that pages show.
+    :ivar shown_at: A revision since which no change has affected the shop's pages.
     :ivar ordinary_sales: A count of the revisions that are known to change no page.
     :ivar settings: The saved settings, if they are newer than the caller's.
     """
@@ -52,10 +53,10 @@ class AtRevision(msgspec.Struct, frozen=True):
 
 
 class PageCaller:
-    """The caller of the reads for a cached page, which many visitors share.
+    """The stand-in caller for the reads that build a page for the shared cache.
 
-    A router adds ``with_revision`` to its reads. It has no address, because the web
-    server applies the rate limits to each visitor.
+    A router adds ``with_revision`` to its reads. This caller has no network address,
+    because the web server applies the rate limits to each visitor.
     """
 
     trusted = False

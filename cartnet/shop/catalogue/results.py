@@ -20,13 +20,14 @@ class _BasicItem(msgspec.Struct, frozen=True):
 if TYPE_CHECKING:
 
     class _DetailedItem(ItemDetails, _BasicItem, frozen=True, kw_only=True):
-        # Narrow a flag here if code needs it as a bool, rather than a truth value.
+        # Redeclare a flag here if code needs its type to be `bool`, not `bool | None`.
         hidden: bool = False
         requires_shipping: bool = True
         track_stock: bool = True
 
 else:
-    # A response has the details without their limits, and its flags are never null.
+    # In a response, the optional fields have no validation limits, and flags are never
+    # null.
     _DetailedItem = msgspec.defstruct(
         "_DetailedItem",
         [
@@ -55,8 +56,9 @@ class Item(_DetailedItem, frozen=True, omit_defaults=True):
         ``picture`` has been set.
     :ivar title: The title of its product. Unlike the group, it need not be unique.
     :ivar gtin: The number under its barcode (EAN or UPC).
-    :ivar net_content: The amount from which its unit price follows, such as ``0.75 l``.
-    :ivar handle: The name of its product in the addresses of the shop's old platform.
+    :ivar net_content: The amount that it contains, such as ``0.75 l``. The unit price
+        is calculated from this.
+    :ivar handle: Its product's slug in the URLs of the shop's old platform.
     """
 
 

@@ -194,7 +194,10 @@ class CatalogueRoutes:
         subscribe: Callable[[Sink], Subscription],
         timeout_seconds: float,
     ) -> WatchResult:
-        """Start a watch. If it shows hidden items, it ends with the caller's right."""
+        """Start a subscription.
+
+        If it shows hidden items, it ends when the caller loses the right ``catalogue``.
+        """
         if not context.args.all:
             return WatchResult(subscribe)
 
@@ -253,7 +256,8 @@ class CatalogueRoutes:
             if error.code != "bad_request":
                 raise
             raise still_upgrading(
-                "the inventory", "use change_item or an import until then"
+                "the inventory",
+                "use change_item or an import until the upgrade has finished",
             ) from None
 
     async def forward(self, context: RequestContext) -> object:

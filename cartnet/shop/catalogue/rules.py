@@ -59,7 +59,8 @@ _CONVERSIONS: Final[tuple[tuple[int, Callable[[Any], object]], ...]] = tuple(
     for at, each in enumerate(DETAILS)
     if each.type not in (str, int)
 )
-"""The position and decoder of each detail that is stored as 0 or 1, or as JSON."""
+"""The position and decoder of each optional field that is stored as 0 or 1, or as JSON.
+"""
 
 _details_of = attrgetter(*(each.column for each in DETAILS))
 _encode = msgspec.json.Encoder().encode
@@ -104,8 +105,8 @@ def changes(
     """Return the changes since ``from_revision``.
 
     They cannot be listed if that revision is None, in the future or from before a
-    restore or a reload, or if they would not fit in one response. The result is then a
-    small catalogue in full, or the request to reload a large one.
+    restore or a reload, or if they would not fit in one response. The result then holds
+    the whole catalogue if that is small, and otherwise tells the subscriber to reload.
     """
     latest = view.revision(tables)
     changed = None

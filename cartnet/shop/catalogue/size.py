@@ -1,8 +1,8 @@
 """The size of the catalogue, and its limits.
 
 A small catalogue fits in one response, so clients can hold all of it. Releases before
-0.6.0 support no other kind. The size is therefore only stored once the shop has shut
-out those releases; until then it is counted and cached.
+0.6.0 support no other kind. The size is therefore only stored once the shop refuses
+processes of those releases; until then it is counted and cached.
 """
 
 from __future__ import annotations
@@ -129,7 +129,7 @@ def is_small(tables: Tables) -> bool:
 
 
 def may_be_large(tables: Tables) -> bool:
-    """Return whether the shop has shut out the releases that need a small catalogue."""
+    """Return whether the shop refuses the old releases that need a small catalogue."""
     return versions.LARGE_CATALOGUES.is_available(minimum_version(tables))
 
 

@@ -57,7 +57,7 @@ this long before TLS is tried again.
 
 
 class Credentials:
-    """The certificate, key and authorities of one name, reloaded when renewed.
+    """A replica's or process's certificate, key and CAs, reloaded when renewed.
 
     :ivar required: whether connections with other machines must use TLS.
     :param name: the name of a replica, or of a process that has no replicas.
@@ -143,7 +143,10 @@ class _ConnectionCreator:
 
 
 def _check_key_permissions(key: Path) -> None:
-    """Reject a key that other users can read. Root may grant its group access."""
+    """Reject a key that other users can read.
+
+    A key file that root owns may also be readable by the file's group.
+    """
     found = key.stat()
     if found.st_mode & (0o037 if found.st_uid == 0 else 0o077):
         raise ValueError(f"other users can read {key}: run chmod 600 {key}")
@@ -225,8 +228,8 @@ class _TlsEndpoint:
 class _ClosingTlsTransport(BufferingTLSTransport):
     """Closes the socket when the other side ends TLS, even while writes are paused.
 
-    Twisted would resume the producer instead, drop all that it writes, and never tell
-    it of the end.
+    Twisted would resume the producer instead, drop all that the producer writes, and
+    never tell it that the connection has ended.
     """
 
     @override
@@ -270,8 +273,8 @@ class _FallbackConnection(ProtocolWrapper):
         if falls_back:
             self.factory.on_no_tls()
         description = describe_failure(error)
-        # While TLS is only offered, a peer without it is normal. A bad certificate is
-        # not: it will keep the peer out once TLS is required.
+        # While TLS is optional, a peer without TLS is normal. A bad certificate is
+        # still reported, because it will keep the peer out once TLS is required.
         if description and (not falls_back or isinstance(error, CertificateRejected)):
             reason = Failure(HandshakeError(f"TLS: {description}"))
         super().connectionLost(reason)

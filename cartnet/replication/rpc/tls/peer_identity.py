@@ -37,7 +37,7 @@ def dns_names(certificate: X509) -> frozenset[str]:
 def is_replica_name(name: str) -> bool:
     """Return whether a name has the form of a replica's name.
 
-    A replica must present its own certificate. Consoles and tools may use any of their
-    host's.
+    A replica must present its own certificate. Consoles and tools may present any
+    certificate that their host has.
     """
     return re.fullmatch(r"(lb|it|s[0-9]+r)[0-9]+", name) is not None

@@ -1,4 +1,4 @@
-"""Applies the user's choice of columns to those that were recognised."""
+"""Overrides the automatically recognised columns with those that the user chose."""
 
 from __future__ import annotations
 
@@ -47,7 +47,8 @@ def locate_columns(
 ) -> list[int] | None:
     """Find a field's columns.
 
-    ``name_suffix`` and a price list's ``price`` can have several, as in ``Size+D``.
+    ``name_suffix`` and a price list's ``price`` can have several columns, as in
+    ``Size+D``.
     """
     whole = _locate_column(reference, title_rows, width)
     is_list_price = name == "price" and platform is PRICE_LIST

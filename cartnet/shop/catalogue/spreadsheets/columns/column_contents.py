@@ -36,7 +36,7 @@ _MARKUP_MAX: Final = 4
 """The most that a selling price is expected to be, as a multiple of the cost."""
 
 _VARIANT_SPREAD_MAX: Final = 10
-"""The factor by which the prices of a product's variants are expected to differ."""
+"""The largest expected ratio between the prices of one product's variants."""
 
 _PACK_TITLE: Final = re.compile(r"\b(pack|case|box|size|caja|bulto|karton|gebinde)\b")
 """Matches a column title about a pack, such as "Case price".
@@ -139,8 +139,8 @@ class ColumnContents:
             text = (
                 "These columns have no title and were ignored, although they hold"
                 f" numbers: {abbreviate(examples.values(), len(examples))}. If they are"
-                " the prices of further products, import the file again with their"
-                " columns."
+                " the prices of further products, import the file again, and choose"
+                " the columns with those products' names and prices."
             )
             yield Notice(text, warning=True), set(examples)
 
@@ -161,7 +161,7 @@ class ColumnContents:
             text = (
                 f"The names in {self._label(self._own.name)} look like article numbers,"
                 f" such as {quoted(codes[0])}. If another column holds the names,"
-                " choose that field for it, and the SKU for this one."
+                " choose that column as the name, and this one as the SKU."
             )
             yield Notice(text, {"columns": "name=TITLE"}, warning=True), set()
 
@@ -327,14 +327,14 @@ class ColumnContents:
             text = (
                 f"The prices were read from {self._label(self._own.price)}, and"
                 f" {self._label(at)} was ignored, although {reason}, such as"
-                f" {quoted(column.texts[row])} in row {row}. If customers pay those,"
-                " choose it as the price."
+                f" {quoted(column.texts[row])} in row {row}. If customers pay those"
+                " amounts, choose that column as the price."
             )
             yield Notice(text, {"columns": "price=TITLE"}, warning=True), {at}
             return
 
     def _variant_prices(self) -> Iterator[tuple[Notice, set[int]]]:
-        """Find ignored columns beside the prices that hold amounts of the same size."""
+        """Warn of ignored columns that are next to the prices and hold similar ones."""
         found: list[int] = []
         for step in (-1, 1):
             at = self._own.price + step

@@ -223,8 +223,8 @@ def parse_header(
     titles = [*titles, *padding]
     positions, prices, unknown = _assign_roles(titles, known_titles, currency, platform)
     if column_map.get("visible") or column_map.get("hidden"):
-        # The column that the user chose replaces these columns. They may hide other
-        # items than it does, so keep them for a warning.
+        # The column that the user chose replaces these columns. They may disagree with
+        # it about which items are hidden, so keep them for a warning.
         for role in ("published", "status", "visible", "sellable", "hidden"):
             unknown |= dict.fromkeys(positions.get(role, ()), "visible")
     if platform is PRICE_LIST:
@@ -357,7 +357,7 @@ def _platform_roles(names: list[str], platform: Platform) -> _Ranks:
 
 
 def _best(ranks: Mapping[int, int]) -> int:
-    """Return the position of the lowest-ranked column; the last one wins a tie."""
+    """Return the position with the best (smallest) rank; the last one wins a tie."""
     return min(ranks, key=lambda position: (ranks[position], -position))
 
 
