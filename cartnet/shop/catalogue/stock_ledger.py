@@ -34,7 +34,7 @@ LEDGER_STEPS_MAX: Final = 20
 """The most steps that one stock check takes to catch up. Normally it takes one."""
 
 LEDGER_REBUILD_SECONDS: Final = 60.0
-"""The stock check reads only new sales for this long, and then reads them all again."""
+"""The interval at which the stock check rereads all sales, not just the new ones."""
 
 _SALES: Final = {
     "taking_lines": "SELECT item, SUM(quantity) FROM taking_lines r",
@@ -95,7 +95,7 @@ class StockLedger:
 
 
 Step = partial[StockLedger]
-"""A query that returns the next ledger."""
+"""A query that runs one step of the stock check, and returns the updated ledger."""
 
 
 class StockAuditor:

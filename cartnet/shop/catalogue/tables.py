@@ -58,7 +58,7 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     :ivar title: The title of its product. Unlike the group, it need not be unique.
     :ivar gtin: The number under its barcode (EAN or UPC).
     :ivar net_content: The amount from which its unit price follows, such as ``0.75 l``.
-    :ivar handle: The name of its product in the addresses of the shop's old platform.
+    :ivar handle: The name that its product had in URLs on the shop's old platform.
     """
 
     item: str
@@ -121,7 +121,8 @@ class StagedItemsRow(msgspec.Struct, frozen=True, gc=False):
 class CatalogueRow(msgspec.Struct, frozen=True, gc=False):
     """The catalogue's size and its latest import job.
 
-    The first change to the catalogue after older releases are shut out creates it.
+    This row is created when the catalogue first changes after an upgrade has shut out
+    the processes of older releases.
 
     :ivar length: An upper bound on the encoded size of all items, in bytes.
     :ivar number: The number of the latest job. ``batch`` and ``replaces`` describe the
@@ -152,7 +153,7 @@ class ReloadRow(msgspec.Struct, frozen=True, gc=False):
 
 @stored("import_jobs", "batch", kept=True)
 class ImportJobRow(msgspec.Struct, frozen=True, gc=False):
-    """An import job, with the totals from which its effect is known in advance.
+    """An import job, with totals that predict its effect on the catalogue.
 
     :ivar replaces: 1 if it removes the items that it does not list.
     :ivar active_at: The time of its last progress while staging.

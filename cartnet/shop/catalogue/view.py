@@ -58,7 +58,7 @@ Later revisions have changed only stock that is not low, which pages do not show
 ORDINARY_SALES: Final = "SELECT 0 AS ordinary_sales"
 LATEST_REVISION: Final = "SELECT COALESCE(MAX(revision), 0) FROM items"
 CHANGED_SINCE: Final = "revision > ? ORDER BY revision LIMIT ?"
-"""The SQL about the catalogue's revisions.
+"""The SQL for reading the catalogue's revision and its changed items.
 
 PostgreSQL uses the queries in :mod:`cartnet.postgres.backlog_queries` instead.
 """
@@ -110,7 +110,7 @@ def description_rows(tables: Tables, ids: Sequence[str]) -> dict[str, Descriptio
 
 
 def descriptions(tables: Tables, ids: Sequence[str]) -> dict[str, str]:
-    """Return the plain text of those items' descriptions that exist, by id."""
+    """Return the plain-text description of each given item that has one, by id."""
     return {item: row.text for item, row in description_rows(tables, ids).items()}
 
 

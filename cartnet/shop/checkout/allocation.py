@@ -240,8 +240,8 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
         lines, total, group.to_wall_time(tables, now), None, shipping, tax
     )
     # Older shards cannot decode a breakdown, so send one only if that is safe. Settings
-    # and discount codes can only be saved once every shard can decode it. Without them,
-    # `itemised` says whether this shard can.
+    # and discount codes can only be saved once every shard can decode it. If the order
+    # uses neither, `itemised` says whether this shard can decode it.
     is_needed = for_books or breakdown.taxes
     if saved or breakdown.discount_code or (command.itemised and is_needed):
         return replace(allocated, breakdown=breakdown)

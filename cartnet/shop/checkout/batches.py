@@ -24,8 +24,8 @@ BATCH_WAIT_SECONDS_MAX: Final = 0.1
 """The longest that an allocation waits for the request in flight to be answered."""
 
 UNBATCHED_SECONDS: Final = 10.0
-"""After the inventory group has rejected a batch as a whole, as it does below format
-version 7, allocations are sent singly and without waiting for this long.
+"""Batching is turned off for this long after the inventory group rejects a whole batch,
+as it does below format version 7.
 """
 
 _OUTAGE_CODES: Final = OUTCOME_UNKNOWN | {"unavailable", "overloaded"}

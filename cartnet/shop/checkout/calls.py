@@ -38,7 +38,7 @@ from cartnet.shop.settings.field_types import VatId
 
 BATCH_ORDERS_MAX: Final = 64
 BATCH_LINES_MAX: Final = 256
-"""The most orders in one batch of allocations, and the most lines that they have."""
+"""The most orders, and the most order lines in total, in one batch of allocations."""
 
 # A batch must fit in one request.
 assert 80 * BATCH_ORDERS_MAX + 12 * BATCH_LINES_MAX < JSON_DELIMITERS_MAX
@@ -77,7 +77,7 @@ class CheckoutArgs(QuoteArgs, frozen=True):
 
 
 def _count_set_fields(*objects: msgspec.Struct | None) -> int:
-    """Count the fields that are not None, each of which had a key in the JSON."""
+    """Count the fields that are not None. Each stands for a key in the JSON request."""
     fields = [astuple(each) for each in objects if each is not None]
     return sum([len(values) - values.count(None) for values in fields])
 
@@ -161,7 +161,8 @@ CHECKOUT: Final = Call(
     "shopper",
     "Order everything in the cart, or nothing. `version` is the version of the"
     " cart that the customer saw. `billing_address` and `vat_id` are for the invoice,"
-    " and do not affect tax. `too_large` means too many unpaid units",
+    " and do not affect tax. The call fails with `too_large` if the customer would"
+    " have too many unpaid units of an item",
     PlacedOrder,
     http="POST /checkout 201",
     errors=(

@@ -138,8 +138,8 @@ class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
     cart unfrozen. The command does nothing if the order is no longer pending.
 
     :ivar payment_seconds: The time for which stock is held for an unpaid order; 0 if
-        the order is placed without waiting for payment. Once the settings have been
-        saved, the decision's own period applies instead.
+        the order is placed without waiting for payment. Once the shop's settings have
+        been saved, the payment period in the inventory's decision applies instead.
     """
 
     # On PostgreSQL, this runs inside another command, which holds the locks.
@@ -181,7 +181,8 @@ class AllocateStock(Command, frozen=True, tag="take"):
     :ivar shipping: The shipping cost, or null.
     :ivar shipping_free_from: The subtotal from which shipping is free, or null.
     :ivar tax: The tax rate included in prices, in hundredths of a per cent, or null.
-        Once the settings have been saved, they replace these three terms.
+        Once the shop's settings have been saved, they override ``shipping``,
+        ``shipping_free_from`` and ``tax``.
     :ivar itemised: Whether the shard can decode a ``breakdown``.
     """
 

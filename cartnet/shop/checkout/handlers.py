@@ -206,7 +206,8 @@ class CheckoutHandlers:
             flat_terms = settings.shipping, settings.shipping_free_from, settings.tax
             if settings.has_unpaid_orders or flat_terms != (None, None, None):
                 return still_upgrading(
-                    "this shard", "it cannot apply shipping, tax or payment until then"
+                    "this shard",
+                    "it cannot apply shipping, tax or payment yet; try again later",
                 )
             return None
         return _check_contact(command.contact, settings.required_fields, version)
@@ -214,7 +215,10 @@ class CheckoutHandlers:
     async def _check_inventory_version(
         self, context: RequestContext
     ) -> ApiError | None:
-        """Return an error if the inventory is too old to price any choices."""
+        """Return an error if the inventory's format version predates checkout choices.
+
+        These are the address, shipping method, discount code and payment method.
+        """
         if not versions.CHECKOUT_CHOICES.is_available(self._inventory_version):
             found = await fetch_versions(self._inventory, context.deadline)
             self._inventory_version = found.current
@@ -300,7 +304,7 @@ class AllocationHandlers:
             terms = {name: getattr(args, name) for name in names}
         elif args.shipping:
             raise still_upgrading(
-                "the inventory", "it cannot charge shipping until then"
+                "the inventory", "it cannot charge shipping yet; try again later"
             )
         if versions.CHECKOUT_CHOICES.is_available(self._dispatcher.store.version):
             terms |= {"itemised": args.itemised, "choice": args.choice}

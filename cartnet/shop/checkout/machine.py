@@ -65,7 +65,10 @@ NO_EMAIL: Final = CommandRejected(
 def known_result(
     tables: Tables, command: BeginCheckout, now: int
 ) -> CommandResult | None:
-    """Act like :func:`cartnet.shop.carts.machine.known_result`, for a checkout."""
+    """Return a checkout's result if it is known without applying the command.
+
+    See :func:`cartnet.shop.carts.machine.known_result`.
+    """
     username = session_user(tables, command.session, now)
     if username is None:
         return UNAUTHENTICATED

@@ -1,7 +1,7 @@
 """Puts allocated units back into stock, in the inventory's state machine.
 
 Each restock is recorded, so a repeated request changes nothing. When all of an order's
-units are back, the use of its discount code is returned too.
+units are back, the order no longer counts as a use of its discount code.
 """
 
 from __future__ import annotations

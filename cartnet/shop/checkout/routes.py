@@ -21,7 +21,10 @@ if TYPE_CHECKING:
 
 
 class CheckoutRoutes:
-    """Forwards a checkout to the caller's shard, and prices the cart in an error."""
+    """Forwards a checkout to the caller's shard.
+
+    If the shard returns an error that includes the cart, prices are added to that cart.
+    """
 
     def __init__(self, routes: Routes, pricer: CartPricer, guesses: GuessLimit) -> None:
         self._forwarder = routes.forwarder

@@ -28,8 +28,8 @@ class AllocationRow(msgspec.Struct, frozen=True, gc=False):
     ``number``, ``shipping`` and ``tax`` have the same values as in the order.
 
     :ivar breakdown: The parts of the total as JSON, or null.
-    :ivar discount_code: The code of which it holds one use. It becomes null when all
-        units are back in stock.
+    :ivar discount_code: The discount code that the order used. It becomes null when all
+        units are back in stock, because that use then no longer counts.
     :ivar restocked_units: The number of units in its :class:`PartialRestockRow` rows.
     """
 

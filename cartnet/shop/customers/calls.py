@@ -54,7 +54,7 @@ ERASE_GUEST: Final = Call(
     GuestArgs,
     "staff",
     "Anonymise the orders that guests have placed with an email address, in any"
-    " letter case. It is a `conflict` while any of them is in progress",
+    " letter case. The call fails with `conflict` while any of them is in progress",
     ErasedOrders,
     http="POST /guests/erase",
     errors=("conflict",),

@@ -22,7 +22,7 @@ class EraseGuestOrder(Command, frozen=True, tag="erase_guest_order"):
 
 
 class RaiseEpoch(Command, frozen=True, tag="raise_epoch"):
-    """Tell a shard that was lost its new epoch in the shard map."""
+    """Store a shard's new epoch from the shard map, when it returns from being lost."""
 
     since = versions.V8
     locks = None

@@ -53,7 +53,7 @@ class ReleaseHandlers:
     async def _list_released(
         self, context: RequestContext[calls.ListNamesArgs]
     ) -> UsernameList:
-        """List the names that the shard gave up when it last returned."""
+        """List the usernames that the shard gave up after it was last declared lost."""
 
         def query(tables: Tables) -> list[ReleasedNameRow]:
             if not (epoch := released_names.epoch(tables)):

@@ -24,8 +24,8 @@ minute, at each server. Further codes are ``rate_limited``.
 """
 
 ACCEPTED_CODES_MAX: Final = 10_000
-"""The most pairs of a session and its valid code that a server remembers. The least
-recently used are evicted first.
+"""The most accepted discount codes that a server remembers, over all sessions. The
+least recently used are evicted first.
 """
 
 

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class DiscountHandlers:
-    """Handles the staff's calls about codes. A balancer has checked their right."""
+    """Handles staff calls about discount codes, which a balancer has authorised."""
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher

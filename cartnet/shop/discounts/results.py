@@ -12,7 +12,8 @@ class Discount(msgspec.Struct, frozen=True):
     :ivar starts_at: The time from which the code is valid, in Unix seconds.
     :ivar ends_at: The time from which it is no longer valid.
     :ivar uses: The most orders that may use it; null for no limit.
-    :ivar used: The orders that use it, except those whose items are all back in stock.
+    :ivar used: The number of orders that use it, except those whose items are all back
+        in stock.
     """
 
     code: str

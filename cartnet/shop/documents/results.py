@@ -12,9 +12,9 @@ from cartnet.shop.settings.model import PaymentMethod, Seller
 DocumentKind = Literal["invoice", "credit_note"]
 
 LEGACY_SERIES: Final = "legacy"
-"""The series of the documents that browsers printed before the shop kept books.
+"""The series of the documents that browsers generated before the shop stored any.
 
-They have their orders' numbers, so the series has gaps.
+Their numbers are taken from their orders, so the series has gaps.
 """
 
 TEST_SERIES: Final = "test"
@@ -62,7 +62,7 @@ class Buyer(msgspec.Struct, frozen=True, omit_defaults=True):
 
     :ivar address: The address as text, which may span lines.
     :ivar postal_address: The same address in fields, if the checkout had them.
-    :ivar delivery_address: The parcel's address, if the document has another one.
+    :ivar delivery_address: The shipping address, if it differs from ``address``.
     """
 
     name: str | None = None
@@ -97,8 +97,8 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     :ivar written_at: The time of the payment, shipment or refund that caused it.
     :ivar taxes: The parts of ``total`` by rate, including any untaxed part.
     :ivar shipping: The part of ``total`` that is shipping, with tax.
-    :ivar shipping_price: An invoice's shipping cost as quoted, which lacks the tax if
-        prices do. It is null if the order has no shipping cost.
+    :ivar shipping_price: An invoice's shipping cost as quoted. It excludes tax if the
+        shop's prices exclude tax. It is null if the order has no shipping cost.
     :ivar country: Together with ``region``, the place where the order was taxed.
     :ivar paid_at: The time of payment, if that came before the document was written.
         The same holds for ``supplied_at``, the time of shipment.
@@ -154,6 +154,7 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     def adjustment(self) -> int:
         """The part of a credit note's total that is neither a line nor shipping.
 
-        It is a price reduction if positive, and was refunded earlier if negative.
+        A positive amount is a price reduction. A negative amount deducts money that was
+        refunded earlier.
         """
         return self.total - self.shipping - sum([line.total for line in self.lines])

@@ -5,8 +5,8 @@ younger than ``KEY_SECONDS_MAX`` on the replicated clock. Its row holds the call
 arguments and the outcome: a rejection, an order, or success with no stored result. In
 the last case, a retry returns the current cart or inventory.
 
-Passwords never reach this table, because ``create_account`` and ``login`` do not use
-it.
+Passwords are never stored with a key, because ``create_account`` and ``login`` do not
+use the table of keys.
 """
 
 from __future__ import annotations

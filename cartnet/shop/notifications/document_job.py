@@ -137,7 +137,7 @@ class DocumentMailJob:
             await self._attempt(mail, renderer)
 
     async def _attempt(self, mail: DocumentMailRow, renderer: PdfRenderer) -> None:
-        """Send a mail, or delete one that failed long ago, and record the outcome."""
+        """Send a mail and record the outcome. Delete it if it failed long ago."""
         outcome: Command = RemoveDocumentMail(mail.order_id, mail.document)
         error = None if mail.failed else await self._try_to_send(mail, renderer)
         if error is not None:
@@ -153,7 +153,7 @@ class DocumentMailJob:
             outcome = DeferDocumentMail(
                 mail.order_id, mail.document, why, due_at, failed
             )
-        # Retry until the outcome is recorded, or the mail could be sent twice.
+        # Retry until the outcome is recorded. Otherwise the mail could be sent twice.
         while True:
             with suppress(ApiError):
                 await self._in_time(self._store.propose(outcome))

@@ -55,8 +55,11 @@ def retry(tables: Tables, order: str | None) -> None:
 
 
 def due(tables: Tables, now: int, limit: int) -> list[DocumentMailRow]:
-    """Return some mails that are due to be sent or, if they have failed, deleted."""
-    # An id with fewer digits is that of an older document.
+    """Return up to ``limit`` mails that are due to be sent or deleted.
+
+    A mail that has failed permanently becomes due when it is time to delete it.
+    """
+    # Sort by the id's length too, because a shorter id belongs to an older document.
     ordering = "ORDER BY due_at, queued_at, LENGTH(document), document LIMIT ?"
     return _select(tables, f"due_at <= ? {ordering}", now, limit)
 

@@ -83,7 +83,7 @@ class SubscriberHandlers:
 
 
 def _list_mails(tables: Tables, order: str | None, now: int) -> UndeliveredMails:
-    """List the mails about events and those with documents together, newest first."""
+    """List the undelivered mails about order events and documents, newest first."""
 
     def retry_at(mail: UndeliveredMailRow | DocumentMailRow) -> int | None:
         return None if mail.failed else max(mail.due_at, now)

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from cartnet.config.notifications import Mail
 
-_PORTS: Final = "Port 587 usually needs tls = starttls, and port 465 tls = tls."
+_PORTS: Final = "Port 587 usually needs tls = starttls, and port 465 needs tls = tls."
 
 _ADVICE: Final = (
     # The shop's own descriptions come first, because a server's text may say anything.

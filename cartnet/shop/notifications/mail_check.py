@@ -31,7 +31,7 @@ TEST_MAIL_SECONDS_MAX: Final = 30
 
 
 class MailChecker:
-    """Sends test mails in the same way as the shop's other mails, but only once."""
+    """Sends test mails in the same way as the shop's other mails, but never retries."""
 
     def __init__(
         self,
@@ -47,7 +47,7 @@ class MailChecker:
         self._mailer = Mailer(settings, reactor, environment.clock)
 
     async def check(self, to: str, by: str) -> MailCheck:
-        """Send a mail whose text is fixed, except for ``by``, who asked for it."""
+        """Send the standard test mail to ``to``. It names ``by`` as the requester."""
         environment = self._environment
         blocks = [
             f"This is a test, which {isolate_bidi(break_links(by))} asked for. Your"

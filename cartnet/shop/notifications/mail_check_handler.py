@@ -28,9 +28,9 @@ TEST_MAILS_PER_HOUR_MAX: Final = 10
 class MailCheckHandler(Listener):
     """Starts test mails, and remembers the latest ones by their idempotency keys.
 
-    A mail server may take longer than a request may, so the caller repeats its request
-    until the result is known. Nothing is stored: after a change of leader, the repeated
-    request sends another mail.
+    Sending a mail can take longer than the request timeout, so the caller repeats its
+    request until the result is known. Nothing is stored: after a change of leader, the
+    repeated request sends another mail.
 
     :param checker: None if the shop has no mail server.
     """

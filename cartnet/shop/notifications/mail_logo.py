@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from cartnet.shop.pictures.store import PictureStore
 
 LOGO_WAIT_SECONDS: Final = 5.0
-"""Mails wait for a new logo for this long in all. After that, they go without it."""
+"""The total time that mails wait for a new logo before they are sent without it."""
 
 LOGO_RETRY_SECONDS: Final = 300.0
 

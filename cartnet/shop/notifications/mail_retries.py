@@ -21,7 +21,7 @@ FAILED_KEPT_SECONDS: Final = 30 * 24 * 3600
 def after_failure(
     error: MailRejected | Undelivered, first_tried_at: int, now: int
 ) -> tuple[bool, int]:
-    """Return whether a mail has failed, and when to delete or retry it."""
+    """Return whether to give up on a mail, and when to delete or else retry it."""
     waited = now - first_tried_at
     # Only a rejected mail is given up. While the server is unreachable, mails are
     # retried indefinitely.

@@ -27,7 +27,7 @@ def payment_alert(
     if change.what == "payment_failed" and order.status == "placed":
         return f"The payment at Stripe for order {order.number} has failed", [
             "This order was marked as paid while its payment at Stripe was clearing."
-            " That payment has failed. Check that the money has come in another way."
+            " That payment has failed. Check that the customer has paid by other means."
         ]
     for dispute in order.disputes:
         if (change.what, change.note) == (f"dispute_{dispute.status}", dispute.id):
@@ -57,9 +57,10 @@ def _describe(
         if order.status == "placed":
             yield (
                 "Ask the customer to pay again, or cancel or refund the order to"
-                " correct your books. The dispute counts towards that refund."
+                " correct your books. If you do refund it, the money that the bank"
+                " took back counts as already refunded."
             )
     else:
         yield f"You keep the {amount}. Open the order to see whether a refund is due."
     if is_unshipped and dispute.status != "won":
-        yield "The order has left To pack. Do not ship it."
+        yield 'The order is no longer listed under "To pack". Do not ship it.'

@@ -1,4 +1,4 @@
-"""Mails password reset links, retrying for a few minutes.
+"""Mails password reset links, retrying for up to half an hour.
 
 The links are not stored on disk. A user who gets no mail requests a new link.
 """

@@ -11,8 +11,9 @@ class ReceiverState(msgspec.Struct):
     """The delivery status of a subscriber to the order feed: a webhook or a mail queue.
 
     :ivar waiting: The number of events that it has not received yet.
-    :ivar failing_since: The time of the first attempt at the next event, or else at the
-        oldest deferred mail; null if nothing is failing.
+    :ivar failing_since: The time of the first attempt to deliver the event that is
+        failing. If no event is failing, the oldest deferred mail counts instead. It is
+        null if there is neither.
     :ivar why: The error of the last attempt.
     :ivar stopped: Whether delivery is suspended until ``resume_receiver`` is called.
     :ivar blocked: Whether it currently accepts nothing, so that all events wait.
@@ -77,7 +78,7 @@ class MailCheck(msgspec.Struct, frozen=True):
 
 
 class Recipient(msgspec.Struct, frozen=True):
-    """An order's current email address, or an empty one, and the secret of its link."""
+    """An order's current email address, if any, and the secret of its private link."""
 
     email: str = ""
     access_key: str | None = None

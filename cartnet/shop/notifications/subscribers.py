@@ -67,8 +67,8 @@ class NotificationJob:
     ) -> None:
         """
         :param mail_feed: like ``feed``, but with the orders' private links.
-        :param start_delivery: starts a delivery, given a subscriber and a feed as
-            ``orders``.
+        :param start_delivery: starts a delivery. It is called as
+            ``start_delivery(subscriber, orders=feed)``.
         """
         self._subscribers = subscribers
         self._feed = feed

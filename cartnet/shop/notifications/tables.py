@@ -111,7 +111,7 @@ class DocumentMailRow(msgspec.Struct, frozen=True, gc=False):
 
 @stored("alerts", "kind", "subject")
 class AlertRow(msgspec.Struct, frozen=True, gc=False):
-    """A problem that has lasted long enough for a mail (since version 8).
+    """A problem that has lasted long enough to alert the owner (since version 8).
 
     The row is kept until the owner has been told that the problem is over.
 

@@ -147,7 +147,9 @@ class MarkOrderArgs(Arguments, frozen=True):
 
     def __post_init__(self) -> None:
         if self.another_parcel and not (self.delivery == "shipped" and self.tracking):
-            raise ValueError("another_parcel needs tracking, and the delivery shipped")
+            raise ValueError(
+                "another_parcel needs tracking, and delivery must be shipped"
+            )
 
 
 class CorrectOrderArgs(Arguments, frozen=True):
@@ -303,9 +305,10 @@ CORRECT_ORDER: Final = Call(
     "correct_order",
     CorrectOrderArgs,
     "staff",
-    "Correct an order's details. Omitted fields of `contact` stay, and `remove` lists"
-    " fields to delete. Another country or region in `address` is a `conflict`. A new"
-    " email address gets a new private link",
+    "Correct an order's details. Omitted fields of `contact` keep their values, and"
+    " `remove` lists fields to delete. Changing the country or region in `address`"
+    " fails with `conflict`. Changing the email address gives the order a new private"
+    " link",
     PlacedOrder,
     http="POST /orders/{id=order}/correct",
     errors=("not_found", "conflict", "too_large"),
@@ -361,8 +364,8 @@ CONFIRM_REFUND: Final = Call(
     "confirm_refund",
     ConfirmRefundArgs,
     "staff",
-    "Record that staff have paid the refund with the id in `refund`, or else a"
-    " cancelled order's whole payment",
+    "Record that staff have paid the refund with the id in `refund`. Without"
+    " `refund`, record that they have refunded a cancelled order's whole payment",
     PlacedOrder,
     http="POST /orders/{id=order}/refund",
     errors=("not_found", "conflict"),
@@ -378,8 +381,9 @@ ISSUE_INVOICE: Final = Call(
     "issue_invoice",
     IssueInvoiceArgs,
     "staff",
-    "Write an order's invoice now, unless it has one. With `replace`, credit that"
-    " invoice and write another, which needs an order without refunds",
+    "Write an order's invoice now, unless it has one. With `replace`, cancel the"
+    " existing invoice with a credit note and write a new one. An invoice cannot be"
+    " replaced if its order has refunds",
     PlacedOrder,
     http="POST /orders/{id=order}/invoice",
     errors=("not_found", "conflict", "too_large"),

@@ -31,8 +31,8 @@ class CommandWithNotes(KeyedCommand, frozen=True):
 class MarkOrder(CommandWithNotes, frozen=True, tag="mark_order"):
     """Set an order's delivery status. A null ``tracking`` keeps the current number.
 
-    :ivar another_parcel: Whether ``tracking`` is a further number; since format
-        version 8.
+    :ivar another_parcel: Whether ``tracking`` is added to the earlier tracking numbers;
+        since format version 8.
     """
 
     since = versions.V4
@@ -189,7 +189,8 @@ class IssueInvoice(KeyedCommand, frozen=True, tag="issue_invoice"):
 class StoreLegacyDocuments(Command, frozen=True, tag="store_legacy_documents"):
     """Add an older order to the books, with the documents that browsers showed for it.
 
-    :ivar country: Together with ``region``, the shop's own place, which taxes pickups.
+    :ivar country: Together with ``region``, the shop's location. Orders that customers
+        collect are taxed there.
     :ivar taxed_by_region: The countries that have regional tax rates.
     """
 

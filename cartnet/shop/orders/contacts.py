@@ -19,7 +19,8 @@ _REGION_CODE: Final = re.compile(r"[A-Z0-9]{1,3}")
 class StoredContact(Contact, frozen=True, omit_defaults=True):
     """A contact with its structured address and its billing details.
 
-    They share a column, so that every release erases them all with an account.
+    All of these are stored in one column, so that even an older release erases them all
+    when the account is deleted.
 
     :ivar billing_label: ``billing_address`` as text, without the name.
     """

@@ -24,8 +24,8 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.tables import OrderRow
 
 STAFF_NOTES_MAX: Final = 50
-"""The most notes that staff can add to one order. Notes count as changes, so this
-leaves room to pack, ship and refund it.
+"""The most notes that staff can add to one order. Notes count towards the limit on an
+order's changes, so this leaves room to pack, ship and refund the order.
 """
 
 CHANGED_MEANWHILE: Final = CommandRejected(

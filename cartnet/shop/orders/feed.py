@@ -119,7 +119,8 @@ class OrderFeed:
             try:
                 orders[group_id] = iter(await self._read_ranges(parts, deadline))
             except ApiError as refused:
-                # The events before this shard's first one can still be returned.
+                # Do not fail yet. Other shards' events can still be returned, up to the
+                # first event of this shard.
                 orders[group_id], shard_error = iter(()), refused
         events = _merge(ranges, orders)
         if shard_error is not None and not events:

@@ -16,7 +16,10 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.commands import AssignOffsets
 
 RANGES_AFTER: Final = "place > ? ORDER BY place LIMIT ?"
-"""The SQL for the feed. :mod:`cartnet.postgres.backlog_queries` has its own."""
+"""The SQL condition that selects the feed's ranges after a given offset.
+
+PostgreSQL uses a query in :mod:`cartnet.postgres.backlog_queries` instead.
+"""
 
 
 def last_offset(tables: Tables) -> int:

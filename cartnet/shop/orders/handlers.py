@@ -144,7 +144,7 @@ class OrderHandlers:
     async def _correct_order(
         self, context: RequestContext[calls.CorrectOrderArgs]
     ) -> object:
-        """Correct an order. If another correction comes first, build on that one."""
+        """Correct an order's contact. Retry if another correction changes it first."""
         while True:
             command = await self._build_correction(context)
             try:

@@ -102,7 +102,10 @@ def _is_invoice_due(order: OrderRow, view: Order) -> bool:
 def issue(
     tables: Tables, index: int, now: int, order: OrderRow, command: IssueInvoice
 ) -> CommandRejected | None:
-    """Write an order's invoice ahead of time, or credit it and write another."""
+    """Write an order's invoice now, without waiting for payment or shipment.
+
+    With ``command.replace``, an existing invoice is cancelled by a credit note first.
+    """
     if order.invoice_at is None:
         return NOT_IN_BOOKS
     existing = _documents_of(tables, order)
@@ -136,7 +139,10 @@ def issue(
 def store_legacy(
     tables: Tables, order: OrderRow, command: StoreLegacyDocuments
 ) -> None:
-    """Store the documents that browsers have shown for an order outside the books."""
+    """Store the invoice and credit notes of an order that predates stored documents.
+
+    Until now, browsers generated these documents from the order.
+    """
     if order.invoice_at is not None or order.placed_at is None:
         return
     order = replace(order, invoice_at="payment")
@@ -163,7 +169,7 @@ def store_legacy(
 def _legacy_place(
     view: Order, command: StoreLegacyDocuments
 ) -> tuple[str | None, str | None]:
-    """Infer the country and region of an older order's tax, which it did not store."""
+    """Infer the country and region of taxation, which older orders did not store."""
     country, region = view.country, view.region
     if view.shipping_method is not None and view.shipping_method.pickup:
         country, region = command.country, command.region

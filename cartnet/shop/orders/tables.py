@@ -114,7 +114,10 @@ class ShardCountersRow(msgspec.Struct, frozen=True, gc=False):
     indexes=("events_of_order ON order_events (order_index, number)",),
 )
 class OrderEventRow(msgspec.Struct, frozen=True, gc=False):
-    """A change to an order, with the order's state after it. Only erasure alters it.
+    """A change to an order, with the order's state after the change.
+
+    The row is altered only when a customer's data is erased, or the order moves to
+    another user.
 
     :ivar number: The event's sequence number in its shard. PostgreSQL leaves gaps.
     :ivar by: The user who made the change; null for the checkout and for an expiry.

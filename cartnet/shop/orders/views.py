@@ -43,7 +43,7 @@ def for_staff(order: Order) -> Order:
 
 
 def for_payments(order: Order) -> Order:
-    """Reduce an order for callers who only handle payments.
+    """Return the parts of an order that a caller who only handles payments may see.
 
     Free text and the customer's identity are removed. Payment references stay, because
     the payment provider chose them.

@@ -46,7 +46,9 @@ class SumSalesArgs(Arguments, frozen=True):
 
 
 def shard_upgrading() -> ApiError:
-    return still_upgrading("a shard", "the overview is available after that")
+    return still_upgrading(
+        "a shard", "the overview will be available when the upgrade has finished"
+    )
 
 
 GET_OVERVIEW: Final = Call(

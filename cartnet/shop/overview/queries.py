@@ -46,7 +46,7 @@ _SALES: Final = (
 )
 """Selects the next orders of a period. The last column is 1 for a paid order.
 
-As for refunds, a placed order that has no payment method counts as paid.
+A placed order that has no payment method counts as paid. Refunds use the same rule.
 """
 
 _HAS_PAYMENT_METHOD: Final = '%"payment_method":{%'

@@ -29,8 +29,8 @@ class Sales(msgspec.Struct, frozen=True, omit_defaults=True):
     """The sales in one currency.
 
     :ivar days: Every day of the period, oldest first.
-    :ivar currency: As in an order.
-    :ivar decimals: As in an order.
+    :ivar currency: The ISO 4217 code that the orders recorded, or null.
+    :ivar decimals: The number of decimals that the orders recorded, or null.
     """
 
     days: tuple[DaySales, ...]

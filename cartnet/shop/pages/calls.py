@@ -19,7 +19,7 @@ PAGE_CHARACTERS_MAX: Final = 50_000
 """The longest text of one of the shop's own pages. It must also fit in one request."""
 
 SLUG_CHARACTERS_MAX: Final = 64
-"""The longest last segment of a page's address."""
+"""The maximum length of a page's slug, the last segment of its URL."""
 
 SLUG: Final = f"[a-z0-9][a-z0-9-]{{0,{SLUG_CHARACTERS_MAX - 1}}}"
 """The pattern of the last segment of a page's address."""
@@ -29,7 +29,7 @@ Slug = Annotated[
     Meta(
         pattern=rf"\A{SLUG}\Z",
         description=f"1 to {SLUG_CHARACTERS_MAX} characters of a-z 0-9 -, such as"
-        " terms, and no - first",
+        " terms, not starting with a hyphen",
     ),
 ]
 Markdown = Annotated[
@@ -79,7 +79,7 @@ GET_PAGE: Final = Call(
     "get_page",
     GetPage,
     "anyone",
-    "Get a page's `text` in Markdown, and the same as `html`",
+    "Get a page's `text` in Markdown, and its rendered `html`",
     ContentPage,
     http="GET /pages/{slug}",
     errors=("not_found",),
@@ -106,7 +106,7 @@ REMOVE_PAGE: Final = Call(
     "remove_page",
     RemovePageArgs,
     "staff",
-    "Remove a page. Links to it in the setting `pages` stay",
+    "Remove a page. Links to it in the setting `pages` are not removed",
     http="DELETE /pages/{slug}",
     errors=("not_found", "conflict"),
     right="settings",

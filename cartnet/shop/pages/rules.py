@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from cartnet.shop.pages.commands import PutPage, RemovePage
 
 OWN_PAGES_MAX: Final = 50
-"""The most pages of the shop's own. Creating another fails with ``too_large``."""
+"""The most pages that staff can create. Creating another fails with ``too_large``."""
 
 UNKNOWN: Final = stored_rejection("not_found", "There is no such page.")
 TOO_MANY: Final = stored_rejection(

@@ -85,7 +85,8 @@ LIST_UNMATCHED_PAYMENTS: Final = Call(
     "list_unmatched_payments",
     NoArguments,
     "staff",
-    "List the payments that could not pay for their order, and are due to be refunded",
+    "List the payments that could not be applied to their order, and are due to be"
+    " refunded",
     UnmatchedPayments,
     http="GET /payments/unmatched",
     right="payments",

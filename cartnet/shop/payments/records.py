@@ -239,5 +239,5 @@ def _mismatch(payment: Payment, order: Order | None) -> str | None:
 
 
 def currency_of(order: Order) -> Currency:
-    """Return an order's currency. An order that has none is not supported."""
+    """Return an order's currency, or a default without a code if the order has none."""
     return order.currency_or(Currency(None, 2))

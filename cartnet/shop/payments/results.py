@@ -33,7 +33,7 @@ class UnmatchedPayment(msgspec.Struct, frozen=True):
 
 
 class UnmatchedPayments(msgspec.Struct, frozen=True):
-    """The unmatched payments that are still due, oldest first."""
+    """The unmatched payments that still have to be refunded, oldest first."""
 
     payments: tuple[UnmatchedPayment, ...]
 
@@ -74,8 +74,8 @@ class StripeStatus(msgspec.Struct, frozen=True, omit_defaults=True):
     """The state of the shop's connection to Stripe.
 
     :ivar mode: ``live`` or ``test``; null if the shop has no Stripe account.
-    :ivar problems: Sentences about missing keys, or a rejected key or webhook, as far
-        as the answering process has met them.
+    :ivar problems: Sentences about missing keys, or a rejected key or webhook. Only the
+        problems that the answering process has seen are listed.
     :ivar stuck_refunds: Some of the stuck refunds of the shards that respond.
     :ivar disputes: Some of those shards' disputed orders, the most urgent first.
     """
@@ -94,7 +94,7 @@ class PaymentState(msgspec.Struct, frozen=True):
 
 
 class StripeTask(msgspec.Struct, frozen=True):
-    """A session to close, or a refund to send or to follow.
+    """A Stripe session to close, or a refund to send to Stripe or to check on there.
 
     :ivar refund: The refund's id; null for a session.
     :ivar reference: Stripe's id of the session or refund; null for an unsent refund.

@@ -82,7 +82,8 @@ class Summary(NamedTuple):
     :ivar is_first: whether it replaces the catalogue because the shop holds only the
         demo items.
     :ivar field_versions: the format versions of the newer fields that it sets, sorted.
-    :ivar exceeds_old_limits: whether it needs version 7 even without those fields.
+    :ivar exceeds_old_limits: whether the import needs format version 7 for its large
+        values or its number of items, even if it sets no newer field.
     """
 
     counts: Imported
@@ -348,13 +349,14 @@ class Comparison:
         if self._untracked.count:
             yield Notice(
                 "The stock was left out for these items, which never sell out: "
-                f"{self._list(self._untracked)}. To track it, set track_stock to yes."
+                f"{self._list(self._untracked)}. To track their stock, set track_stock"
+                " to yes."
             )
         if self._still_tracked.count:
             yield Notice(
                 "These items keep their stock, because this shop tracks it already: "
-                f"{self._list(self._still_tracked)}. To change that, set track_stock"
-                " to no."
+                f"{self._list(self._still_tracked)}. To stop tracking it, set"
+                " track_stock to no."
             )
         if self._repriced_by_name.count:
             yield Notice(
@@ -367,13 +369,14 @@ class Comparison:
             yield Notice(
                 "These rows have the SKU of a demo product, and would take over its"
                 f" stock: {self._list(self._renamed_demo_items)}. The other demo"
-                " products may stay too. Delete all three before you import.",
+                " products may stay in the shop too. Delete all three demo products"
+                " before you import.",
                 warning=True,
             )
         if self._not_variants.count:
             yield Notice(
-                "These are other products in the shop, so they take nothing from the"
-                " row above, not even its name or its visibility:"
+                "These rows have the SKU of a separate product in the shop, so they"
+                " take nothing from the row above, not even its name or its visibility:"
                 f" {self._list(self._not_variants)}",
                 warning=True,
             )

@@ -53,7 +53,7 @@ class CopiedPictures:
     def apply(
         self, items: Iterator[tuple[int, StagedItem]]
     ) -> Iterator[tuple[int, StagedItem]]:
-        """Return a file's numbered items, with copies in place of links."""
+        """Return each row's number and item, using the shop's copies of pictures."""
         if not self._count:
             return items
         return ((row, self._with_copies(item)) for row, item in items)

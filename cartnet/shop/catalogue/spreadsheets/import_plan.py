@@ -55,7 +55,7 @@ _decode_item = msgspec.json.Decoder(DescribedItem).decode
 
 
 class Part(NamedTuple):
-    """The items for one request, as a JSON array, and their number."""
+    """A JSON array of the items to upload in one request, and a count of them."""
 
     items: bytes
     size: int
@@ -262,7 +262,10 @@ class ImportPlan:
         return parsed.remark(position, None, reason), self._request_for_columns()
 
     def _lacks_columns(self) -> bool:
-        """Return whether most rows are new items, without a name or a price column."""
+        """Return whether a name or price column is missing, and most rows need it.
+
+        Only the rows of new items need these columns.
+        """
         header = self.parsed.header
         return (
             self._has_compared

@@ -65,14 +65,14 @@ class Shop(Protocol):
     ) -> list[bytes | ApiError]:
         """Make a call several times at once; return the responses in any order.
 
-        :param waits: whether it is worth waiting for an upgrade to finish.
+        :param waits: whether to wait and retry if the shop is still being upgraded.
         """
 
     async def pause(self, seconds: float) -> None: ...
 
 
 class PlanRunner(Protocol):
-    """Runs an :class:`ImportPlan`'s steps where they do not disturb the caller."""
+    """Runs the steps of an :class:`ImportPlan`, for example in another process."""
 
     async def run(
         self,

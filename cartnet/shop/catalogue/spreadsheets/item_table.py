@@ -37,7 +37,7 @@ _RENAMINGS: Final = (
     (_BY_SIGNS, False),
     ("UPDATE repeats SET id = id_with_token(source, token || ignored_words)", True),
 )
-"""The SQL statements that give new ids to rows that share one, in the order tried.
+"""The SQL statements that replace duplicate ids, in the order they are tried.
 
 Each has a flag that says whether its ids are likely to change with the next file.
 """
@@ -94,7 +94,7 @@ class ItemTable:
         return int(self._execute(query, (row.id,)).fetchone()[0])
 
     def invalidate(self, row: int) -> None:
-        """Keep only the id of a row."""
+        """Mark a row as invalid: discard its item, but keep its id."""
         self._execute("UPDATE items SET item = NULL WHERE row = ?", (row,))
         self._execute("DELETE FROM repeats WHERE row = ?", (row,))
 
@@ -110,7 +110,7 @@ class ItemTable:
             yield row
 
     def rename_repeats(self, *, by_signs: bool) -> Iterator[tuple[int, bool]]:
-        """Give new ids to all rows that share one.
+        """Give a new id to every row that has the same id as another row.
 
         No row keeps the shared id, so that the result does not depend on their order.
         Yield each row's number, and whether its new id is unstable. That is so if the
@@ -179,9 +179,9 @@ class ItemTable:
         self._execute(query, (data, group, row))
 
     def adopt_former_ids(self, names: Mapping[str, str]) -> bool:
-        """Switch to the ids that an earlier release gave, if the shop uses them.
+        """Use the item ids that an earlier release derived, if the shop has those ids.
 
-        :param names: some of the shop's items, by id.
+        :param names: the names of some of the shop's items, by id.
         """
         votes = 0
         query = "SELECT id, former_id, item FROM items WHERE former_id != ''"

@@ -344,7 +344,10 @@ class ListRows:
         return max(ends, default=0)
 
     def _heading_beside_names(self, row: ProductRow, filled: dict[int, str]) -> str:
-        """Return the heading to the left of an empty name, in a row with more cells."""
+        """Return a heading to the left of the name column, or an empty string.
+
+        This is for rows that have several filled cells, but no name and no price.
+        """
         if self._is_identified(row) or _has_price(row):
             return ""
         name = self._header.positions.get("name", [0])[0]
@@ -410,7 +413,7 @@ class ListRows:
         )
 
     def _complete(self, row: ProductRow, cells: Row) -> None:
-        """Add what a product takes from the rows above it."""
+        """Fill in the values that a product inherits from the rows above it."""
         self._replace_ditto_marks(row)
         if self._header.is_workbook and _INVISIBLE.search(row.text("name")):
             row.texts["name"] = _INVISIBLE.sub(" ", row.text("name"))
@@ -481,9 +484,9 @@ class ListRows:
                 title = "".join(self._header.titles[at : at + 1])
                 column = column_letters(at) + (title and f" ({quoted(title)})")
                 yield Note(
-                    f"Column {column} gives a unit such as a kilogram or a metre,"
-                    " which is now sold as one item. To show it, add that column to"
-                    " the name",
+                    f"Column {column} gives a unit such as a kilogram or a metre."
+                    " The shop will sell that unit as one item. To show the unit,"
+                    " add that column to the name",
                     is_warning=True,
                     option=("columns", "name_suffix=TITLE"),
                 )
@@ -520,7 +523,7 @@ def _heading_above_header(table: Table) -> str:
 
 
 def _columns_of_other_tables(header: Header) -> set[int]:
-    """Find the columns of the tables that repeat this one's titles beside it."""
+    """Return the columns of any tables beside this one that have the same titles."""
     if header.missing_fields:
         return set()
     titles = [title.casefold() for title in header.titles]

@@ -1,4 +1,7 @@
-"""Parses the options that say where a file's tables are, for the command and HTTP."""
+"""Parses the import options that select a file's sheets, rows and columns.
+
+Both the command line and the HTTP API use this module.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +24,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 IMPORT_HEADER_ROW_MAX: Final = 1_000
-"""The lowest row that a user can choose as the header row."""
+"""The highest row number that a user can choose for the header row."""
 
 IMPORT_ROW_RANGES_MAX: Final = 100
 """The most rows, or ranges of rows, that a user can name to leave them out."""
@@ -43,7 +46,8 @@ def with_layout(
     ``header_rows``, ``columns`` and ``omit_rows`` each have one value for all sheets,
     or one for each. An empty value leaves the choice to the import.
 
-    :raises UnreadableFile: if one is invalid. The message starts with its name.
+    :raises UnreadableFile: if an option is invalid. The message starts with the
+        option's name.
     """
     rows = [_parse_row(each) for each in _per_sheet("header_row", header_rows, sheets)]
     maps = [
@@ -85,7 +89,7 @@ def _parse_row(text: str) -> int | None:
 
 
 def _parse_ranges(text: str) -> RowRanges:
-    """Parse rows such as ``14,20-30,500-``, of which the last reaches to the end."""
+    """Parse row ranges such as ``14,20-30,500-``. ``500-`` means from row 500 on."""
     parts = re.findall("[^ ,;]+", _DASH.sub("-", text))
     if len(parts) > IMPORT_ROW_RANGES_MAX:
         raise UnreadableFile(

@@ -47,7 +47,7 @@ _EXAMPLE: Final = re.compile(r' \("[^"]*" in row \d+\)')
 """Matches the example that a notice gives, which differs from sheet to sheet."""
 
 _COLUMN_OF: Final = {"item": "id", "pictures": "more_pictures"}
-"""The column field for each item field whose column has a different name."""
+"""Maps an item's field to the name of its column, where the two names differ."""
 
 
 class ParsedFile:
@@ -101,7 +101,7 @@ class ParsedFile:
         return Remark(row, name and _title_of(table.header, name), reason, sheet)
 
     def place(self, position: int) -> str:
-        """Name a row for a message."""
+        """Return a row's location for use in a message, such as "row 5"."""
         return self.remark(position, None, "").place
 
     def label(self, position: int, name: str = "") -> str:
@@ -131,7 +131,7 @@ class ParsedFile:
         self._notices += notices
 
     def add_sheet_notices(self, table: Table, notices: Iterable[Notice]) -> None:
-        """Record notices about one sheet, without repeating another's questions."""
+        """Record a sheet's notices. A notice that several sheets share is kept once."""
         for notice in notices:
             if len(self.tables) == 1:
                 self._notices.append(notice)

@@ -29,7 +29,8 @@ class SheetPreview(msgspec.Struct, frozen=True):
     """The first rows of a sheet, or of a text file.
 
     :ivar name: the name of the sheet, or null if the file is no workbook.
-    :ivar chosen: whether the import reads it, or would if it knew its columns.
+    :ivar chosen: whether the sheet is selected for import, even if it is not ``usable``
+        yet.
     :ivar usable: false if the user has to choose columns before it can be read.
     :ivar may_list_products: whether its first rows look like a list with numbers.
     :ivar first_row: the number of the first of ``rows``.
@@ -37,7 +38,8 @@ class SheetPreview(msgspec.Struct, frozen=True):
     :ivar header_row: the number of the row with the titles, or 0 if there is none.
     :ivar titles: the title of each column.
     :ivar fields: the field that each column sets, or ``currency``, or null.
-    :ivar not_prices: the positions of the columns whose titles mean something else.
+    :ivar not_prices: the positions of the columns whose titles show that they hold no
+        selling price.
     """
 
     name: str | None

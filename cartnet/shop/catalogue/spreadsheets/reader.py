@@ -172,7 +172,7 @@ class FileReader:
 
 
 def _may_have_name_suffix(table: Table) -> bool:
-    """Return whether a price list has a column that may belong to its names."""
+    """Return whether a price list has a column that could be appended to the names."""
     header = table.header
     return header.source is None and bool(
         header.left_out or not header.row or "description" in header.positions
@@ -180,7 +180,10 @@ def _may_have_name_suffix(table: Table) -> bool:
 
 
 def _reject_too_many_items(table: Table) -> None:
-    """Count a long file's items roughly, which is much faster than reading them."""
+    """Raise ``UnreadableFile`` if a rough count shows that a table has too many items.
+
+    Counting the items is much faster than reading them.
+    """
     count = 0
     for _, row in table.rows():
         count += is_certainly_an_item(table.header, row)

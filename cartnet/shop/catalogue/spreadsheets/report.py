@@ -59,7 +59,7 @@ class Remark(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def place(self) -> str:
-        """The row, as messages name it."""
+        """The row's location for use in a message, such as "row 5"."""
         sheet = "" if self.sheet is None else f" of sheet {quoted(self.sheet)}"
         return f"row {self.row}{sheet}"
 

@@ -55,7 +55,7 @@ class Table:
 
     @property
     def may_list_products(self) -> bool:
-        """True if one of the first rows has several cells, and a digit in any."""
+        """Whether one of the first rows has several filled cells and has a digit."""
         rows = (filled_cells(row).values() for _, row in self.top)
         return any(
             len(cells) > 1 and any(_DIGIT.search(str(cell)) for cell in cells)
@@ -183,5 +183,5 @@ def _columns(table: Table) -> str:
 
 
 def _is_named(sheet: Sheet, name: str) -> bool:
-    """Compare names as spreadsheet programs do, which ignore letter case."""
+    """Return whether a sheet has a name, ignoring letter case as spreadsheets do."""
     return sheet.name is not None and sheet.name.casefold() == name.casefold()

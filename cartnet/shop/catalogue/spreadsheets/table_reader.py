@@ -74,7 +74,7 @@ _MERGEABLE: Final = Note(
 )
 _REPEATED_SHEET: Final = Note(
     "If the sheets are versions of one list, such as for different regions, import only"
-    " one sheet. These SKUs are in several",
+    " one sheet. These SKUs are in several sheets",
     is_warning=True,
 )
 _FREE: Final = Note(
@@ -89,7 +89,7 @@ _FREE_OMITTED: Final = Note(
 )
 _GROUP_WITHOUT_OPTION: Final = Note(
     "Items of one group are shown as one product, but these have no size or colour. If"
-    " the groups are categories, choose that field for their column",
+    " the groups are categories, import their column as the category instead",
     is_warning=True,
     option=("columns", "category=TITLE"),
 )
@@ -391,7 +391,7 @@ class TableReader:
 
 
 def _label(row: ProductRow) -> str:
-    """Name a row that has no item."""
+    """Return the text by which the report refers to a row that produced no item."""
     name = row.full_name or row.text("sku")
     variant = "" if row.variant is None else f" - {row.text('option')}"
     return shorten(name + variant, ITEM_ID_CHARACTERS_MAX)

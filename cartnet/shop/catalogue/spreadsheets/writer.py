@@ -27,7 +27,7 @@ _WIDTHS: Final = (
     EXPORTED_FIELDS.index("title"),
     len(EXPORTED_FIELDS),
 )
-"""The numbers of columns that hold the fields of format versions 6, 7 and 8."""
+"""The number of columns in an export, for each of format versions 6, 7 and 8."""
 
 
 class CsvExport:
@@ -36,9 +36,9 @@ class CsvExport:
     Every part but the last ends inside a quoted cell. A file that was cut off after any
     part is therefore invalid, and cannot be imported in place of the whole catalogue.
 
-    The export of a small catalogue has the columns that a newer format version added
-    only if some item uses one of them. Pages are held back until it is known which
-    columns are needed.
+    For a small catalogue, the columns of a newer format version are left out unless
+    some item uses one of them. Pages are held back until it is known which columns are
+    needed.
     """
 
     def __init__(self, decimals: int, separator: str = ",", decimal: str = ".") -> None:

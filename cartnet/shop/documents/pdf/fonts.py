@@ -1,4 +1,4 @@
-"""Chooses the fonts for a document's texts, and replaces the characters that all lack.
+"""Chooses the fonts for a document, and replaces the characters that no font has.
 
 Noto Sans covers Latin, Greek and Cyrillic. The owner's fonts come next, and then
 FiraGO, which adds Arabic, Hebrew, Thai, Devanagari and Georgian. Loading a font is
@@ -71,7 +71,7 @@ def _substitute(character: str) -> str:
 
 
 class FontSet:
-    """The fonts that some texts need.
+    """The fonts that are needed to print the given texts.
 
     :param own_fonts: The files in ``[invoices] fonts``.
     :raises PdfFailed: One of those is needed, and cannot be read.

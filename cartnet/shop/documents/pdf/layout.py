@@ -22,7 +22,7 @@ _COLUMN_GAP: Final = 6.0
 _ROW_PADDING: Final = 1.4
 
 _FIGURES_SHARE_MAX: Final = 0.75
-"""The part of a table's width that its figures may take from its labels."""
+"""The largest share of a table's width for its figures. The labels get the rest."""
 
 
 class _Style(NamedTuple):
@@ -92,7 +92,10 @@ class Layout:
         self._number_pages(content.title)
 
     def _draw_parties(self, content: Content) -> None:
-        """Draw the facts on the right, and then the addresses, which may be longer."""
+        """Draw the addresses, with facts such as the invoice's date to their right.
+
+        The facts are drawn first, because the addresses may be longer.
+        """
         pdf, top, half = self._pdf, self._pdf.y, self._width / 2
         labels = max(self._measure(label, _LABEL) for label, _ in content.facts)
         labels, left = min(labels, half * 0.55), _MARGIN + half

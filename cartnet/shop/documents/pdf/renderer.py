@@ -37,7 +37,7 @@ class PdfFailed(Exception):
 
 
 class Rendered(NamedTuple):
-    """A PDF file, and whether it shows a replacement for any character."""
+    """A PDF file, and whether any character was replaced because no font has it."""
 
     content: bytes
     lacks_glyphs: bool

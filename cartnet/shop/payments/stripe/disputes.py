@@ -115,6 +115,6 @@ def _convert(dispute: StripeDispute, order: Order) -> Dispute:
 
 
 def _has_refunds_to_settle(order: Order) -> bool:
-    """Return whether refunds were made, or stopped, after the last dispute ended."""
+    """Return whether all disputes have ended, but a refund is still held up by one."""
     have_ended = bool(order.disputes) and not disputes.has_open(order.disputes)
     return have_ended and any(r.disputed and r.status != "done" for r in order.refunds)

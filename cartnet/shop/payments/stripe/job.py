@@ -41,8 +41,8 @@ normally report their changes, and Stripe limits an account's reads per month.
 """
 
 STRIPE_REPLAY_DAYS: Final = 7
-"""A new leader reads Stripe's events of this many days, because the shop may have been
-down, or restored from a backup.
+"""A new leader reads Stripe's events going back this many days, because the shop may
+have been down, or restored from a backup.
 """
 
 
@@ -135,7 +135,7 @@ class StripeJob(ShardJob):
     # --- Disputes --------------------------------------------------------------------
 
     async def _recheck_disputes(self) -> None:
-        """Follow the known disputes, whose events may be too old to be replayed."""
+        """Ask Stripe about known disputes, as their events may be too old to replay."""
         due_at: dict[str, float] = {}
         while True:
             for name, shard in list(self._shards.items()):
@@ -161,7 +161,8 @@ class StripeJob(ShardJob):
             nonlocal since
             started_at = int(wall())
             unhandled.update(dict.fromkeys(await self._service.api.list_events(since)))
-            # Overlap, because Stripe lists events with a delay and by its own clock.
+            # Let the next period overlap this one, because Stripe lists events with a
+            # delay and by its own clock.
             since = started_at - STRIPE_REPLAY_SECONDS
 
         backoff = self._backoff(STRIPE_RETRY_SECONDS_MAX)

@@ -255,7 +255,10 @@ class StripeLibrary:
         return event
 
     def _request(self, permission: str, request: Callable[[], T]) -> Deferred[T]:
-        """Run a request in a thread. It needs a restricted key's ``permission``."""
+        """Run a request to Stripe in a thread.
+
+        :param permission: The permission that a restricted API key needs for it.
+        """
         if self._threads.q.qsize() >= STRIPE_REQUESTS_QUEUED_MAX:
             return fail(StripeUnavailableError(_NO_RESPONSE))
         return Deferred.fromCoroutine(self._run(permission, request))

@@ -61,8 +61,9 @@ def to_params(session: NewSession) -> SessionCreateParams:
         "locale": _to_locale(session.language),
         # The customer must pay the total that the shop showed, in its currency.
         "adaptive_pricing": {"enabled": False},
-        # Some accounts have this on by default. It would make Stripe the seller, and
-        # Stripe would refuse to limit the currencies and payment methods.
+        # Some Stripe accounts have managed payments on by default. That would make
+        # Stripe the seller, and Stripe would refuse to limit the currencies and payment
+        # methods.
         "managed_payments": {"enabled": False},
         "line_items": [
             {
@@ -90,7 +91,7 @@ def to_params(session: NewSession) -> SessionCreateParams:
         # total.
         params["excluded_payment_method_types"] = ["customer_balance"]
     else:
-        # This includes the wallets that hold cards.
+        # "card" includes wallets that hold cards, such as Apple Pay.
         params["allowed_payment_method_types"] = ["card"]
     return params
 
@@ -139,7 +140,7 @@ def to_dispute(dispute: stripe.Dispute) -> StripeDispute:
     fields = dispute.to_dict()
     status, due_by = _dispute_status(fields), None
     if status == "open" and not dispute.status.endswith("under_review"):
-        # It is 0 if the bank allows no response.
+        # Stripe gives a deadline of 0 if the bank allows no response to the dispute.
         due_by = (fields.get("evidence_details") or {}).get("due_by") or None
     return StripeDispute(
         dispute.id, dispute.amount, status, dispute.reason or None, due_by

@@ -157,7 +157,10 @@ class StripeRefunds:
     async def _record_unknown_payment(
         self, order: Order, payment: Paid, refusal: StripeRefusedError
     ) -> None:
-        """Handle the refunds of a payment that belongs to another account or mode."""
+        """Mark refunds as failed or delayed when Stripe does not know their payment.
+
+        The payment belongs to another Stripe account, or the other mode (live or test).
+        """
         for refund in order.refunds:
             if payment.test and refund.status == "pending":
                 await self._record_failure(order, refund, "failed", _describe(refusal))

@@ -41,7 +41,10 @@ if TYPE_CHECKING:
 
 _SESSION_SECONDS_MIN: Final = 40 * 60
 _SESSION_SECONDS_MAX: Final = 23 * 3600
-"""Stripe allows 30 minutes to 24 hours. The margins cover clock skew."""
+"""The shortest and the longest lifetime of a payment session.
+
+Stripe allows 30 minutes to 24 hours. The margins cover clock skew.
+"""
 
 
 def make_stripe_service(
@@ -101,7 +104,7 @@ class StripeService:
 
         The address is revealed only after the shard has recorded the session, so nobody
         can pay through a session that the shop does not know. A failed or concurrent
-        call can leave such a session behind, which expires unused.
+        call can leave an unrecorded session at Stripe, which expires unused.
         """
         await self.check_session(order_id)
         state = await self._records.find_state(order_id)
@@ -192,7 +195,7 @@ class StripeService:
             await self._close(order_id, session_id)
 
     async def _get_session(self, session_id: str) -> Session | None:
-        """Return a session, or None if it belongs to another account or mode."""
+        """Return a session, or None if it belongs to another Stripe account or mode."""
         try:
             return await self.api.get_session(session_id)
         except StripeRefusedError as refusal:

@@ -1,7 +1,7 @@
 """The shop platforms whose exports are recognised, each described as a table.
 
-``platforms.py`` explains the entries. A column that is not listed for a platform keeps
-the role that its title has in every file, as in ``column_names.py``.
+``platforms.py`` explains the entries. A column that is not listed for a platform gets
+the default role for its title from ``column_names.py``.
 """
 
 from __future__ import annotations
@@ -58,7 +58,8 @@ SHOPIFY_INVENTORY: Final = Platform(
     ),
     columns={
         "option value": r"option\d value",
-        # The units on hand include those that have been sold, but not yet shipped.
+        # Prefer "available", because "on hand" includes the units that have been sold
+        # but not yet shipped.
         "stock": "available( not editable)?, on hand( current)?",
     },
     ignored="title, unavailable.*",
@@ -80,7 +81,7 @@ SHOPIFY_DISCOUNTS: Final = Platform(
     ("name|value type|discount class", "name|value type|times used in total"),
     columns={"discount": "value"},
     refusal="this is a list of discount codes, not of products: in Shopify, export the"
-    " list on the page Products",
+    " list on the Products page",
 )
 
 WOOCOMMERCE: Final = Platform(
@@ -422,7 +423,8 @@ MEDUSA: Final = Platform(
     columns={
         "product": "product handle",
         "token": "variant id",
-        # The second is a region's price, such as "Variant Price Europe [EUR]".
+        # The second pattern matches a region's price, such as "Variant Price Europe
+        # [EUR]".
         "price": "(variant )?price [a-z]{3}, (variant )?price .+ [a-z]{3}",
         "stock": "variant inventory quantity",
         "tracker": "variant manage inventory",
@@ -582,7 +584,7 @@ PLATFORMS: Final = (
     ETSY,
     EBAY,
     MAGENTO,
-    # Version 1 wrote 10.00 as 1000 in some of its files.
+    # Medusa 1 wrote 10.00 as 1000 in some of its files.
     replace(
         MEDUSA,
         signatures=("product handle|product title|option 1 name",),
@@ -599,7 +601,7 @@ PLATFORMS: Final = (
     LIGHTSPEED_E_SERIES,
     PRODUCT_FEED,
 )
-"""The recognised platforms. A file is an export of the first whose titles it has.
+"""The recognised platforms. The first one that matches a file's titles is used.
 
 WooCommerce translates its titles, so ``woocommerce.py`` recognises its exports.
 """

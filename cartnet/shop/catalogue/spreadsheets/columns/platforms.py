@@ -57,13 +57,13 @@ class Platform:
     :ivar signatures: sets of titles, joined by ``|``. A file that has all titles of one
         set is this platform's export.
     :ivar columns: for each role, regular expressions for its titles, joined by commas.
-        They replace the titles that every file may use. Unless the role takes a list,
-        the first of its cells that is filled in counts.
+        They replace the role's default titles. If several columns match, the first cell
+        that is filled in is used, unless the role takes a list.
     :ivar ignored: regular expressions for the titles of columns that look relevant, but
         can safely be ignored.
     :ivar product_role: the role of the cell that all rows of a product share.
-    :ivar continued_without: a row without this role's cell extends the lists of the row
-        above it.
+    :ivar continued_without: a role. If its cell is empty, the row only adds values,
+        such as pictures, to the row above it.
     :ivar kinds: the words of the ``kind`` column. Other words mean ``item``.
     :ivar option_pattern: finds each ``name`` and ``value`` in an ``option list`` cell.
     :ivar keeps_names: the name of a variant already includes its options.
@@ -79,7 +79,8 @@ class Platform:
         find; ``unlisted`` has those for a product that they cannot find.
     :ivar picture_prefix: turns the name of a picture into its URL.
     :ivar weight_unit: the usual unit of weights. None means the shop's local unit.
-    :ivar may_use_cents: whole numbers may be meant as cents, so the report asks.
+    :ivar may_use_cents: whole numbers may be meant as cents, so the report asks the
+        user which unit is right.
     :ivar has_addresses: the ``handle`` column names each product's page.
     :ivar refusal: the reason why such a file is not a catalogue.
     """

@@ -109,8 +109,8 @@ class UnknownColumns:
         if name_column not in explained and (title := self._repeated_title()):
             yield Notice(
                 f"Several columns are titled {quoted(title)}, and only one of them was"
-                " read. If the sheet has tables side by side, import it once for each,"
-                " with that table's columns.",
+                " read. If the sheet has tables side by side, import the file once for"
+                " each table, and choose that table's columns.",
                 warning=True,
             )
         found = self._examples | dict(self._flag_examples())
@@ -120,8 +120,8 @@ class UnknownColumns:
         examples = (found[position] for position in sorted(found))
         text = (
             "These columns were ignored, although they may affect prices or what is"
-            f" for sale: {abbreviate(examples, len(found))}. To use one, choose its"
-            " field."
+            f" for sale: {abbreviate(examples, len(found))}. To import such a"
+            " column, choose the field that it holds."
         )
         name = self._fields.get(min(found), "visible")
         yield Notice(text, {"columns": f"{name}=TITLE"}, warning=True)

@@ -79,7 +79,7 @@ _FROM_WEIGHT: Final = (
     "|button text|position"
 ).split("|")
 _ADDED_LATER: Final = ("gtin", "low stock amount")
-"""The columns that older versions lack, newest first."""
+"""The columns that older versions of WooCommerce lack, newest first."""
 
 _ATTRIBUTE: Final = ("name", "value", "visible", "global", "default")
 _SPECIFIC: Final = {
@@ -119,7 +119,10 @@ def is_woocommerce(
     roles: Set[str],
     first_row: Sequence[object],
 ) -> bool:
-    """Return whether a file is an export, given the roles of its English titles."""
+    """Return whether a file was exported by WooCommerce.
+
+    ``roles`` are the roles of its columns, after translating their titles to English.
+    """
     names = [normalise_title(title) for title in english]
     has_ids = "id" in roles or roles >= {"sku", "parent"}
     if has_ids and roles >= {"type", "published", "price"}:
@@ -130,8 +133,8 @@ def is_woocommerce(
     return "regular price" in names and (
         any(map(_is_kind, kinds))
         or not _SPECIFIC.isdisjoint(names)
-        # The title of the prices is known only as WooCommerce's, so a plain price list
-        # would have no price column.
+        # Only WooCommerce uses this title for prices. If the file were read as a plain
+        # price list, no price column would be found.
         or role_of(titles[names.index("regular price")]) is None
     )
 

@@ -45,7 +45,7 @@ class ImportOptions:
     :ivar prices: whether integers are major or minor units.
     :ivar weights: the unit of an export's weights, if it does not name one.
     :ivar skip_bad_rows: whether to import the other rows if some have errors.
-    :ivar sheets: the sheets to import. Without any, all recognised sheets are.
+    :ivar sheets: the sheets to import. If empty, all recognised sheets are imported.
     :ivar header_row: the number of the row with the titles, or 0 if there is none.
     :ivar encoding: the name of the codec for a text file.
     :ivar heading_categories: whether a heading is the category of the rows below it.

@@ -89,7 +89,8 @@ class Block(NamedTuple):
 
     :ivar heading: its level, or 0 for a paragraph.
     :ivar items: the list items that contain it, from the outermost one.
-    :ivar table: the innermost table that has it in a cell, which is at ``position``.
+    :ivar table: the innermost table that contains the block. ``position`` says which
+        cell the block is in.
     """
 
     runs: list[Run]
@@ -195,7 +196,7 @@ class _BlockCollector(VisibleHtml):
 
 
 def _number(attributes: dict[str, str | None], name: str) -> int:
-    """Return an attribute's small positive number, or else 1."""
+    """Return an attribute's value if it is a number from 1 to 9999, and otherwise 1."""
     text = attributes.get(name) or ""
     return int(text) if re.fullmatch("[1-9][0-9]{0,3}", text) else 1
 

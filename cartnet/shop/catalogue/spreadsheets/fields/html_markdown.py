@@ -87,7 +87,7 @@ def _first_characters(blocks: list[Block], length: int) -> Iterator[Block]:
 
 
 class _Writer:
-    """Collects the lines of some blocks.
+    """Converts blocks of HTML text to lines of Markdown.
 
     :ivar has_markup: whether the lines have any formatting that plain text lacks.
     """

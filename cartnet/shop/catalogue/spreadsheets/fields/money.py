@@ -171,7 +171,7 @@ def _is_currency(before: str, after: str) -> bool:
 
 
 def without_float_error(value: Decimal) -> Decimal:
-    """Return the whole number that a value such as 4.9999999 stands for, if any."""
+    """Round a value such as 4.9999999 to a whole number. Leave others unchanged."""
     whole = value.to_integral_value()
     return whole if whole and abs(value - whole) < _FLOAT_ERROR_MAX else value
 

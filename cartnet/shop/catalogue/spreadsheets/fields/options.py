@@ -85,7 +85,7 @@ def format_options(options: Mapping[str, str]) -> str:
 
 
 def parse_options(text: str) -> dict[str, str]:
-    """Parse what :func:`format_options` or a person has written.
+    """Parse a text such as ``Size: M | Colour: Blue``. See :func:`format_options`.
 
     :raises ValueError: if the text is malformed. The message is for the user.
     """

@@ -66,8 +66,8 @@ def read_gtin(row: ProductRow, header: Header) -> str | None:
     """Return the GTIN; an empty text for an empty cell, and None for an invalid one."""
     text = row.text("gtin")
     if header.is_own_export and is_valid(text, Gtin):
-        # Skip the check digit: the shop accepts a wrong one, so its own export may have
-        # one.
+        # Do not verify the check digit. The shop accepts GTINs with a wrong check
+        # digit, so its own export may contain them.
         return text
     digits = _AROUND_DIGITS.sub("", text)
     if not digits.strip("0"):
@@ -95,7 +95,8 @@ def read_gtin(row: ProductRow, header: Header) -> str | None:
 def read_net_content(row: ProductRow, header: Header) -> str | None:
     """Return the normalised net content; "" for an empty cell, None for a bad one.
 
-    A number without a unit takes that of the column's title, as in "Content (ml)".
+    If the cell has no unit, the unit comes from the column's title, as in "Content
+    (ml)".
     """
     text = row.text("net_content")
     if not text or (header.is_own_export and is_valid(text, NetContent)):

@@ -20,7 +20,11 @@ _NO_PICTURE: Final = "no_selection"
 
 
 def picture_fields(item: ItemRow, header: Header) -> dict[str, Any]:
-    """Return the first picture, and all of them if the file has further ones."""
+    """Return the fields ``picture`` and ``pictures``.
+
+    ``pictures`` lists all of the item's pictures, or is None if the file gives no
+    further ones.
+    """
     row = item.row
     first = row.text("own picture") or row.text("picture")
     more = row.text("more_pictures").split()

@@ -46,15 +46,15 @@ _REMARKS: Final = tuple(
         (rf"(?:{_PER}{_PIECE}|\b(?:each|ea\.?|c/u|(?-i:cad)\.))\Z", ""),
         (
             rf"{_PER}(?:п\. ?|пог\. ?|кв\. ?)?[^\W\d_]{{1,12}}[23²³]?\.?\Z",
-            "These prices are for a unit such as a kilogram or a box, which is now sold"
-            " as one item",
+            "These prices are for a unit such as a kilogram or a box. The shop will"
+            " sell that unit as one item",
         ),
         (
             # DA and CA$ are currencies.
             r"\A(?:ab|from|[aà] partir de|d[eè]s|desde|d(?-i:a)|vanaf|od|от|від|ca\."
             r"|approx\.?)(?![^\W\d])",
-            'These prices are minimums or estimates, such as "from 5", but are now'
-            " what customers pay",
+            'These prices are minimums or estimates, such as "from 5", but customers'
+            " will pay exactly that amount",
         ),
     )
 )

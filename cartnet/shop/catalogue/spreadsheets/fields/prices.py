@@ -84,8 +84,8 @@ _SALE_ROLES: Final = ("compare_at_price", "sale_price", "discount", "discount pe
 class PriceReader:
     """Converts prices to minor units.
 
-    All rows must be passed to :meth:`survey` before any is converted, because one cell
-    can show that the others are not in cents.
+    All rows must be passed to :meth:`survey` before any is converted, because a single
+    price with decimals shows that the whole column is in major units, and not in cents.
     """
 
     def __init__(self, context: Context, sheet: Sheet) -> None:
@@ -362,7 +362,7 @@ class PriceReader:
         return exact
 
     def _reject_odd_currency(self, row: ProductRow) -> None:
-        """Reject a row in another currency, in a file that also has the shop's."""
+        """Reject a row in a foreign currency, if other rows use the shop's currency."""
         labels, code = self._first_row_of_currency, self._currency.code
         if len(labels) > 1 and self._has_own_currency() and not self._is_confirmed():
             label = _currency_of(row)
@@ -411,7 +411,10 @@ class PriceReader:
                 text = 'Prices such as "11-90" were read as 11.90, and not as ranges'
                 row.note(text, is_warning=True)
         if _UNIT_CODE.search(str(figure)) and not currency_in(str(figure)):
-            text = "These prices end in a word that was left out, and may be a unit"
+            text = (
+                "The three letters after these prices were ignored. Check that each"
+                " price is for one item, because the letters may be a unit"
+            )
             row.note(text, is_warning=True)
         if is_rounded and self._rounded is None:
             text = f"Some prices were rounded, for example {quoted(cell)}"
@@ -488,7 +491,10 @@ class PriceReader:
         return self._title == "price" or titles == {"id", "price"}
 
     def currency_error(self) -> Remark | None:
-        """Reject prices in another currency, unless the user has named their column."""
+        """Return an error if the file's prices are not in the shop's currency.
+
+        The user can accept such prices by choosing the price column explicitly.
+        """
         foreign, code = self._foreign_currency(), self._currency.code
         if foreign is None or self._is_confirmed():
             return None
@@ -502,7 +508,8 @@ class PriceReader:
     def _foreign_currency(self) -> str | None:
         """Return a currency other than the shop's, if it affects the whole file.
 
-        Return None if there is none, or if its rows are rejected one by one instead.
+        Return None if the file has no foreign currency, or if the rows in that currency
+        are rejected one by one instead.
         """
         code = self._currency.code
         has_row_errors = self._header.is_platform_export and not self._is_confirmed()

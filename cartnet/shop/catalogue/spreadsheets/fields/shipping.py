@@ -42,7 +42,8 @@ _NOT_SHIPPED: Final = frozenset(("digital", "d", "service", "virtual", "download
 def read_weight(row: ProductRow, context: Context) -> int | None:
     """Return the weight in grams. An empty cell in cartnet's export clears it.
 
-    :raises InvalidCell: if it is invalid, except in another platform's export.
+    :raises InvalidCell: if the weight is invalid. In another platform's export, an
+        invalid weight is ignored instead.
     """
     header = context.header
     role = "weight" if "weight" in row.texts else "weight_grams"
@@ -102,7 +103,8 @@ def requires_shipping(row: ProductRow, context: Context) -> bool | None:
         row.note(f"Invalid cells in {title} were left out")
     if text or not header.is_platform_export:
         return yes_or_no(text)
-    # WooCommerce ships what is "simple, downloadable", unless it is also virtual.
+    # In WooCommerce, even a "downloadable" product is shipped, unless its type also
+    # says "virtual".
     kind = row.word("product type") or row.word("kind")
     is_virtual = kind in _NOT_SHIPPED or "virtual" in kind
     return False if is_virtual or yes_or_no(row.text("virtual")) else None

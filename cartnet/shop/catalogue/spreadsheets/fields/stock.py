@@ -95,7 +95,10 @@ def read_stock(item: ItemRow, context: Context) -> Stock:
             row.note("Marked as out of stock, so imported with a stock of 0")
         units, is_unlimited = 0, False
     elif row.word("kind") == "external":
-        text = f"Without stock here, because {header.source} links them to another shop"
+        text = (
+            f"{header.source} only links to these products in another shop, so they"
+            " have no stock here"
+        )
         row.note(text, is_warning=True)
     elif _is_untracked(row, header, units):
         # The platform does not track this stock, but the owner may mean the quantity as
@@ -166,7 +169,7 @@ def _share(item: ItemRow, context: Context) -> tuple[int | None, bool]:
 def _quantity(
     source: ProductRow, row: ProductRow, context: Context
 ) -> tuple[int | None, bool]:
-    """Return the units in ``source``, and whether it says that they are unlimited.
+    """Return the stock that the row ``source`` gives, and whether it is unlimited.
 
     :param row: the row that gets the notes.
     """
@@ -232,7 +235,10 @@ def _parse_units(cell: str, row: ProductRow, context: Context) -> Decimal:
             figure = text
     number = context.parse_number(figure, decimals=0)
     if {number.thousands} == context.decimal_points:
-        row.note('Stock such as "26,000" was read like the prices, and so as 26')
+        row.note(
+            'Stock such as "26,000" was read as 26, because the prices in this file use'
+            " the same separator for decimals"
+        )
         number = parse_number(figure, decimals=3)
     return without_float_error(number.value)
 

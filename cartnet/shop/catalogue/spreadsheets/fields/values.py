@@ -184,7 +184,7 @@ def _handle(item: ItemRow, header: Header) -> str:
         return handle
     if not header.platform.has_addresses:
         return ""
-    # WordPress encodes other scripts, and some exports give the whole address.
+    # WordPress percent-encodes non-Latin letters, and some exports give the whole URL.
     handle = unquote(handle.partition("?")[0].rstrip("/").rpartition("/")[2])
     return handle if is_valid(handle, _TYPES["handle"]) else ""
 
@@ -211,7 +211,7 @@ def _category(row: ProductRow, header: Header) -> str:
 # Cached, because the variants of a product all repeat the same cells.
 @lru_cache(maxsize=16)
 def _category_levels(text: str, notation: Categories) -> tuple[str, ...]:
-    """Return the levels of the main category in a list."""
+    """Pick the main category from a cell's categories, and split it into its levels."""
     text = plain_line(text[:_CATEGORY_CELL_CHARACTERS_MAX])
     paths = []
     for category in re.split(notation.separator, text):

@@ -37,11 +37,17 @@ def is_hidden(item: ItemRow, header: Header) -> bool | None:
         item.row.note("Hidden, so not for sale")
     elif hidden is None and header.source is None:
         if title := next(filter(None, map(header.title_of, _FLAG_ROLES[1:])), None):
-            text = f"{title} is empty for these, so they are for sale if they are new"
+            text = (
+                f"The column {title} is empty for these items, so any that are new to"
+                " the shop will be for sale"
+            )
             item.row.note(text, is_warning=True)
     elif structure != "list" and header.is_platform_export:
         if any(_is_unlisted(row, item, header) for row in (item.row, *item.parents)):
-            text = f"Listed here, although {header.source} sells them only by link"
+            text = (
+                "All shoppers will see these products, although"
+                f" {header.source} sells them only by link"
+            )
             item.row.note(text, is_warning=True)
         if item.row.kind == "variant" and not item.parents:
             text = "Check whether these should be for sale, as no parent row was found"
@@ -54,7 +60,10 @@ def _lacks_page(item: ItemRow, header: Header) -> bool:
     if not _is_unlisted(item.row, item, header):
         return False
     if not item.parents:
-        text = "Not visible individually, and without a parent in the file"
+        text = (
+            'Hidden, because Magento marks them as "Not Visible Individually" and they'
+            " are without a parent in the file"
+        )
         item.row.note(text, is_warning=True)
     return all(
         _own_flag(parent, header) or _is_unlisted(parent, item, header)
@@ -85,7 +94,10 @@ def _hides(row: ProductRow, role: str, header: Header) -> bool:
 
 
 def _is_unlisted(row: ProductRow, item: ItemRow, header: Header) -> bool:
-    """Return whether an item's row, or its parent's, keeps it out of lists."""
+    """Return whether ``row`` hides an item from the old shop's product listings.
+
+    ``row`` is the item's own row, or the row of one of its parents.
+    """
     word, platform = row.word("listing"), header.platform
     if word and word not in (*platform.listed, *platform.unlisted):
         # Magento translates these words, so an unknown one is not an error.

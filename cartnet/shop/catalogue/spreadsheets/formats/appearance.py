@@ -20,7 +20,7 @@ _ODS_TAG: Final = re.compile(rb"<table:table(-row)?(?=[\s/>])[^<]*")
 
 
 def hidden_ods_rows(data: bytes) -> dict[str, list[range]]:
-    """Return the hidden rows of each sheet, or nothing for another format."""
+    """Return the hidden rows of each sheet of an .ods file. Other files have none."""
     try:
         with zipfile.ZipFile(io.BytesIO(data)) as parts:
             xml = parts.read("content.xml")

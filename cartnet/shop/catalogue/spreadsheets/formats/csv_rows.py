@@ -43,7 +43,8 @@ def detect_separator(text: str) -> str:
         if known > 1:
             return known, length, False
         lengths = Counter(len(row) for row in rows if len(row) > 1)
-        # Commas are also found in names and in prices, so they lose a tie.
+        # In a tie, prefer any other separator to the comma, which also occurs in names
+        # and prices.
         return 0, max(lengths.values(), default=0), bool(lengths) and separator != ","
 
     return max(SEPARATORS, key=score)
@@ -97,7 +98,8 @@ def read_csv(chunks: Iterator[str], separator: str) -> Iterator[list[str]]:
 def _check_quotes(cells: list[str], lines: list[str], separator: str) -> list[str]:
     """Return the cells of a row that has text after a closing quotation mark.
 
-    :raises csv.Error: if that is more than blanks, and the row spans several lines.
+    :raises csv.Error: if that text is not just whitespace, and the row spans several
+        lines.
     """
     text, sign = "".join(lines).rstrip("\r\n"), re.escape(separator)
     cell = rf' *+(?:"(?:[^"]++|"")*+"[^\S{sign}]*+|(?!")[^{sign}]*+)'

@@ -48,7 +48,7 @@ COMMON_ENCODING_NAMES: Final = (
 _CHARACTER_SET: Final = re.compile(
     r"utf-(8|16|32)|cp\d|iso8859-|koi8-|mac-|gb|big5|shift_jis|euc_|tis-|ascii"
 )
-"""Matches the codecs for character sets. Python also has some such as ``base64``."""
+"""Matches Python's codecs for character sets, but not others such as ``base64``."""
 
 _FOREIGN_WORD: Final = re.compile(rb'[A-Za-z]{0,15}[\x80-\xff][^\s;,|"<>]*')
 _WORDS_QUOTED: Final = 3

@@ -70,8 +70,8 @@ def _products(file: IO[bytes], encoding: str) -> Iterator[dict[str, str]]:
     try:
         for number, chunk in enumerate(decode(file, encoding)):
             parser.Parse(_FORBIDDEN.sub(" ", chunk if number else chunk.lstrip()))
-            # Limiting the text without a complete product also limits what the parser
-            # buffers.
+            # Count the characters read since the last complete product. A limit on them
+            # keeps the parser's buffer small.
             pending = 0 if collector.products else pending + len(chunk)
             if pending > IMPORT_ROW_CHARACTERS_MAX:
                 raise UnreadableFile(

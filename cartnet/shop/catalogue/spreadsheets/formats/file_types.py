@@ -62,7 +62,8 @@ class Sheet:
     :ivar encoding: the name of the text encoding, or None for a workbook.
     :ivar name: the name of a workbook's sheet, and otherwise None.
     :ivar hidden_rows: returns the numbers of the hidden rows, or None if unknown.
-    :ivar struck_rows: returns the rows that are struck out in one of some columns.
+    :ivar struck_rows: returns the rows with struck-out text in any of the given
+        columns.
     :ivar shows_three_decimals: tells whether a column shows 1.25 as 1.250.
     :ivar fraction_read: tells how far the rows have been read.
     """

@@ -53,7 +53,7 @@ class MergedCell(NamedTuple):
 
 
 MergedCells = dict[int, list[MergedCell]]
-"""The merged cells that begin in each row, by its number."""
+"""Maps a row's number to the merged cells that begin in that row."""
 
 _ZIP: Final = b"PK\x03\x04"
 _OLE: Final = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
@@ -146,7 +146,7 @@ class Workbook:
         )
 
     def struck_rows(self, name: str, columns: Sequence[int]) -> frozenset[int]:
-        """Return an Excel sheet's rows that are struck out in one of some columns."""
+        """Return an Excel sheet's rows with struck-out text in any of ``columns``."""
         if self._data.startswith(_OLE):
             return struck_xls_rows(self._data, name, columns)
         return struck_xlsx_rows(self._data, name, columns)

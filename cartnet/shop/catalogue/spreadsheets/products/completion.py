@@ -65,7 +65,8 @@ class ItemRow(msgspec.Struct):
     :ivar label: the text that distinguishes it from the other variants of its product.
     :ivar id_source: the texts from which an id is derived if the row has no usable one.
     :ivar token: a text that tells it from another item with the same ``id_source``.
-    :ivar former_id: the id that an earlier release gave it, if that is another one.
+    :ivar former_id: the id that an earlier release gave the item, if it differs from
+        the current id.
     """
 
     row: ProductRow
@@ -104,7 +105,8 @@ class RowCompleter:
         parents = self._structure.parents(row)
         item = ItemRow(row, self._structure.product(row), parents, "", "")
         if self._platform.structure == "locations":
-            # Such a file only updates the stock, so it must not name or group items.
+            # A file of stock by location only updates the stock, so it must not name or
+            # group items.
             labels = option_values(row, self._header)
             item.id_source = "-".join([row.text("handle"), *labels])
             item.id = self._own_id(row) or derive_id(item.id_source)

@@ -116,7 +116,8 @@ def as_number(text: str) -> Cell:
 def parse_rows(header: Header, rows: Iterable[tuple[int, Row]]) -> Iterator[ProductRow]:
     """Yield each row that is not empty, even if it is skipped or invalid.
 
-    :raises UnreadableFile: if the header is that of a list of other things.
+    :raises UnreadableFile: if the header shows that the file lists something other than
+        products, such as discount codes.
     """
     if header.platform.refusal:
         raise UnreadableFile(header.platform.refusal)
@@ -193,8 +194,8 @@ def _parse_row(header: Header, number: int, cells: Row) -> ProductRow:
         row.error = cells.reason
     elif length > len(columns) and any(cells[len(columns) :]):
         row.error = (
-            f"the row has {length} cells, but the header has {len(columns)}, which"
-            f" leaves {quoted(next(filter(None, cells[len(columns) :])))} over: put"
+            f"the row has {length} cells, but the header has {len(columns)}, so"
+            f" {quoted(next(filter(None, cells[len(columns) :])))} has no column: put"
             " quotation marks around any cell that contains the separator"
         )
     elif _filled_cells(texts) == 1 and not any(

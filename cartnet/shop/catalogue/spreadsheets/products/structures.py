@@ -62,10 +62,10 @@ class Product(msgspec.Struct):
 
     :ivar variants: the number of its rows that are for sale in their own right.
     :ivar sharing: the number of those that draw on the product's stock.
-    :ivar name_prefix: the text with which all of their names begin.
-    :ivar first_options: the option cells of the first of them.
-    :ivar has_options: whether another of them has other option cells.
-    :ivar pictures: the cells of its further pictures.
+    :ivar name_prefix: the text with which the names of all variants begin.
+    :ivar first_options: the option cells of the first variant.
+    :ivar has_options: whether any variant's option cells differ from ``first_options``.
+    :ivar pictures: the cells with the product's further pictures.
     :ivar has_choices: whether some row offers an option.
     :ivar has_names: whether two of its rows in a price list have different names.
     """
@@ -82,10 +82,10 @@ class Product(msgspec.Struct):
 
 
 def has_group_keys(header: Header) -> bool:
-    """Return whether the user has chosen a column of another program as ``group``.
+    """Return whether a price list's ``group`` column has a title other than "group".
 
-    The cells of that column are then keys that link a product's rows, as handles do.
-    They may not be suitable as the product's title.
+    Such a column comes from another program. Its cells are keys that link a product's
+    rows, as handles do. They may not be suitable as the product's title.
     """
     title = header.title_of("group").lower()
     return header.source is None and title not in ("", "group")
@@ -283,7 +283,7 @@ class _Reference(RowStructure):
         found = super().parents(row)
         if found or not row.product:
             return found
-        # Files that people or programs have written often leave out the prefix.
+        # Many files give the parent's id as "12", without the prefix "id:".
         by_id = self._first_rows.get(f"id:{row.product.removesuffix('.0')}")
         return [by_id] if by_id else []
 
