@@ -171,7 +171,7 @@ class CartHandlers(Listener):
     async def _merge(self, context: RequestContext[calls.MergeCartArgs]) -> Cart:
         """Add several items to the cart atomically.
 
-        Items that are not in the balancer's cache are first looked up in the inventory.
+        If the balancer's cache lacked any of them, check them in the inventory first.
         """
         command = self._build_command(context)
         assert isinstance(command, MergeCart)

@@ -42,8 +42,10 @@ Field = Literal[
     "visible",
     "name_suffix",
 ]
-"""A field that a column can hold. ``sale_price``, ``visible`` and ``name_suffix`` are
-not stored: they affect an item's prices, its field ``hidden`` and its name.
+"""A field that a column can hold.
+
+``sale_price``, ``visible`` and ``name_suffix`` are not stored: they affect an item's
+prices, its field ``hidden`` and its name.
 """
 
 FIELDS: Final[tuple[Field, ...]] = get_args(Field)
