@@ -193,14 +193,18 @@ class ChildProcessSupervisor:
         if child is None:
             return
         child.terminate(SIGTERM)
-        # The child has the same deadline itself, so it is killed only if it hangs.
+        # The child limits its own shutdown to the same time, so this timer only kills a
+        # child that hangs.
         kill_timer = self._clock.callLater(STOP_SECONDS_MAX, child.terminate)
         await observe(slot.ended)
         if kill_timer.active():
             kill_timer.cancel()
 
     def signal(self, number: int) -> None:
-        """Signal every started child. Others may still lack their signal handlers."""
+        """Send a signal to every child that has finished starting.
+
+        A child that is still starting may not have installed its signal handlers yet.
+        """
         for slot in self._slots.values():
             if slot.child is not None and not slot.starting:
                 slot.child.signal(number)

@@ -347,7 +347,7 @@ class Cluster:
             [Deferred.fromCoroutine(self.inject("heal", name)) for name in names],
             consumeErrors=True,
         )
-        # Errors are expected from replicas that are not isolated, dead or unreachable.
+        # Errors are expected from replicas that are dead, unreachable or not isolated.
         outcomes: list[tuple[bool, Any]] = list(healed)
         for _, outcome in outcomes:
             if isinstance(outcome, Failure) and not outcome.check(ApiError):

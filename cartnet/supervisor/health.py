@@ -89,7 +89,10 @@ class ProcessHealth:
         return [each.leader_task() for each in (self.schedule, self.uploads) if each]
 
     def shop_differences(self) -> FileDifferences | None:
-        """Return how other processes' ``[shop]`` sections differ, if that matters."""
+        """Return how other processes' ``[shop]`` sections differ from this one's.
+
+        Return None if they agree, or if saved settings override them.
+        """
         return None if self.shop_section is None else self.shop_section.differences
 
     def certificates(self) -> tuple[CertificateStatus, ...]:
@@ -102,7 +105,8 @@ class ProcessHealth:
             found = {
                 (each.kind, each.name): each
                 for each in self._certificates
-                # A new authority has another name, so the old entry would never go.
+                # Do not carry authorities over. A replacement has another name, so it
+                # would never overwrite the old authority's entry.
                 if each.kind != "authority"
             }
             for each in self.read_expiries():

@@ -20,8 +20,8 @@ BACKUP_GRACE_SECONDS: Final = 3600
 """
 
 OFFSITE_GRACE_SECONDS: Final = 300
-"""The off-site backup counts as overdue if a round is this late. A shop on PostgreSQL
-has only bases, which get the grace period of scheduled backups.
+"""The off-site backup counts as overdue if an upload of changes is this late. A shop on
+PostgreSQL uploads only full backups, to which ``BACKUP_GRACE_SECONDS`` applies.
 """
 
 
@@ -49,7 +49,7 @@ class OffsiteReport(msgspec.Struct, frozen=True):
     """The state of the off-site backup.
 
     :ivar lag_seconds: the time since the bucket was last known to have every write;
-        None until the inventory's current leader has completed a chain.
+        None until the inventory's current leader has completed its first upload.
     :ivar overdue: whether the next upload is late by more than its grace period.
     :ivar chain: the path in the bucket of the current chain (a full backup and the
         changes that follow it), or None.

@@ -172,7 +172,8 @@ async def _call_patiently(
     """Make an idempotent call, and repeat it a few times if its outcome is unknown.
 
     A group can be slow just after a change, when it needs a host that has only now
-    started. An operator can wait for longer than a customer.
+    started. The extra wait is acceptable, because the caller is an operator and not a
+    customer.
     """
     timeout: ApiError | None = None
     for _ in range(1 + _REPEATS_AFTER_TIMEOUT):

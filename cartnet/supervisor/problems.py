@@ -95,7 +95,8 @@ class ShopProblem(msgspec.Struct, frozen=True):
     :ivar subject: what has the problem, such as a replica's name. It is empty if the
         shop has only one such thing.
     :ivar text: sentences that say what is wrong.
-    :ivar advice: what to do about any problem of this kind; empty if ``text`` says so.
+    :ivar advice: what to do about any problem of this kind; empty if ``text`` already
+        includes the advice.
     :ivar reporter: the replica that reported the problem. It is set if only that
         replica's host can tell when the problem has ended.
     """
@@ -108,7 +109,7 @@ class ShopProblem(msgspec.Struct, frozen=True):
 
 
 class Findings:
-    """The current problems, and what is known about the end of earlier ones."""
+    """The problems that one check has found, and those that it could not rule out."""
 
     def __init__(self) -> None:
         self.present: dict[Key, ShopProblem] = {}

@@ -1,4 +1,4 @@
-"""Starts this host's replicas of the shards that only the shard map names."""
+"""Starts this host's replicas of shards that are in the map but not configured."""
 
 from __future__ import annotations
 

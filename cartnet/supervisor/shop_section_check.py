@@ -1,4 +1,4 @@
-"""Warns while processes sell on the terms of different ``[shop]`` sections."""
+"""Warns while processes have different ``[shop]`` sections, and so different terms."""
 
 from __future__ import annotations
 
@@ -30,7 +30,10 @@ if TYPE_CHECKING:
 
 
 class ShopSectionCheck:
-    """Reports this process's section to all balancers, until the settings are saved.
+    """Sends this process's ``[shop]`` section to all balancers for comparison.
+
+    It stops once the shop's settings have been saved, because they override the
+    section.
 
     :ivar differences: how the other processes' sections differ, or None if they don't.
     """

@@ -195,7 +195,7 @@ def make_parser() -> argparse.ArgumentParser:
     instead.add_argument(
         "--list",
         action="store_true",
-        help="list the shops in a bucket, and the times that can be restored",
+        help="list the shops in a bucket, and the times to which each can be restored",
     )
     # The server runs this as a child process.
     instead.add_argument("--upload", action="store_true", help=argparse.SUPPRESS)
@@ -213,8 +213,8 @@ def make_parser() -> argparse.ArgumentParser:
         "--until",
         type=unix_time,
         metavar="TIME",
-        help="restore a bucket's shop as it was at this time, which needs a time zone:"
-        " 2026-12-31T17:59+01:00",
+        help="when restoring from a bucket, restore the shop as it was at TIME."
+        " Include a time zone, as in 2026-12-31T17:59+01:00",
     )
     tool.set_defaults(run=subcommands.run_restore, misused=tool.error)
 
@@ -252,17 +252,18 @@ def make_parser() -> argparse.ArgumentParser:
     tool = tools.add_parser(
         "doctor",
         parents=[common, data],
-        help="try the public address, mail, Stripe, the bucket and the disks",
-        description="Try what the configuration names, and say what to do about each "
-        "failure. Run it in the shop's folder, as the shop's user. It sends one test "
-        "mail. The exit status is 1 if a check has failed, and 0 if there are only "
-        "warnings.",
+        help="test the public address, mail, Stripe, the bucket and the disks",
+        description="Test the services and folders that the configuration names, and"
+        " say what to do about each failure. Run it in the shop's folder,"
+        " as the shop's user. It sends one test mail. The exit status is 1"
+        " if a check has failed, and 0 if there are only warnings.",
     )
     mail = tool.add_mutually_exclusive_group()
     mail.add_argument(
         "--mail-to",
         metavar="ADDRESS",
-        help="the recipient of the test mail [default: [mail] owner, or else from]",
+        help="the recipient of the test mail [default: [mail] owner, or else [mail]"
+        " from]",
     )
     mail.add_argument("--no-mail", action="store_true", help="send no test mail")
     tool.set_defaults(run=subcommands.run_doctor)
@@ -305,7 +306,8 @@ def make_parser() -> argparse.ArgumentParser:
     tool.add_argument(
         "--renew",
         action="store_true",
-        help="replace all certificates but the authority's, also those of added shards",
+        help="replace the existing certificates, including those of shards added"
+        " later; the authority's certificate is kept",
     )
     tool.add_argument("folder", type=Path, metavar="FOLDER")
     tool.set_defaults(run=subcommands.run_certs)

@@ -69,7 +69,7 @@ class CatalogueFile:
     def read(
         self, currency: Currency, progress: Callable[[Progress], object]
     ) -> PlanHost:
-        """Read the file for a shop with the given currency, unless that is done.
+        """Read the file with prices in ``currency``, and cache the result.
 
         :raises ToolError: if the file has errors.
         """

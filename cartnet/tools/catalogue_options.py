@@ -47,10 +47,11 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
         action="append",
         default=[],
         metavar="NAMES",
-        help="the title or the letter of the column that holds each item field, such "
-        "as name=Titel,price=C; leave the column empty, as in stock=, to skip that "
-        "field; name_suffix=B+C appends columns to the name, and price=C+D makes a "
-        "variant of each price; give the option once, or once for each --sheet",
+        help="the title or the letter of the column that holds each item field, such"
+        " as name=Titel,price=C; leave the column empty, as in stock=, to skip"
+        " that field; name_suffix=B+C appends columns to the name, and price=C+D"
+        " makes one variant for each price column; give the option once, or once"
+        " for each --sheet",
     )
     parser.add_argument(
         "--omit-rows",
@@ -78,7 +79,8 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--heading-names",
         action="store_true",
-        help="put each heading before the names in the rows below it",
+        help="use each heading between the rows as a prefix for the item names below"
+        " it",
     )
     parser.add_argument(
         "--stock",
@@ -96,7 +98,8 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--weights",
         choices=("g", "kg", "oz", "lb"),
-        help="the unit of the weights in another shop's export, if it names none",
+        help="the unit of the weights in another shop's export, if the file does not"
+        " state one",
     )
     parser.add_argument(
         "--skip-bad-rows",
@@ -106,13 +109,14 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--keep-repeats",
         action="store_true",
-        help="import different rows with the same SKU, with ids made from their names",
+        help="if different rows share a SKU, import each as its own item, with an id"
+        " made from its name",
     )
     parser.add_argument(
         "--merge-repeats",
         action="store_true",
-        help="merge rows that agree in every imported column, even if an ignored one "
-        "differs",
+        help="merge rows that agree in every imported column, even if an ignored"
+        " column differs",
     )
     parser.add_argument(
         "--omit-zero-prices",

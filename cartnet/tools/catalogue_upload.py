@@ -72,7 +72,7 @@ class _ItemResponse(msgspec.Struct):
 
 
 def run_blocking(coroutine: Coroutine[Any, Any, T]) -> T:
-    """Run a coroutine that blocks wherever it would otherwise wait."""
+    """Run a coroutine without a reactor. It may block, but must never suspend."""
     try:
         coroutine.send(None)
     except StopIteration as stop:
@@ -82,7 +82,7 @@ def run_blocking(coroutine: Coroutine[Any, Any, T]) -> T:
 
 
 async def call_directly(function: Callable[..., T], *args: object) -> T:
-    """Call a function that a server would call in a thread."""
+    """Call a function directly, where the server's importer would use a thread."""
     return function(*args)
 
 
@@ -221,7 +221,8 @@ class CatalogueUpload(Importer):
     @override
     async def _run_job(self, summary: Summary) -> Imported:
         counts, revision = await super()._run_job(summary), 0
-        # A job does not report the revision, but a lookup of any id does.
+        # An import job does not report the catalogue's revision. Get it from get_items,
+        # which reports it whichever id is looked up.
         with suppress(ApiError, OSError):
             args = {"ids": ["A"]}
             revision = self._client.call("get_items", args, _ItemResponse).revision
@@ -234,13 +235,13 @@ class CatalogueUpload(Importer):
         """
         if self._replace:
             raise ToolError(
-                f"{UPGRADING_MESSAGE}: --replace is available once that is done;"
+                f"{UPGRADING_MESSAGE}: --replace is available after the upgrade;"
                 f" {self._state}"
             )
         if (await self._plan.run(ImportPlan.summary)).exceeds_old_limits:
             raise ToolError(
                 f"{UPGRADING_MESSAGE}: more than {SMALL_CATALOGUE_ITEMS_MAX} items,"
-                " long names and high prices are accepted once that is done;"
+                " long names and high prices are accepted after the upgrade;"
                 f" {self._state}"
             )
         await self._plan.run(ImportPlan.begin_parts, False)
@@ -289,6 +290,6 @@ def _describe_item_error(call: ShopCall, error: ApiError) -> str:
     if call.name == "change_item" and is_unsupported:
         return (
             f"{UPGRADING_MESSAGE}: rows without a stock, a name or a price can be"
-            " imported once that is done"
+            " imported after the upgrade"
         )
     return error.message

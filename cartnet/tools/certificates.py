@@ -52,7 +52,10 @@ def create_missing(
 
 
 def _remember(folder: Path, names: Iterable[str]) -> list[str]:
-    """Add the folder's other replicas to ``names``, and update its list of them."""
+    """Return ``names`` plus the replicas that have had a certificate in the folder.
+
+    Also record all these replicas in the folder's ``NAMES_FILE``.
+    """
     file = folder / NAMES_FILE
     listed = file.read_text("utf-8").split() if file.exists() else []
     found = {*listed, *(path.stem for path in folder.glob("*.pem"))}

@@ -214,7 +214,8 @@ def is_upgrading(error: ApiError) -> bool:
 
 
 def _is_transient(error: ApiError) -> bool:
-    # An upgrade waits for the administrator, which takes too long to wait for here.
+    # Do not retry during an upgrade. It ends only when the administrator acts, which
+    # may take a long time.
     return error.code in TRANSIENT_CODES and not is_upgrading(error)
 
 

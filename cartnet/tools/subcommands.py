@@ -210,7 +210,10 @@ def run_restore(parsed: argparse.Namespace, configuration: Configuration) -> int
     from cartnet.tools.backup import live_shop, restore
 
     if parsed.until is not None and not _is_bucket(parsed.file):
-        parsed.misused("--until needs a bucket, because a file holds only one moment")
+        parsed.misused(
+            "--until needs a bucket, because a backup file holds the shop"
+            " at only one point in time"
+        )
     with (
         _progress_cleared(),
         keeping_owners(configuration.data, configuration.logs),

@@ -46,7 +46,10 @@ def _sources() -> Iterator[tuple[str, Path]]:
 
 
 def update(paths: Sequence[Path]) -> tuple[list[str], list[str]]:
-    """Give each file today's messages. Return a summary of each, and the problems."""
+    """Update each ``.po`` file with the texts that the shop currently uses.
+
+    Return a summary of each file, and the problems that were found.
+    """
     catalogues = {path: _read(path) for path in paths}
     template = source_messages()
     summaries: list[str] = []

@@ -50,7 +50,7 @@ class UnmatchedPaymentRow(msgspec.Struct, frozen=True, gc=False):
 
     :ivar reason: ``wrong_amount``, ``already_paid`` or ``unknown_order``.
     :ivar status: ``due``, ``disputed`` or ``resolved``. A resolved payment keeps its
-        row, so that a late repetition changes nothing.
+        row, so that nothing changes if the payment is reported again later.
     """
 
     order_id: str

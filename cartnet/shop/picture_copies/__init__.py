@@ -1,7 +1,8 @@
 """Uploaded copies of the pictures that items used to link to.
 
-``cartnet copy-pictures`` records the copy of each address. It can then continue after
-an interruption, and a later import of the same addresses keeps the copies.
+``cartnet copy-pictures`` records which uploaded picture it has made from each URL. The
+command can therefore continue after an interruption. A later catalogue import that
+lists the same URLs also keeps using the copies.
 
 Read in this order::
 

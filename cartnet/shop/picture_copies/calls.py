@@ -20,7 +20,7 @@ from cartnet.shop.pictures.links import LINK, LINKS_PER_CALL_MAX
 from cartnet.shop.pictures.names import NAME
 
 ITEMS_PER_COPY_MAX: Final = 200
-"""The most items that one call points at the copy of a picture."""
+"""The most items in which one call replaces a linked picture with its copy."""
 
 PictureUrl = Annotated[
     str,
@@ -65,8 +65,8 @@ USE_PICTURE_COPY: Final = Call(
     "use_picture_copy",
     UsePictureCopyArgs,
     "staff",
-    "Record that an uploaded `picture` is a copy of `url`, and put it in the place of"
-    " that link in those of `items` that still have it",
+    "Record that an uploaded `picture` is a copy of `url`. Each of the `items` that"
+    " still links to `url` gets the uploaded picture instead",
     http="POST /picture-copies",
     right="catalogue",
     group="inventory",

@@ -8,9 +8,9 @@ from cartnet.shop.machines.locks import Lock
 
 
 class UsePictureCopy(KeyedCommand, frozen=True, tag="use_picture_copy"):
-    """Record the copy of a linked picture, and point some items at it.
+    """Record the copy of a linked picture, and make the given items use it.
 
-    It can safely be repeated, so it stores no idempotency key.
+    The command can safely be repeated, so it stores no idempotency key.
     """
 
     since = versions.V8

@@ -37,6 +37,6 @@ def use(tables: Tables, index: int, command: UsePictureCopy) -> None:
         if command.url in links_of(item):
             picture, pictures = with_copies(item, copies)
             change = StagedItem(item.id, picture=picture, pictures=pictures)
-            # Skip the check of the catalogue's size. This change adds no item, and this
-            # format version allows a large catalogue.
+            # Skip the check of the catalogue's size. This change adds no item, and
+            # every format version that has this command also allows a large catalogue.
             catalogue.put(tables, index, change, skip_size_check=True)

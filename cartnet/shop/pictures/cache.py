@@ -52,7 +52,8 @@ class DiskCache:
             make_folder(self._folder)
             self._bytes_until_eviction -= len(data) + _BLOCK_BYTES
             if self._bytes_until_eviction < 0:
-                # Free a tenth at a time, so that the folder is rarely listed.
+                # Free a tenth of the cache at a time, so that the folder is rarely
+                # listed.
                 self._bytes_until_eviction = self._bytes_max // 10
                 self._evict(self._bytes_max * 9 // 10 - len(data) - _BLOCK_BYTES)
             descriptor, part = mkstemp(dir=self._folder)

@@ -24,7 +24,7 @@ Bucket = Annotated[
 
 
 class CheckPicture(Arguments, frozen=True):
-    """Asks a replica to check its copy against the hash, and to replace a bad one."""
+    """Asks a replica to check its copy of a picture, and to replace it if damaged."""
 
     name: PictureName
 
@@ -34,7 +34,9 @@ class ReadPicture(CheckPicture, frozen=True):
 
 
 class WritePicture(ReadPicture, frozen=True):
-    """One chunk of a picture. The replica checks and syncs the file after the last.
+    """One chunk of a picture that a replica is to store.
+
+    After the last chunk, the replica checks the file and syncs it to disk.
 
     :ivar transfer: a random id that all chunks of this transfer share.
     """
@@ -67,7 +69,7 @@ class Names(msgspec.Struct):
 
 
 class Digests(msgspec.Struct):
-    """A hash of the names in each bucket that is not empty."""
+    """For each non-empty bucket (group of pictures), a hash of its pictures' names."""
 
     digests: dict[str, str]
 

@@ -19,8 +19,9 @@ if TYPE_CHECKING:
     from pathlib import Path
 
 SYNC_BYTES: Final = 16 * CHUNK_BYTES
-"""A transfer is synced at this interval, because one large sync would delay the syncs
-of a Raft log on the same disk.
+"""The number of bytes of an incoming picture that are written between two syncs.
+
+One large sync at the end would delay the syncs of a Raft log on the same disk.
 """
 
 ABANDONED_SECONDS: Final = 3600
@@ -48,7 +49,7 @@ class PictureFolder:
         return self.path / name[:2] / name
 
     def find(self, names: Iterable[str]) -> list[str]:
-        """Return those of the pictures that are here."""
+        """Return which of the named pictures are in this folder."""
         return [name for name in names if os.path.exists(self.file(name))]
 
     def names(self) -> Iterator[str]:
@@ -95,7 +96,7 @@ class PictureFolder:
         return data if is_intact(name, data) else None
 
     def read_chunk(self, name: str, offset: int) -> bytes:
-        """Return part of a picture, unchecked."""
+        """Return part of a picture, without checking the file against its hash."""
         with self.file(name).open("rb") as file:
             file.seek(offset)
             return file.read(CHUNK_BYTES)
@@ -114,7 +115,10 @@ class PictureFolder:
     def write_chunk(
         self, name: str, transfer: str, offset: int, data: bytes, last: bool
     ) -> None:
-        """Write part of a picture. The last chunk stores it durably, if intact."""
+        """Write one chunk of a picture.
+
+        After the last chunk, the picture is stored durably if it matches its hash.
+        """
         if offset == 0:
             make_folder(self.path)
             make_folder(self._incoming)

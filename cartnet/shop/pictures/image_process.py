@@ -42,7 +42,7 @@ class ImageProcess(WorkerProcess):
         super().__init__(__name__, "handles pictures", environment)
 
     async def convert(self, data: bytes, width: int | None = None) -> Converted:
-        """Make a thumbnail of ``width``, or else prepare an upload.
+        """Make a thumbnail if ``width`` is given, or else check and clean an upload.
 
         :raises RefusedPicture: if the picture is damaged or exceeds a limit.
         :raises ApiError: ``unavailable`` if the child process cannot run.
@@ -52,7 +52,10 @@ class ImageProcess(WorkerProcess):
         return await self._call("make_thumbnail", data, width)
 
     async def make_mail_logo(self, data: bytes) -> Converted:
-        """Make the PNG of a logo that mails carry. Raises like :meth:`convert`."""
+        """Convert a logo to a PNG for use in mails.
+
+        Raises the same errors as :meth:`convert`.
+        """
         return await self._call("make_mail_logo", data)
 
     async def _call(self, function: str, *args: object) -> Converted:

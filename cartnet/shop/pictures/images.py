@@ -71,7 +71,7 @@ def prepare_upload(data: bytes) -> Converted:
 
 
 def make_thumbnail(data: bytes, width: int) -> Converted:
-    """Return an upright picture without metadata that is at most ``width`` wide.
+    """Scale a picture to at most ``width``, turn it upright and remove its metadata.
 
     A JPEG gives a JPEG, and other formats give WebP. A picture that is narrow enough,
     or cannot be decoded, keeps its encoding.
@@ -138,9 +138,7 @@ def _decode(data: bytes, extension: str, at_least: int = 0) -> Image.Image | Non
 
 
 def _must_encode(image: Image.Image, extension: str) -> bool:
-    """Return whether a picture has to be turned, or has metadata that only encoding
-    removes.
-    """
+    """Return whether a picture must be re-encoded to rotate it or remove metadata."""
     if extension == "avif":
         return bool(image.info.get("exif") or image.info.get("xmp"))
     if extension != "jpg" and getattr(image, "is_animated", False):

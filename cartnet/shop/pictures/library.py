@@ -39,7 +39,7 @@ LEGACY_POLL_SECONDS: Final = 5.0
 """The interval between checks for new files in the folder of earlier releases."""
 
 LEGACY_PAUSE_FACTOR: Final = 20
-"""After listing that folder, a console waits this many times as long as it took."""
+"""The pause after a scan of the legacy folder, as a multiple of the scan's duration."""
 
 THUMBNAIL_RETRY_SECONDS: Final = 300.0
 """A console waits this long before it tries again to make a thumbnail that failed."""
@@ -165,7 +165,8 @@ class PictureLibrary:
         data = await loaded
         if data is None:
             return None
-        # Prefer the file, so that a slow download holds no memory.
+        # Serve the cached file if possible, so that a slow download does not keep the
+        # picture in memory.
         return await self._in_thread(self._cache.open, key) or BytesIO(data)
 
     def _on_loaded(self, outcome: Any, key: str) -> None:
@@ -174,7 +175,8 @@ class PictureLibrary:
 
     async def _load(self, key: str, name: str, width: int | None) -> bytes | None:
         is_legacy = await self._in_thread(self._legacy.has, name)
-        # Unknown names end here, without waiting for a turn to fetch.
+        # Check first that the picture exists, so that requests for unknown names do not
+        # queue behind the running fetches.
         if not is_legacy and not await self._store.has(name):
             return None
         async with self._fetches:
@@ -225,7 +227,7 @@ class PictureLibrary:
                 await pause(clock, LEGACY_POLL_SECONDS + LEGACY_PAUSE_FACTOR * seconds)
 
     async def adopt_legacy_pictures(self) -> float:
-        """Copy the pictures that the store lacks from the folder of earlier releases.
+        """Copy pictures from earlier releases' folder to the store, if it lacks them.
 
         Return the number of seconds that it took to find out which pictures are
         lacking.

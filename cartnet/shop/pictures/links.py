@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 LINK: Final = re.compile(r"https?://[!-~]+")
 
 LINKS_PER_CALL_MAX: Final = 1_000
-"""The most addresses whose copies one call looks up."""
+"""The most picture URLs for which one call looks up the uploaded copies."""
 
 
 class HasPictures(Protocol):

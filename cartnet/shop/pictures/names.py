@@ -21,7 +21,9 @@ THUMBNAIL_WIDTHS: Final = (160, 480, 1200)
 NAME: Final = re.compile(rf"[0-9a-f]{{32}}\.({'|'.join(TYPES)})")
 
 BUCKETS: Final = tuple(f"{number:02x}" for number in range(256))
-"""Pictures are stored, listed and compared in buckets: their names' first two digits.
+"""The buckets (groups) in which pictures are stored, listed and compared.
+
+A picture's bucket is the first two hex digits of its name.
 """
 
 SIGNATURE_BYTES: Final = 64

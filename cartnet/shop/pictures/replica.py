@@ -72,8 +72,9 @@ class PictureReplica(Listener):
         self._threads = IterativeSemaphore(THREADS_MAX)
         self._tasks: list[Deferred[None]] = []
         self._stopped = False
-        # For each peer and bucket: the peer's digest and this replica's, as they were
-        # when the peer last had no picture that this replica lacked.
+        # The peer's digest and this replica's at the last comparison that found nothing
+        # to fetch, by peer and bucket. The repair skips the bucket until one of the two
+        # changes.
         self._compared: dict[tuple[str, str], tuple[str, str | None]] = {}
         self._fetched_count = 0
 
@@ -212,7 +213,8 @@ class PictureReplica(Listener):
         """Check every file against its hash."""
         await self._on_disk(self._folder.delete_abandoned, self._environment.wall())
         buckets = list(await self._on_disk(self._folder.digests))
-        # A replica that restarts often still checks every bucket sooner or later.
+        # Use a random order, so that even a replica that restarts often checks every
+        # bucket sooner or later.
         self._environment.random.shuffle(buckets)
         for bucket in buckets:
             for name in await self._on_disk(self._folder.names_in, bucket):

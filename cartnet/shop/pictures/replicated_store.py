@@ -42,8 +42,8 @@ T = TypeVar("T")
 class ReplicatedStore:
     """Implements :class:`~cartnet.shop.pictures.store.PictureStore`.
 
-    :param client: a client of the inventory group. It should carry nothing else, so
-        that no other call waits behind a picture.
+    :param client: a client of the inventory group. It should be used only for pictures,
+        so that no other call waits behind a picture.
     """
 
     def __init__(
@@ -72,7 +72,10 @@ class ReplicatedStore:
     # --- The whole group -------------------------------------------------------------
 
     async def put(self, name: str, data: bytes) -> None:
-        """Return once a majority has synced the picture. Other transfers continue."""
+        """Store a picture, and return once a majority of replicas have it on disk.
+
+        The transfers to the other replicas continue in the background.
+        """
         voters = self._voters
         needed = majority(len(voters))
         async with self._one_upload:
@@ -223,7 +226,8 @@ class ReplicatedStore:
 
 
 def _unreadable(cause: ApiError) -> ApiError:
-    # The cause may name a replica's address, and anyone can request a picture.
+    # Report only the cause's code. Its message may contain a replica's address, and
+    # anyone who requests a picture can see this error.
     return ApiError(
         "unavailable", f"the replicas that store pictures are failing ({cause.code})"
     )

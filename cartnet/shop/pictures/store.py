@@ -10,7 +10,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 CHUNK_BYTES: Final = 128 * 1024
-"""Pictures are transferred in chunks of this size, so that none holds up the reactor.
+"""Pictures are transferred in chunks of this size, to avoid blocking the reactor.
 """
 
 
@@ -37,4 +37,7 @@ class PictureStore(Protocol):
         """Return a picture that matches its hash, or None if there is none."""
 
     async def lacking(self, names: Sequence[str]) -> list[str]:
-        """Return those of the pictures that would not survive the loss of a host."""
+        """Return the pictures that are missing, or have too few copies.
+
+        A picture has enough copies if it would survive the loss of a host.
+        """

@@ -32,7 +32,8 @@ class QuoteArgs(Arguments, frozen=True):
 class PriceLinesArgs(Arguments, frozen=True):
     """Asks the inventory group to price a cart of the given ``version``.
 
-    The last three arguments are the terms in the shard's configuration file.
+    ``shipping``, ``shipping_free_from`` and ``tax`` come from the shard's configuration
+    file.
     """
 
     version: Index
@@ -44,14 +45,14 @@ class PriceLinesArgs(Arguments, frozen=True):
 
 
 def no_quotes_yet() -> ApiError:
-    return still_upgrading("the shop", "use the cart's total until then")
+    return still_upgrading("the shop", "use the cart's total until the upgrade ends")
 
 
 QUOTE: Final = Call(
     "quote",
     QuoteArgs,
     "shopper",
-    "Price the cart with shipping, tax and a discount code. Of the address, only"
+    "Price the cart with shipping, tax and a discount code. Only the address's"
     " `country` and `region` are used",
     Quote,
     http="POST /cart/quote",

@@ -22,8 +22,8 @@ if TYPE_CHECKING:
 class CartPricer:
     """Adds names, prices and the total to the carts that shards return.
 
-    :param offered: Returns the advertised arguments of ``checkout`` that all balancers
-        know.
+    :param offered: Returns the optional arguments of ``checkout`` that all balancers
+        support. A cart advertises no others in its ``checkout_takes``.
     """
 
     def __init__(
@@ -67,7 +67,7 @@ class CartPricer:
         """Price a cart after fetching its items.
 
         The cart may just have been changed, so a failed fetch must not cause an error
-        (S10). It marks the cart as stale.
+        (guarantee S10). The cart is marked as stale instead.
         """
         if self._settings.is_loading:
             await self._settings.get()

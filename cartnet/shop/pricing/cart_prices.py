@@ -42,9 +42,11 @@ def price_cart(
 ) -> PricedCart:
     """Add names, prices and the checkout total to a cart that a shard returned.
 
-    :param catalogue: The items by id. Other lines get no name and no price.
-    :param offered: The advertised arguments of ``checkout`` that are known to all
-        processes which may get the user's next call.
+    :param catalogue: The items by id. A line whose item is missing or hidden gets no
+        name and no price.
+    :param offered: The optional arguments of ``checkout`` that are supported whichever
+        process gets the user's next call. All others are removed from the cart's
+        ``checkout_takes``.
     :param inventory_version: The format version of the group that prices the checkout.
     :param stale: Whether ``catalogue`` may be outdated, or lack items that exist.
     """

@@ -96,9 +96,10 @@ class Declined(
     omit_defaults=True,
     tag="declined",
 ):
-    """The inventory's decision to sell nothing with the customer's choices.
+    """The inventory's refusal to sell a cart with the customer's choices.
 
-    :ivar minimum: The amount that was not reached, if that is the reason.
+    :ivar minimum: The minimum amount for the discount code or payment method, if the
+        cart was declined for being below it.
     """
 
     reason: Reason

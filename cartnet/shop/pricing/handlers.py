@@ -1,8 +1,8 @@
 """Handlers for quotes, which take the same path as a checkout.
 
-The shard sends the cart's lines and the terms of its configuration file, and the
-inventory group prices them. A quote and a checkout therefore agree even if the hosts'
-files differ.
+The shard sends the cart's lines and the shipping and tax settings from its
+configuration file, and the inventory group prices the cart. A quote and a checkout
+therefore agree even if the hosts' files differ.
 """
 
 from __future__ import annotations

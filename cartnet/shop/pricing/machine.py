@@ -1,4 +1,4 @@
-"""The recorded currency's part of the state machines."""
+"""The part of the state machines that records the shop's currency."""
 
 from __future__ import annotations
 

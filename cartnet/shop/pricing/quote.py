@@ -82,7 +82,8 @@ def quote(
 ) -> Prices | Declined:
     """Calculate the amounts for pairs of item and quantity.
 
-    :param discount: The terms of the customer's code, which is valid at this time.
+    :param discount: The terms of the customer's discount code. The caller has checked
+        that the code is currently valid.
     :param version: The format version of the inventory group, whose rules apply.
     """
     amounts = [item.price * quantity for item, quantity in lines]

@@ -12,8 +12,8 @@ class Choice(
 ):
     """The customer's choices that affect an order's price.
 
-    Of the address, it has only the country and region. The inventory group stores these
-    choices, and deleting an account erases nothing in that group.
+    They include the country and region, but not the rest of the address. The inventory
+    group stores them, and they are not erased there when the account is deleted.
     """
 
     country: str | None = None
@@ -67,7 +67,8 @@ class Breakdown(msgspec.Struct, frozen=True, omit_defaults=True):
         currency and payment period from its configuration file.
     :ivar payment_seconds: The time for which stock is held for the unpaid order; 0 if
         the order is placed without waiting for a payment.
-    :ivar invoice_at: The setting of that name; null if the shop keeps no books yet.
+    :ivar invoice_at: The step at which the invoice is written: ``payment`` or
+        ``shipment``. Null if the shop keeps no books (invoices and credit notes) yet.
     :ivar country: Together with ``region``, the place where the order is taxed. The
         region is null unless the country has regional rates. Both are null if the shop
         keeps no books yet.
@@ -117,17 +118,17 @@ class Quote(msgspec.Struct, frozen=True):
     include them.
 
     :ivar version: The version of the cart.
-    :ivar has_discount_codes: Whether the shop has any codes, so that a page need not
-        ask for one in vain.
+    :ivar has_discount_codes: Whether the shop has any discount codes. If not, a page
+        need not ask for one.
     :ivar requires_shipping: Whether any line has to be shipped or collected.
     :ivar shipping_options: The methods that can deliver this cart to the address, and
         the pickups.
-    :ivar shipping_method: The id of the option in the total. By default it is the
-        cheapest delivery.
+    :ivar shipping_method: The id of the shipping option that ``total`` includes. By
+        default it is the cheapest delivery.
     :ivar shipping: The cost of shipping; null if there is none, or it is not known yet.
     :ivar payment_methods: The ways to pay this total.
-    :ivar needs: The argument without which the total is only an estimate, and a
-        checkout fails: ``address`` or ``address.region``. Null if none is missing.
+    :ivar needs: The argument that is still missing: ``address``, ``address.region`` or
+        null. Until it is given, the total is only an estimate, and a checkout fails.
     """
 
     version: int

@@ -189,7 +189,10 @@ def _payment_methods_for(total: int, settings: Settings) -> list[PaymentMethod]:
 
 
 def _offered(settings: Settings) -> list[PaymentMethod]:
-    """Return the payment methods as quotes show them, and as orders keep them."""
+    """Return the shop's payment methods, with Stripe's ``dashboard`` flag filled in.
+
+    Quotes show the methods in this form, and orders store them in it.
+    """
     has_dashboard = settings.stripe_methods == "dashboard"
     return [
         replace(each, dashboard=True) if has_dashboard and each.id == "stripe" else each
@@ -219,7 +222,7 @@ def _choose_payment(
 
 
 def payment_seconds(settings: Settings, method: PaymentMethod | None) -> int:
-    """Return the time to pay; 0 if an order is placed without waiting for payment."""
+    """Return how many seconds an order waits for its payment; 0 if it does not wait."""
     if method is None:
         return 60 * settings.payment_minutes if settings.payment == "outside" else 0
     if method.id == "on_delivery":

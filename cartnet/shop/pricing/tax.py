@@ -52,8 +52,8 @@ class LocalRates:
     def of_item(self, tax_class: str | None, own_rate: str | None) -> str | None:
         """Return an item's tax rate in this place.
 
-        An item's own rate overrides that of its tax class, unless the shop has tax
-        rates and none of them is for this place.
+        An item's own rate overrides the rate of its tax class. But if the shop has tax
+        rates only for other places, the item is not taxed here at all.
         """
         if own_rate is not None and (self._by_class or not self._settings.tax_rates):
             return normalise_percent(own_rate)

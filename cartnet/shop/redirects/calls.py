@@ -27,7 +27,7 @@ REQUESTED_CHARACTERS_MAX: Final = 4_000
 ShopPath = Annotated[
     str,
     Meta(
-        # Browsers would take //host and /\host for another site.
+        # Reject //host and /\host, which browsers treat as links to another site.
         pattern=r"\A/([!-.0-\[\]-~][!-\[\]-~]*)?\Z",
         max_length=REDIRECT_CHARACTERS_MAX,
         description=f"a percent-encoded path of at most {REDIRECT_CHARACTERS_MAX}"
@@ -96,8 +96,9 @@ LIST_REDIRECTS: Final = Call(
     "list_redirects",
     ListRedirectsArgs,
     "staff",
-    "List the redirects, one page at a time. `after` is a source, and `search` is a"
-    " part of a source or a target",
+    "List the redirects, one page at a time. The page starts after the source given in"
+    " `after`. With `search`, list only redirects whose source or target contains that"
+    " text",
     RedirectList,
     http="GET /redirects",
     right="settings",

@@ -14,7 +14,7 @@ from cartnet.shop.machines.locks import Lock
 
 
 class PutRedirects(KeyedCommand, frozen=True, tag="put_redirects"):
-    """Store some redirects, replacing those that have the same digest.
+    """Store redirects, replacing any whose source has the same digest (hash).
 
     :ivar redirects: The digest, source and target of each.
     """
@@ -46,7 +46,7 @@ class RemoveRedirect(KeyedCommand, frozen=True, tag="remove_redirect"):
 
 
 class ClearRedirects(KeyedCommand, frozen=True, tag="clear_redirects"):
-    """Remove as many redirects as one log entry may."""
+    """Remove the first ``REDIRECTS_PER_CALL_MAX`` redirects."""
 
     since = versions.V8
     call = "clear_redirects"

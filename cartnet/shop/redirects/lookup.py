@@ -26,15 +26,18 @@ not followed at all.
 """
 
 FINGERPRINT_DIGITS: Final = 8
-"""The length of a fingerprint. Those of all redirects must fit in one response."""
+"""The length of a fingerprint (a short hash of a redirect's source).
+
+The fingerprints of all redirects must fit in one response.
+"""
 
 
 def find_target(tables: Tables, address: str) -> RedirectTarget:
     """Return the item or the path to which an old address leads.
 
-    An item whose handle is in the address takes precedence over a stored redirect. Of a
-    chain of redirects, only the first target is returned. That target may be one of the
-    shop's own pages, and only the web server can tell.
+    An item whose handle is in the address takes precedence over a stored redirect. If
+    redirects form a chain, only the first target is returned, because it may be one of
+    the shop's own pages. Only the web server knows those pages.
 
     :raises ApiError: ``not_found``, or ``unavailable`` before the group has started.
     """

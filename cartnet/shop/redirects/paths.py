@@ -30,7 +30,7 @@ _HANDLE: Final = re.compile(rf"[^\x00-\x1f\x7f-\x9f]{{1,{ITEM_NAME_CHARACTERS_MA
 
 
 def to_ascii(address: str | bytes) -> str:
-    """Percent-encode spaces, control characters, backslashes and all but ASCII."""
+    """Percent-encode spaces, control characters, backslashes and non-ASCII text."""
     return quote(address, safe=punctuation.replace("\\", ""))
 
 

@@ -39,9 +39,9 @@ class RedirectTarget(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class RedirectFingerprints(msgspec.Struct, frozen=True):
-    """The first digits of the digest of every redirect.
+    """A fingerprint (short hash) of every redirect's source.
 
-    :ivar fingerprints: Null if the caller has those of this revision already.
+    :ivar fingerprints: Null if the caller's copy is already at this revision.
     """
 
     revision: int

@@ -14,7 +14,9 @@ if TYPE_CHECKING:
     from cartnet.shop.redirects.commands import PutRedirects
 
 REDIRECTS_MAX: Final = 100_000
-"""The most redirects that a shop stores. The handles of items do not count."""
+"""The most redirects that a shop stores. Old addresses that lead to an item by its
+handle need no redirect, and do not count.
+"""
 
 REDIRECTS_PER_CALL_MAX: Final = 500
 """The most redirects that one call stores or removes."""

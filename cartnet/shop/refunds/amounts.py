@@ -29,7 +29,7 @@ class SoldLine(NamedTuple):
 
 
 class Refundable:
-    """The parts of an order that earlier refunds have left.
+    """The parts of an order that have not been refunded yet.
 
     :ivar units: The units of each item that have not been refunded.
     :ivar shipping: The shipping cost, with tax, that has not been refunded.
@@ -79,8 +79,8 @@ class Refundable:
             wanted[part.rate] += share
         amount = min(wanted.total() + extra, self.amount)
 
-        # Money that belongs to no rate, or exceeds what its rate has left, is spread
-        # over the rates that still have some.
+        # At each tax rate, refund no more than is still unrefunded at that rate. Spread
+        # any excess, and ``extra``, over the rates that have money left.
         left = self._left_by_rate()
         gross = {rate: min(wanted[rate], left[rate]) for rate in left}
         room = [left[rate] - gross[rate] for rate in left]
@@ -143,7 +143,10 @@ def split_credit(credit: Credit, amount: int) -> tuple[Credit, Credit]:
 
 
 def _tax_share(sold: Tax, left: int, gross: int) -> Tax:
-    """Split a gross refund into net and tax. ``left`` is the rate's unrefunded sum."""
+    """Split a gross refund at one tax rate into its net amount and its tax.
+
+    :param left: The gross amount at this rate that has not been refunded yet.
+    """
     whole = sold.net + sold.tax
     tax = _share(sold.tax, whole - left, gross, whole)
     return Tax(sold.rate, gross - tax, tax)

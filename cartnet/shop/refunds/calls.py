@@ -60,8 +60,8 @@ REFUND_ORDER: Final = Call(
     "refund_order",
     RefundOrderArgs,
     "staff",
-    "Refund a part of an order at the prices paid. `amount` is money on top of"
-    " `lines` and `shipping`. The call requires an idempotency key",
+    "Refund a part of an order at the prices paid. `amount` is an extra sum to refund"
+    " in addition to `lines` and `shipping`. The call requires an idempotency key",
     PlacedOrder,
     http="POST /orders/{id=order}/refunds 201",
     errors=("not_found", "conflict", "too_large"),

@@ -36,8 +36,8 @@ class UpdateRefund(Command, frozen=True, tag="update_refund"):
     """Record the state of a refund at Stripe. Repeating the command has no effect.
 
     :ivar outcome: ``pending``, ``succeeded`` or ``failed``.
-    :ivar refund: The id of the shop's refund that Stripe's refund names. If the order
-        does not have it, the refund was made at Stripe or lost in a restore.
+    :ivar refund: The shop's own id for the refund, as Stripe reports it. If the order
+        has no such refund, it was made directly at Stripe or lost in a restore.
     :ivar reference: Stripe's id of the refund; null if Stripe has not created one.
     :ivar failure: The reason why it failed, or why it could not be sent yet.
     """
@@ -58,8 +58,9 @@ class UpdateDispute(Command, frozen=True, tag="update_dispute"):
 
     :ivar dispute: Stripe's id of the dispute.
     :ivar status: ``open``, ``won`` or ``lost``.
-    :ivar previous: The status that the order showed before Stripe was asked. If that
-        has changed since, the command may be outdated, and has no effect.
+    :ivar previous: The dispute's stored status at the time when Stripe was asked. If
+        the stored status has changed since, the command may be outdated, and has no
+        effect.
     """
 
     since = versions.V8

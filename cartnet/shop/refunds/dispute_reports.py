@@ -1,9 +1,9 @@
 """Applies reports about Stripe's disputes to an order, in a shard's state machine.
 
 While a dispute is open, the order's unpaid refunds are ``pending``, and are not sent.
-Once no dispute is open, the money of lost disputes counts towards those refunds. A
-refund that remains is sent to Stripe if it was never sent, and becomes due if Stripe
-has refused it.
+Once no dispute is open, the money that the customer got back through lost disputes
+counts towards those refunds. A refund that is still owed is then sent to Stripe. If
+Stripe has already refused it, it becomes ``due`` instead, for staff to pay.
 """
 
 from __future__ import annotations

@@ -30,7 +30,10 @@ EVENT_KINDS: Final = {
     "dispute_won": "won",
     "dispute_lost": "lost",
 }
-"""The order events of a dispute, with its new status. Their note is its id."""
+"""Maps each kind of order event about a dispute to the dispute's new status.
+
+The ``note`` of such an event holds the dispute's id.
+"""
 
 BY_ORDER: Final = "order_index = ? ORDER BY at, dispute"
 """The SQL condition that selects all disputes of one order."""
@@ -93,7 +96,7 @@ def is_unpaid(refund: Refund | RefundRow) -> bool:
 
 
 def add_to(tables: Tables, order_index: int, order: Order) -> Order:
-    """Add an order's disputes to its response, and mark the refunds that they hold."""
+    """Add the disputes to an order's API response, and mark the disputed refunds."""
     statuses = _statuses_after(order.changes or ())
     if not statuses:
         return order

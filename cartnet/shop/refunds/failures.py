@@ -28,7 +28,7 @@ DISPUTE_ENDED: Final = "stopped by a dispute, which has ended"
 """The ``failure`` of a refund that is still owed after a dispute stopped it."""
 
 SERVER_ERROR_CODE: Final = "api_error"
-"""The code for the status 500 in response to a request that creates a refund."""
+"""The failure code for a refund request that Stripe answered with HTTP status 500."""
 
 KEY_SECONDS: Final = 24 * 3600
 """Stripe remembers a refund's idempotency key for this long."""
@@ -36,7 +36,7 @@ KEY_SECONDS: Final = 24 * 3600
 
 def is_dispute(failure: str | None) -> bool:
     """Return whether a refund failed because the customer has started a chargeback."""
-    # Release 0.6.0 kept only the message of `charge_disputed`.
+    # For `charge_disputed`, release 0.6.0 stored Stripe's message without the code.
     is_code = failure in (*DISPUTE_CODES, DISPUTE_LOST)
     return is_code or "has been charged back" in (failure or "")
 

@@ -23,10 +23,11 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.tables import OrderRow
 
 CANCELLATION: Final = "cancellation"
-"""The id of the refund of a whole payment that staff owe after a cancellation.
+"""The id of the full refund that staff owe after a paid order is cancelled.
 
-Earlier releases create and confirm that refund too, so it has no row unless Stripe
-reports on it. The row's ``refund`` is then the order's own log index.
+Earlier releases handle this refund without a ``RefundRow``. To stay compatible with
+them, it gets a row only if Stripe reports on it. That row's ``refund`` field is the
+order's own log index.
 """
 
 BY_ORDER: Final = "order_index = ? ORDER BY refund"
@@ -92,7 +93,7 @@ def credit_of(row: RefundRow) -> Credit:
 
 
 def refundable(order: OrderRow, rows: Sequence[RefundRow]) -> Refundable:
-    """Return the parts of an order that its refunds have left."""
+    """Return the parts of an order that have not been refunded yet."""
     earlier = [credit_of(row) for row in rows]
     return Refundable(order, decode_breakdown(order.breakdown), earlier)
 

@@ -35,7 +35,7 @@ REFUNDS_MAX: Final = 20
 """The most refunds that staff can make for one order, apart from cancelling it."""
 
 STRIPE: Final = "stripe"
-"""The provider of card payments, and the author of the changes that it causes."""
+"""Stripe's name as a payment provider, and as the author of changes to an order."""
 
 NOT_CHARGED: Final = stored_rejection(
     "conflict", "This order has not been paid, so there is nothing to refund."

@@ -3,9 +3,9 @@
 Reports can repeat and arrive in any order. At Stripe, a refund goes from pending to
 succeeded, and can fail in either state. A failure is final.
 
-All money that Stripe has refunded ends up in ``done`` refunds that have its reference,
-so staff are never told to pay it again. Since format version 8, a failed refund does
-not become due either if the payment is disputed, or was only a test.
+All money that Stripe has refunded is recorded as ``done`` refunds with Stripe's refund
+id, so staff are never told to pay it again. Since format version 8, staff are also not
+told to pay a failed refund if the payment is disputed, or was only a test.
 """
 
 from __future__ import annotations
@@ -83,7 +83,7 @@ def _record_delay(tables: Tables, row: RefundRow, report: UpdateRefund) -> None:
 
 
 def _is_disputed(tables: Tables, order: OrderRow, report: UpdateRefund) -> bool:
-    """Return whether a dispute holds a refund that has failed for another reason."""
+    """Return whether a dispute holds up a refund, but did not cause its failure."""
     known = disputes.rows_of(tables, order.log_index)
     rows = history.rows_of(tables, order)
     return not is_dispute(report.failure) and disputes.holds_refunds(known, rows)
@@ -187,7 +187,7 @@ def _should_cancel(tables: Tables, order: OrderRow, unrefunded: int) -> bool:
 def _refunds_paid_by(
     report: UpdateRefund, rows: Sequence[RefundRow], unrefunded: int
 ) -> list[RefundRow]:
-    """Choose the shop's refunds that a refund made outside the shop counts towards.
+    """Choose which of the order's refunds are paid by one made directly at Stripe.
 
     The last of them may be covered only in part.
 

@@ -25,14 +25,14 @@ class RefundRow(msgspec.Struct, frozen=True, gc=False):
         so no id is ever used twice.
     :ivar credit: Its lines, shipping and taxes, as JSON.
     :ivar status: ``due``, ``pending`` or ``done``.
-    :ivar history: Each status that it has had, as JSON pairs of the order's ``changes``
-        at that time and the status.
+    :ivar history: Each status that it has had, as a JSON list of ``[changes, status]``.
+        ``changes`` is the order's number of changes at that time.
     :ivar restock: ``pending`` until the inventory group has restocked its lines, then
         ``done``; null if they stay out of stock.
     :ivar reference: Stripe's id of the refund.
     :ivar failure: The reason why Stripe could not pay it, or has not paid it yet.
-    :ivar earlier_credits: Its credits before it was split, which past events show. They
-        are JSON pairs of the order's ``changes`` before the split and the credit.
+    :ivar earlier_credits: The value of ``credit`` before each split of the refund, as a
+        JSON list of ``[changes, credit]``. Past order events still show these values.
     """
 
     order_index: int

@@ -32,7 +32,8 @@ class Forwarder:
         sessions and the API tokens.
     :ivar shards: The clients of the shards, by name. Each shard stores its own users'
         sessions.
-    :ivar probe: None on PostgreSQL, where no shard can fail without the others.
+    :ivar probe: Finds out which shards respond. None on PostgreSQL, where no shard can
+        fail without the others.
     :param groups: A client for each Raft group, by name.
     """
 
@@ -82,9 +83,7 @@ class Forwarder:
         return await self.shards.find_issuer(session, context.deadline)
 
     def require_inventory_session(self, request: Request) -> Client:
-        """Return the inventory group's client if that group issued the session, or
-        raise.
-        """
+        """Return the inventory's client. Raise if another group issued the session."""
         if self.group_of(request) is not self.inventory:
             raise ApiError("forbidden", "only the operator may make this call")
         return self.inventory

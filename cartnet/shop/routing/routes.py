@@ -60,7 +60,7 @@ class Routes:
         self._defaults[group] = route
 
     def replace(self, call: Call[A], route: Handler[A]) -> Handler[A]:
-        """Replace a call's route, and return the former one for the new one to use."""
+        """Replace a call's route. Return the old route, which the new one may call."""
         former, self._own[call.name] = self.find(call), route
         return former
 

@@ -14,7 +14,7 @@ Read in this order::
     bulk.py          writes a whole catalogue to an empty index
     finder.py        finds a page of products
     forgiving.py     searches for other words if the typed ones find nothing
-    readings.py      lists what a typed word may have been meant as
+    readings.py      lists the possible interpretations of a typed word
     languages.py     stop words, stems and plurals
     patterns.py      patterns for words with an unknown letter
     samples.py       finds a few items that match such patterns

@@ -91,13 +91,13 @@ class Builder:
         self._page_items = page_items
         self._changes_max = changes_max
         self._steps = 0
-        # The last id appended, or None once all items are.
+        # The last id appended, or None once all items have been appended.
         self._after: str | None = ""
         self._unindexed: dict[int, Text] = {}
         self._statements = list(bulk.FINISH)
 
     async def step(self) -> bool:
-        """Take the next step, and return whether the draft is complete."""
+        """Take the next step, and return whether the new index file is complete."""
         if not self._steps:
             await self.draft.create()
             await self.draft.write(partial(run_all, (*bulk.PREPARE, _CREATE_OUTDATED)))

@@ -1,4 +1,6 @@
-"""Writes a whole catalogue to an empty SQLite index, with the rows of ``updates.py``.
+"""Writes a whole catalogue to an empty SQLite index.
+
+The resulting rows are the same as those that ``updates.py`` would write.
 
 Inserting into an index at random places rewrites a page of the file for each row. So
 items are only appended here, and the other tables and the indexes are derived from them

@@ -74,7 +74,7 @@ class FindItemsArgs(Arguments, frozen=True):
     :ivar max_stock: With ``all``, lists only items for sale that have at most this much
         tracked stock.
     :ivar forgiving: Searches for similar words if ``text`` finds nothing.
-    :ivar language: With ``forgiving``, the shop's language, which a balancer adds.
+    :ivar language: The shop's language. A balancer fills it in if ``forgiving`` is set.
     """
 
     text: SearchText | None = None

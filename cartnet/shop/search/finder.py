@@ -60,7 +60,10 @@ class Hit(msgspec.Struct):
 
 
 class Hits(NamedTuple):
-    """A page of results. ``total`` is one more than the limit if counting stopped."""
+    """A page of search results.
+
+    ``total`` is ``RESULTS_COUNTED_MAX + 1`` if there were too many to count.
+    """
 
     hits: list[Hit]
     has_more: bool
@@ -203,7 +206,10 @@ class _Finder:
     # --- Counting --------------------------------------------------------------------
 
     def _count(self) -> int:
-        """Count the results up to the limit. If all fit, also keep their products."""
+        """Count the results, and stop once there are over ``RESULTS_COUNTED_MAX``.
+
+        If all were counted, keep their product numbers in ``_matches``.
+        """
         limit = RESULTS_COUNTED_MAX + 1
         numbers = self._few_in_stock(limit)
         if numbers is None:
@@ -214,14 +220,17 @@ class _Finder:
 
     def _listed(self, limit: int) -> list[int]:
         """Return some products that pass the filter, without testing their items."""
-        # The order makes the planner use an index of the products in stock.
+        # The ORDER BY makes the planner use an index of the products in stock.
         return self._numbers(
             f"SELECT number FROM search_products p WHERE {self._product_filter()}"
             f" ORDER BY p.price LIMIT {limit}"
         )
 
     def _few_in_stock(self, limit: int) -> list[int] | None:
-        """Return the matches by testing each product in stock, if there are few."""
+        """Find the matches by testing each product that is in stock.
+
+        Return None if too many are in stock, or this plan does not suit the search.
+        """
         if not self._args.in_stock or self._lists_variants or not self._has_item_filter:
             return None
         stocked = self._listed(_TESTED_MAX + 1)
@@ -299,7 +308,7 @@ class _Finder:
             hits = self._select(rank, listed, limit, numbers=numbers)
             return hits, len(hits) == limit or len(numbers) < count
 
-        # Common matches are found soonest by going through the products in order.
+        # If many products match, testing them in sort order fills a page soonest.
         hits, is_done = test("TRUE", _TESTED_FIRST)
         if hits and not is_done:
             needed = 3 * _TESTED_FIRST * limit // (2 * len(hits))
@@ -382,7 +391,7 @@ class _Finder:
         return hits
 
     def _describe_groups(self, hits: list[Hit]) -> None:
-        """Add the details of their variants to the products that have several."""
+        """For each product that has several variants, add the variants' details."""
         groups = {h.product: h for h in hits if h.cursor.key.startswith(group_key(""))}
         if not groups:
             return

@@ -48,7 +48,9 @@ class Rewrite(NamedTuple):
     item: str
 
     def spell(self, typed: str, item_text: str) -> str | None:
-        """Return the words with the case and accents of the typed or the item's text.
+        """Return the rewritten words with their case and accents restored.
+
+        An unchanged word is spelt as it was typed, and any other as in ``item_text``.
 
         :return: None if the item no longer has them.
         """
@@ -62,10 +64,10 @@ class Rewrite(NamedTuple):
 
 
 class ForgivingSearch:
-    """A job that runs the exact search, and then perhaps one for other words.
+    """A job that searches for the typed words, and then for similar ones if needed.
 
-    :ivar exact: The results of the exact search. They remain if the job is stopped
-        later, at the limit on work.
+    :ivar exact: The results of the exact search. They are still available if the second
+        search is stopped for taking too much work.
     """
 
     def __init__(self, args: FindItemsArgs) -> None:
@@ -151,8 +153,8 @@ def _correct(sql: Sql, words: Sequence[Word]) -> Rewrite | None:
     # "wooden stool" may become "stool".
     for omitted in unknown or sorted(words, key=lambda word: len(word.folded)):
         if omitted.folded in NEGATIONS or any(map(str.isdigit, omitted.folded)):
-            # Without a negation or a number, the search would be for a different
-            # product.
+            # Never leave out a negation or a number, because the search would then be
+            # for a different product.
             continue
         rest = [word for word in words if word is not omitted]
         if any(len(word.folded) > 2 for word in rest) and (
@@ -193,7 +195,7 @@ def _read(
 
 
 def _match(sample: Sample, reading: Reading) -> tuple[int, list[str]] | None:
-    """Return the cost and the letters of a reading, if an item has it."""
+    """Return a reading's cost and the letters that it matches in an item, or None."""
     cost, found = reading.cost, []
     for pattern in reading.patterns:
         letters = pattern.find(sample.title)

@@ -78,7 +78,8 @@ class SearchHandlers(Listener):
         """Return a job's result, and whether the index was up to date."""
 
         async def run() -> tuple[T, bool]:
-            # Staff expect to see what they have just saved. Customers prefer speed.
+            # Staff expect to see what they have just saved, so they wait for the index
+            # even during a long pass over the catalogue. Customers do not.
             is_staff = getattr(context.args, "all", False)
             is_current = await self.indexer.catch_up(even_in_pass=is_staff)
             if len(self._slots.waiting) >= SEARCHES_WAITING_MAX:
@@ -202,7 +203,7 @@ class SearchHandlers(Listener):
 
 
 def _public_text(item: str, tables: Tables) -> str:
-    """Return the searched text of an item, or "" unless it is for sale."""
+    """Return an item's searchable text, or "" if the item is not for sale."""
     rows = view.get_many(tables, [item])
     if not rows or rows[0].hidden:
         return ""

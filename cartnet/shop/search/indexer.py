@@ -4,8 +4,8 @@ Each step reads the items that have changed since the last one. If those cannot 
 listed, a pass compares the whole catalogue with the index, one page in each step. The
 index answers searches during a pass, except during the first one.
 
-Instead of the first pass, or of one that would rewrite many items, a new index is built
-in bulk. Meanwhile the old index suspends its pass, and only applies new changes.
+If the index is empty, or a pass would rewrite many items, a new index is built in bulk
+instead. Meanwhile the old index suspends its pass, and only applies new changes.
 """
 
 from __future__ import annotations
@@ -48,8 +48,8 @@ INDEX_DELAY_SECONDS: Final = 1.0
 """The time for which the search index collects changes, unless a search is waiting."""
 
 INDEX_STOCK_DELAY_SECONDS: Final = 10.0
-"""The time for which the search index collects mere changes of stock, in a catalogue of
-at most ``INDEX_CHANGES_MAX`` items. An item that sells many times is indexed only once.
+"""How long the search index delays an update if only stock has changed, so that many
+sales cause one update. It applies to catalogues of up to ``INDEX_CHANGES_MAX`` items.
 """
 
 INDEX_WAIT_SECONDS_MAX: Final = 0.5
@@ -62,7 +62,9 @@ INDEX_PAGE_ITEMS_MAX: Final = 500
 """The most items that one step of a pass compares with the search index."""
 
 INDEX_CHANGES_MAX: Final = 4_000
-"""The most changed items that the search index takes at once. More start a pass."""
+"""The most changed items in one update of the search index. If more have changed, the
+whole catalogue is compared with the index.
+"""
 
 INDEX_REWRITES_MAX: Final = 4_000
 """The most items that a pass rewrites in a replica's search index. For more, a new file
@@ -82,7 +84,8 @@ class _Step(msgspec.Struct):
     :ivar changed: The changed items, by id; None for a removed one.
     :ivar page: During a pass, the next items after ``state.pass_after``. None if the
         step compares nothing.
-    :ivar descriptions: Those of all these items; None if only their stock has changed.
+    :ivar descriptions: The descriptions of the items in ``changed`` and ``page``; None
+        if only their stock has changed.
     """
 
     state: State
@@ -183,7 +186,7 @@ class Indexer:
 
     @property
     def _is_in_long_pass(self) -> bool:
-        """Whether a pass is running whose end is too far away to wait for."""
+        """Whether a pass over the catalogue is running, and is too long to wait for."""
         state = self._state
         if state is None or state.pass_after is None:
             return False
@@ -311,7 +314,7 @@ class Indexer:
         return state
 
     async def _open(self) -> None:
-        """Open the index, and let it answer at once: the first step may be slow."""
+        """Open the index, and allow queries without waiting for a slow first update."""
         self._needs_pass = await self._index.open()
         state = await self._index.read(read_state)
         origin = await self._store.read(require_initialised(original_id), stale=True)
@@ -338,7 +341,7 @@ class Indexer:
         return rewrites > (INDEX_REWRITES_MAX if state.is_ready else 0)
 
     async def _build(self, builder: Builder) -> State | None:
-        """Take a step of the bulk build. After the last, return the new state."""
+        """Take one step of the bulk build. Return the new state if it is complete."""
         try:
             if not await builder.step():
                 return None

@@ -93,7 +93,7 @@ class Language:
 
 
 def _load_stemmer(code: str) -> Callable[[str], str]:
-    """Return Snowball's stemmer. Without one for the language, words stay unchanged."""
+    """Return a language's Snowball stemmer, or else a function that changes nothing."""
     from Stemmer import Stemmer  # Most processes never need it.
 
     try:

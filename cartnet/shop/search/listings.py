@@ -17,7 +17,7 @@ LOWEST_ITEMS_MAX: Final = 20
 """The most items that the stock summary lists."""
 
 IDS_PER_PART: Final = 5_000
-"""The greatest average number of item ids in one part of the sitemap."""
+"""The sitemap is split into parts that average at most this many item ids."""
 
 IDS_PER_PAGE_MAX: Final = 2_000
 """The most item ids in one page of a part of the sitemap."""
@@ -48,7 +48,10 @@ def categories(sql: Sql, args: ListCategoriesArgs) -> Categories:
 
 
 def stock_summary(sql: Sql, threshold: int) -> tuple[StockSummary, list[str]]:
-    """Return the summary without its lowest items, and the ids of those items."""
+    """Return the stock totals, and the ids of the items with the least stock.
+
+    The caller uses the ids to fill in the summary's ``lowest``.
+    """
     state = read_state(sql)
     tracked = f"FROM search_items WHERE {STOCK_MATTERS}"
     ((low,),) = sql.rows(f"SELECT count(*) {tracked} AND stock <= :n", n=threshold)

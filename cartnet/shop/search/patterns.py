@@ -26,7 +26,7 @@ class Position(Enum):
 class Pattern(NamedTuple):
     """Folded letters to find in an item's text.
 
-    :ivar parts: Runs of letters and digits, with one unknown letter between each two.
+    :ivar parts: Runs of letters and digits, separated by one unknown letter each.
     :ivar in_title: Whether only the item's names count.
     """
 
@@ -51,7 +51,8 @@ class Pattern(NamedTuple):
 
         They expect a text that is padded with a space on each side.
 
-        There are none if it is enough that the text contains the only part.
+        The list is empty if the pattern is a single part that may match anywhere,
+        because a substring test is then enough.
         """
         core = _LETTER_OR_HYPHEN.join(self.parts)
         return {

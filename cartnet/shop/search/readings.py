@@ -1,4 +1,4 @@
-"""Lists what a word of a search text may have been meant as.
+"""Lists a search word's readings: guesses at the word that the shopper meant.
 
 The shorter a guess is, the more words it fits by chance. So short guesses must match a
 whole word, or a word in an item's names.
@@ -28,7 +28,8 @@ _SHORT: Final = 3
 _CORRECTED_FORMS: Final = 2
 """The most inflections of a word, such as its singular, that are corrected too."""
 
-# The costs of readings. The cheapest reading that an item has is chosen.
+# The costs of readings. A reading costs more the further it is from the typed word, and
+# the cheapest one that matches an item is chosen.
 _SAME, _RESPELLED, _INFLECTED = 0, 1, 2
 _OTHER_ENDING, _TYPING_ERROR, _COMPOUND, _ROOT = 8, 10, 14, 16
 
@@ -40,7 +41,7 @@ _DIGRAPH_E: Final = re.compile("(?:(?<=[ao])|(?<=u)(?<![aeq]u))e")
 
 
 class Reading(NamedTuple):
-    """One meaning of a typed word. An item has it if all the patterns match."""
+    """One interpretation of a typed word. It matches an item if all its patterns do."""
 
     cost: int
     patterns: tuple[Pattern, ...]
@@ -124,7 +125,7 @@ class Word:
         return readings
 
     def corrections(self) -> list[Reading]:
-        """Return the readings with one typing error, and those as two words.
+        """Return the readings that correct one typing error, or split the word in two.
 
         The readings of the word as typed come before those of its other forms.
         """
@@ -170,7 +171,7 @@ class Word:
 
 
 def _edits(word: str) -> Iterator[tuple[int, tuple[str, ...]]]:
-    """Yield an extra cost and a pattern's parts for each error that a word may have."""
+    """Yield each correction of one typing error, as its cost and ``Pattern.parts``."""
     for at in range(len(word) + 1):
         head, tail = word[:at], word[at:]
         yield 0, (head, tail)  # A letter is missing.

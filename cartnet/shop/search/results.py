@@ -10,8 +10,8 @@ from cartnet.shop.catalogue.results import Item
 class Product(Item, frozen=True, omit_defaults=True):
     """An item in a list of results, which may stand for all variants of its group.
 
-    That item is the cheapest variant in stock, or else the cheapest. If it has no
-    picture, ``picture`` is that of another variant.
+    A group is represented by its cheapest variant in stock, or by its cheapest variant
+    if all are sold out. If it has no picture, ``picture`` is that of another variant.
 
     :ivar variants: The number of variants, if there are several.
     :ivar price_max: The highest price among them.
@@ -32,8 +32,9 @@ class FoundItems(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar total: The number of results on all pages. Counting stops at 1,000.
     :ivar total_capped: Whether there are more results than ``total``.
     :ivar searched_for: With ``forgiving``, the words that were searched for instead.
-    :ivar revision: With ``all`` and ``group``, a revision of the catalogue. The list
-        has every variant that existed then. It is 0 if the index is behind.
+    :ivar revision: Set if the search had both ``all`` and ``group``. The results
+        include every variant that existed at this revision of the catalogue. It is 0 if
+        the search index is out of date.
     """
 
     items: tuple[Product, ...]

@@ -1,4 +1,6 @@
-"""Finds a few items for sale whose texts have a reading of each of several words.
+"""Finds a sample of the items for sale that match every word of a search.
+
+A word matches if the item's text contains any of its readings (interpretations).
 
 A sample depends only on the catalogue, so it is the same on every replica and engine.
 In the SQL, ``i`` is an item and ``t`` is that item's text.
@@ -26,7 +28,7 @@ They are taken in the order of their hashes.
 """
 
 _ENOUGH: Final = 3
-"""The number of matches among the items tested first that shows a search to be common.
+"""A search counts as common if this many of the first ``_TESTED_FIRST`` items match.
 
 Such a search has too many matches to read them all.
 """
@@ -71,9 +73,9 @@ def take_sample(sql: Sql, words: Sequence[Sequence[Reading]]) -> list[Sample]:
 
 
 class _Query:
-    """The clauses and parameters that select the items with some readings.
+    """The clauses and parameters that select the items which match given readings.
 
-    :ivar is_match: The condition that the item ``i`` has them.
+    :ivar is_match: The condition that the item ``i`` matches.
     :ivar matching_items: ``FROM`` and ``WHERE`` clauses for all such items for sale.
     """
 
@@ -102,7 +104,7 @@ class _Query:
         return ":" + self._names.setdefault(value, f"text{len(self._names)}")
 
     def _has_any(self, readings: Sequence[Reading]) -> str:
-        """Return the condition that a text has one of some readings.
+        """Return an SQL condition that an item's text matches any of ``readings``.
 
         Most readings of a word begin or end alike, so one test can rule out many.
         """
@@ -124,7 +126,8 @@ class _Query:
 
     def _has_pattern(self, pattern: Pattern) -> str:
         column = "t.title" if pattern.in_title else "t.words"
-        # Expressions are slow, so the parts rule out most texts first.
+        # Regular expressions are slow, so first rule out most texts with a substring
+        # test for each part of the pattern.
         parts = sorted(filter(None, pattern.parts), key=len, reverse=True)
         conditions = [self._contains(column, each) for each in parts]
         if matches := [
@@ -136,7 +139,7 @@ class _Query:
 
 
 def _either(conditions: Sequence[str]) -> str:
-    """Join conditions with OR. SQLite limits the depth, so this forms a tree."""
+    """Join conditions with OR in a balanced tree, as SQLite limits expression depth."""
     if len(conditions) > _BRANCHES:
         starts = range(0, len(conditions), _BRANCHES)
         return _either([_either(conditions[at : at + _BRANCHES]) for at in starts])

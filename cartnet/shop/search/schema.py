@@ -32,7 +32,8 @@ TABLES: Final = {
     # Texts have their own table, because many queries read many item rows.
     "search_texts": "number {key}, title {text}, words {text}",
     # A product has a row in the list of everything, which is list 0, and in the list of
-    # each category above it. Its availability, price and item are those of one variant.
+    # each category that contains it. Its availability, price and item come from the
+    # variant that represents it.
     "search_products": (
         "list {integer}, number {integer}, product_key {text}, name_key {text},"
         " availability {integer}, price {integer}, item {text},"
@@ -95,7 +96,8 @@ class State(msgspec.Struct):
     """The index's progress and totals. It is written with each change to the index.
 
     :ivar origin: The id of the inventory group that it was derived from.
-    :ivar history: Changes whenever the catalogue's changes cannot be followed.
+    :ivar history: The inventory group's id and the catalogue's last reload. If this
+        value changes, the whole catalogue must be compared with the index.
     :ivar revision: The catalogue's revision up to which it has followed the changes.
     :ivar pass_after: During a pass over the whole catalogue, the last id compared.
     :ivar is_ready: Whether a pass has ever been completed.
@@ -151,16 +153,17 @@ class Sql(Protocol):
         """Update the engine's own text index. The keys are item numbers."""
 
     def candidates(self, *wanted: Sequence[Text]) -> tuple[str, dict[str, Any]]:
-        """Return a query for the ``number`` of each item that may have some texts.
+        """Return a query for the numbers of candidate items, and its parameters.
 
-        An item must have at least one text of each argument. The query may also give
-        other items, and comes with its parameters.
+        Each argument lists alternative texts. The query finds every item that contains
+        at least one text from each list, but may also return false positives.
         """
 
     def matches(self, text: str, expression: str, /) -> str:
-        """Return the condition that a text contains a match. Both arguments are SQL.
+        """Return an SQL condition that ``expression`` matches somewhere in ``text``.
 
-        The expression consists of letters, digits and classes such as ``[^a-z]``.
+        Both arguments are SQL. The expression's value consists of letters, digits and
+        classes such as ``[^a-z]``.
         """
 
 
@@ -183,13 +186,13 @@ class Draft(Protocol):
         """
 
     async def discard(self) -> None:
-        """Delete the file, if there is one and that is possible."""
+        """Try to delete the file, if it exists."""
 
 
 class Index(Protocol):
     """The storage of the index.
 
-    Its methods raise :class:`IndexDamaged`, or ``ApiError`` for a passing failure.
+    Its methods raise :class:`IndexDamaged`, or ``ApiError`` for a temporary failure.
     """
 
     @property
@@ -199,7 +202,8 @@ class Index(Protocol):
     async def open(self) -> bool:
         """Create the tables if there are none. It may be called again after a failure.
 
-        :return: whether the catalogue may have been replaced without the index.
+        :return: whether the index must be compared with the whole catalogue, because
+            the catalogue may have been replaced while the index stayed the same.
         """
 
     async def read(self, job: Callable[[Sql], T]) -> T:

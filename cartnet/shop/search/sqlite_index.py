@@ -2,7 +2,7 @@
 
 FTS5's own trigram tokenizer cannot find words of one or two characters, which are the
 usual ones in Chinese and Japanese. So this module makes the tokens: every run of one to
-three characters of each word, and one token for each category above the item.
+three characters of each word, and one token for each category that contains the item.
 """
 
 from __future__ import annotations
@@ -170,7 +170,7 @@ class SqliteIndex:
         return _ignore_errors([self._writer.run(lambda _: self._disk.remove(path))])
 
     async def replace_file(self, rename: Callable[[Path], Awaitable[None]]) -> None:
-        """Close the file, have ``rename`` move another to its path, and open that."""
+        """Close the index, call ``rename`` to replace its file, and reopen it."""
         self._held = []
         try:
             # The writer closes last, because only it can merge the WAL into the file.
@@ -302,7 +302,10 @@ def _close(*workers: Worker | None) -> Deferred[Any]:
 
 
 def _ignore_errors(jobs: list[Deferred[Any]]) -> Deferred[Any]:
-    """Wait for some jobs. Cancelling the result fails it, but lets them finish."""
+    """Wait for the jobs, ignoring their errors.
+
+    Cancelling the returned Deferred ends the wait, but does not cancel the jobs.
+    """
     return observe(DeferredList(jobs, consumeErrors=True))
 
 
@@ -434,7 +437,7 @@ def _runs(text: str) -> bytes:
 
 
 class _Runs(dict[str, bytes]):
-    """The tokens of each word. It keeps only some short words, to bound the memory."""
+    """Caches words' tokens. To limit memory, it keeps only some short words."""
 
     def __missing__(self, word: str) -> bytes:
         letters = word if word.isalnum() else word.translate(_AS_LETTERS)

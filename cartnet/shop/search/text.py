@@ -76,7 +76,7 @@ def search_words(text: str) -> tuple[str, ...]:
 
 
 def find_spelling(word: str, text: str) -> str | None:
-    """Return a folded word as a text spells it, or None if the text lacks it."""
+    """Find a folded word in ``text``, and return its original spelling, or None."""
     if word not in fold(text):
         return None
     text = unicodedata.normalize("NFC", text)

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from cartnet.shop.search.schema import Sql, State
 
 SEARCHED_DESCRIPTION_CHARACTERS_MAX: Final = 200
-"""The length of the beginning of an item's description that a search covers."""
+"""A search covers only this many characters at the start of an item's description."""
 
 _Sums = dict[tuple[int, int, str], tuple[int, int]]
 """The number of items and their stock, by product, availability and category."""
@@ -90,7 +90,7 @@ def _availability(item: Item) -> int:
 
 
 def searched_text(item: Item, description: str) -> str:
-    """Return all that a search covers of an item, with its names first."""
+    """Return an item's searchable text, with its names first."""
     category = category_path(item.category or "")
     return f"{_names(item)} {_details(item, category, description)}"
 

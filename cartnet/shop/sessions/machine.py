@@ -1,4 +1,4 @@
-"""The sessions' part of the state machines that issue them."""
+"""The part of a state machine that stores and extends sessions."""
 
 from __future__ import annotations
 

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 SETTINGS_WAIT_SECONDS: Final = 2.0
 """For this long after a process starts, requests that use the shop's settings wait
-until the inventory group has sent them. After that, the configuration file stands in.
+until the inventory group has sent them. After that, they use the configuration file.
 """
 
 _decode_event = msgspec.json.Decoder(SettingsEvent).decode
@@ -130,7 +130,7 @@ class SettingsCache:
     async def _read_from_leader(self) -> None:
         """Take the leader's settings, even if they are older than the cached ones.
 
-        If the read fails, the feed's next event causes another.
+        If the read fails, it is repeated at the feed's next event.
         """
         before = self.current
         try:

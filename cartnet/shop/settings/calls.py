@@ -49,10 +49,11 @@ else:
 
 
 class ChangeSettings(_Changes, frozen=True):
-    """An absent setting keeps its value, and null restores its default."""
+    """The settings to change. An absent one keeps its value, and null resets it."""
 
     by: Trusted[SingleLine] | None = None
-    # For the first save: the settings in the file of the process that was called.
+    # The settings in the configuration file of the process that received the call. The
+    # first save uses them as its starting point.
     from_file: Annotated[Trusted[Settings], Omittable(versions.V8)] | None = None
 
 

@@ -34,7 +34,7 @@ PAYMENT_DAYS_MAX: Final = PAYMENT_MINUTES_MAX // (24 * 60)
 """The most days that a customer can be given for a bank transfer."""
 
 INVOICE_YEARS_MAX: Final = 100
-"""The most years for which invoices can go on naming a deleted customer."""
+"""The most years for which invoices can keep a deleted customer's name."""
 
 
 def _integer(low: int, high: int) -> Meta:
@@ -42,7 +42,7 @@ def _integer(low: int, high: int) -> Meta:
 
 
 def at_most(count_max: int, noun: str) -> Meta:
-    """Return the bound of a list that may be empty, with its description."""
+    """Return a constraint that allows a list of 0 to ``count_max`` elements."""
     return Meta(
         max_length=count_max, description=f"a list of at most {count_max} {noun}"
     )

@@ -1,7 +1,8 @@
 """Compares the ``[shop]`` sections of all processes, on each balancer.
 
-Every process can reach the balancers on both engines, even if it runs only the web
-server. The registry is kept in memory, because the processes keep reporting.
+The balancers do this because every process can reach them, even one that runs only the
+web server, and whether the shop uses replicas or PostgreSQL. The registry is kept in
+memory, because the processes keep reporting.
 """
 
 from __future__ import annotations

@@ -24,7 +24,7 @@ class Languages(msgspec.Struct, frozen=True):
 
 
 async def list_languages(_context: object) -> Languages:
-    """Return each translated language, followed by its countries' variants."""
+    """Return each translated language, followed by its regional variants."""
     return _describe(*translated_languages())
 
 

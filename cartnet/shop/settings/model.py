@@ -89,7 +89,7 @@ PaymentId = Annotated[
 
 @dataclass(frozen=True)
 class Accepts:
-    """``change_settings`` takes values of ``field_type`` for the setting.
+    """Marks a setting with the type of the values that ``change_settings`` accepts.
 
     Saved settings are decoded by their plain types, so a stricter limit never makes
     them unreadable.
@@ -100,7 +100,7 @@ class Accepts:
 
 @dataclass(frozen=True)
 class Public:
-    """``get_shop`` returns the setting unchanged, to any caller."""
+    """Marks a setting that ``get_shop`` returns unchanged, to any caller."""
 
 
 class ShopPage(msgspec.Struct, frozen=True):
@@ -149,8 +149,9 @@ class PaymentMethod(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar instructions: Text for the customer, such as the shop's bank account.
     :ivar days: For ``bank_transfer``, the time that the customer has to pay.
     :ivar minimum: The smallest total that can be paid this way.
-    :ivar dashboard: For ``stripe`` in a quote or an order, whether Stripe's page offers
-        the methods of the owner's dashboard, and not only cards.
+    :ivar dashboard: Whether Stripe's payment page offers all the methods that are
+        turned on in the owner's Stripe dashboard, and not only cards. It is set only
+        for ``stripe``, in quotes and orders.
     """
 
     id: PaymentMethodId
@@ -242,11 +243,11 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar headline: The heading of the home page.
     :ivar footer: Plain text at the bottom of every page, which may span lines.
     :ivar invoice_at: ``payment`` or ``shipment``: the step that writes an invoice.
-        A shipment or a refund always does.
+        A shipment or a refund always writes the invoice if there is none yet.
     :ivar invoice_note: Text on every invoice and credit note. ``untaxed_note`` is only
         on those that have an untaxed part.
-    :ivar invoice_years: The years for which documents name a deleted customer, counted
-        from the end of their year.
+    :ivar invoice_years: How many years invoices and credit notes keep a deleted
+        customer's name, counted from the end of the year of issue.
     :ivar mail_invoices: Whether customers get each invoice and credit note by mail.
     :ivar withdrawal: Whether the shop has a form for withdrawing from a contract.
     :ivar withdrawal_notice: The text about the right of withdrawal that is included in
@@ -328,7 +329,7 @@ class Settings(msgspec.Struct, frozen=True):
 
     @property
     def has_unpaid_orders(self) -> bool:
-        """Whether an order can hold stock before its payment, even one on delivery."""
+        """Whether unpaid orders can hold stock, including orders paid on delivery."""
         return bool(self.payment_methods) or self.payment == "outside"
 
     @property

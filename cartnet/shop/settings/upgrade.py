@@ -30,7 +30,7 @@ _DEFAULTS: Final = msgspec.to_builtins(Settings())
 
 
 def omit_newer_defaults(values: Mapping[str, Any]) -> dict[str, Any]:
-    """Return settings or changes without the newer settings that have their default.
+    """Return ``values`` without any of ``NEWER_SETTINGS`` that is set to its default.
 
     :param values: JSON values by name. In a change, None stands for the default.
     """

@@ -68,7 +68,7 @@ def apply_changes(
 
 
 def reject_mail_features(current: Settings, changes: Mapping[str, Any]) -> None:
-    """Refuse to turn on what needs a mail server, in a shop that has none."""
+    """Refuse to turn on a feature that sends mail, in a shop without a mail server."""
     for name, reason in (
         ("withdrawal", "Withdrawals must be acknowledged by email"),
         ("mail_invoices", "This setting sends invoices by email"),
@@ -154,7 +154,7 @@ def _with_home(settings: Settings) -> Settings:
 
 
 def _flat_rate(rate: str) -> str:
-    """Format a rate with at least two decimals, as ``get_shop`` always has."""
+    """Format a tax rate with at least two decimals, as ``get_shop`` has always done."""
     whole, _, decimals = normalise_percent(rate).partition(".")
     return f"{whole}.{decimals:0<2}"
 

@@ -56,7 +56,8 @@ class ShardIdentity(msgspec.Struct, frozen=True):
     """The response to ``get_group_id``.
 
     :ivar has_data: Whether the shard has any registered account or order event.
-    :ivar epoch: The epoch in which the shard last returned, or 0.
+    :ivar epoch: The shard's epoch (see ``ShardRow``) when it last rejoined the shop
+        after being declared lost, or 0.
     """
 
     group_id: str

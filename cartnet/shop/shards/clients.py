@@ -176,7 +176,7 @@ async def _reject_missing(name: str, deadline: float | None) -> NoReturn:
 
 
 class _StandIn:
-    """The client of a shard that has to be found before each call."""
+    """A stand-in for a shard's client, which looks the shard up before each call."""
 
     def __init__(
         self, name: str, find: Callable[[float | None], Awaitable[Client]]

@@ -5,7 +5,8 @@ must know every shard therefore calls :meth:`ShardMap.discover_shards` first.
 
 The directory and the inventory also know which shards hold data. That evidence reveals
 a *missing* shard, which neither the map nor the configuration names. A shard can go
-missing if its section is deleted before the map starts, or if the directory is wiped.
+missing if its configuration section is deleted before the map is first created, or if
+the directory is wiped.
 """
 
 from __future__ import annotations
@@ -51,7 +52,8 @@ class _ShardNames(msgspec.Struct):
 class ShardMap:
     """Follows the shard map, and adds its shards to the process's membership view.
 
-    :ivar rows: The map's rows by name. Empty until the map has been read and started.
+    :ivar rows: The map's rows by name. Empty until the directory has created the map,
+        and this process has read it.
     :ivar open: The shards that get new users.
     :ivar serving: The shards that may hold data, including missing but not lost ones.
     :ivar missing: The shards that hold data, but whose addresses are unknown.
@@ -176,7 +178,7 @@ class ShardMap:
             self._needs_loading = False
 
     async def look_for(self, names: Collection[str], deadline: float | None) -> None:
-        """Refresh the copy unless it can already locate all these shards."""
+        """Read the shard map again, unless all these shards' addresses are known."""
         for stale in (True, False):
             if any(name not in self._clients for name in names):
                 await self.refresh(deadline, stale=stale)
@@ -195,7 +197,10 @@ class ShardMap:
     async def _fetch_shards_in_use(
         self, group: str, deadline: float | None
     ) -> list[str] | None:
-        """Record and return the shards that a group knows, or None if it is too old."""
+        """Ask a group which shards hold data, then record and return their names.
+
+        Return None if the group runs an older release that lacks the call.
+        """
         try:
             response = await self._clients[group].call(
                 "list_shards", {}, resend=True, deadline=deadline

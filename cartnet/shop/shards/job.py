@@ -26,8 +26,8 @@ POLL_SECONDS: Final = 1.0
 class ShardJob(ABC):
     """A task of the inventory's leader, with one loop for each shard.
 
-    A shard that is down delays no other. A job must keep nothing that the next leader
-    needs, and two leaders may run it at once.
+    A shard that is down delays no other. A job must not keep state in memory that the
+    next leader would need. It must also be safe for two leaders to run it at once.
 
     :param action: Completes the warning "cannot ... of shard s1".
     :param shards: The clients of the shards, by name. It may grow and shrink.
@@ -51,7 +51,7 @@ class ShardJob(ABC):
         """Do some of a shard's work, and return whether more is waiting."""
 
     async def prepare(self) -> None:  # noqa: B027 (most jobs need nothing)
-        """Do what must come before any shard is served. It is repeated if it fails."""
+        """Set the job up before it polls any shard. This is retried if it fails."""
 
     def on_elected(self) -> None:
         """Start the loops."""

@@ -33,13 +33,15 @@ if TYPE_CHECKING:
     from cartnet.shop.shards.tables import ShardRow
 
 GROUP_ID_CHECK_ROUNDS: Final = 30
-"""The directory's leader asks each shard for its id once in this many rounds of about a
-second. The id changes only if all the shard's files are wiped.
+"""The directory's leader asks each shard for its id once in this many polls, which are
+about a second apart. The id changes only if all the shard's files are wiped.
 """
 
 
 class MapKeeper:
-    """Adopts configured shards, opens joining ones, and records addresses and ids.
+    """Keeps the shard map up to date.
+
+    It adds the configured shards, opens joining ones, and records addresses and ids.
 
     :ivar clients: This replica's client for each group, by name.
     :param release_names: Takes a returning shard and its epoch, and makes it give up
@@ -77,7 +79,7 @@ class MapKeeper:
     async def adopt(self, deadline: float, repairs: str = "") -> list[ShardRow]:
         """Add the configured shards that the map lacks, and return the map.
 
-        :param repairs: The shard that the operator is adding or giving up.
+        :param repairs: The shard that the operator is adding or declaring lost.
         :raises ApiError: ``unavailable`` if the first map would omit a shard with data,
             unless the operator is repairing such a shard.
         """

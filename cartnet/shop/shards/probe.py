@@ -52,7 +52,7 @@ class ShardProbe:
         )
 
     async def responds(self, name: str, deadline: float) -> bool:
-        """Return whether a shard responds, within a part of the time to a deadline."""
+        """Return whether a shard responds. Wait at most a third of the time left."""
         if name not in self._clients:
             return False
         now = self._clock.seconds()

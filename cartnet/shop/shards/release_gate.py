@@ -79,10 +79,11 @@ class ReleaseGate:
     def wrap(
         self, call: Call[Arguments], handler: Handler, check_right: Handler
     ) -> Handler:
-        """Return a call's route, behind the gate if the call shuts out processes.
+        """Wrap a call's route so that it first shuts out older processes, if needed.
 
-        Such a call also needs a version if its group says so with the error detail
-        ``NEEDS_VERSION``, for example because the catalogue would become large.
+        This applies to calls with ``shuts_out_older``. The group that handles such a
+        call can also demand a format version with the error detail ``NEEDS_VERSION``,
+        for example because the catalogue would become large.
 
         :param check_right: Raises unless the caller may make the call.
         """
@@ -121,7 +122,8 @@ class ReleaseGate:
         respond. Each replica disconnects such a process when it applies the change.
 
         :param wait: Whether to give an upgrade a moment to finish.
-        :raises ApiError: ``unavailable`` if a group or an older process is in the way.
+        :raises ApiError: ``unavailable`` if a group is down or not upgraded, or an
+            older process is still running.
         """
         if version <= self._minimum:
             return

@@ -1,7 +1,8 @@
 """Applies the commands of the shard map, and chooses the shard of a new account.
 
 The map is empty until the directory has format version 7, and always on PostgreSQL. An
-empty map stands for the configured shards, all open. Any other map has an open shard.
+empty map stands for the configured shards, all open. A map that is not empty always has
+at least one open shard.
 """
 
 from __future__ import annotations
@@ -68,7 +69,8 @@ def advance_epoch(tables: Tables, name: str) -> None:
 def choose_shard(tables: Tables, index: int, proposed: str, preferred: bool) -> str:
     """Return the proposed shard if it takes a new account now, or else an open one.
 
-    :param index: The command's log index, which spreads the redirected accounts.
+    :param index: The command's log index. It selects the open shard to use instead, so
+        that such accounts are spread over all open shards.
     :param preferred: Whether the account's orders are on the proposed shard already. A
         closed shard takes such an account, because orders cannot move.
     """

@@ -1,8 +1,9 @@
 """Customers' statements that they withdraw from a contract.
 
-The feature follows Article 11a of Directive 2011/83/EU. Any shard stores a statement,
-without looking at its order. So the response reveals nothing about orders, and does not
-depend on the order's shard. A job then sends the mails and looks for the order.
+The feature follows Article 11a of Directive 2011/83/EU. A statement can be stored on
+any shard, and its order is not looked up at that point. So the response reveals nothing
+about orders, and does not depend on the order's shard. A job then sends the mails and
+looks for the order.
 
 Read in this order::
 

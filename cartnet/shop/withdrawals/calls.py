@@ -87,9 +87,9 @@ WITHDRAW: Final = Call(
     "withdraw",
     WithdrawArgs,
     "anyone",
-    "Withdraw from a `contract`, such as an order number, or from the part of it that"
-    " `text` names. The statement is stored whether or not the order exists, and"
-    " acknowledged to `email`. It cancels nothing",
+    "Submit a statement of withdrawal. `contract` identifies the purchase, for example"
+    " by its order number, and `text` may name a part of it. The statement is stored"
+    " whether or not the order exists, and acknowledged to `email`. It cancels nothing",
     WithdrawalReceipt,
     http="POST /withdrawals 201",
     errors=("forbidden",),

@@ -1,4 +1,4 @@
-"""Log commands for withdrawals. All of them can be repeated without a key."""
+"""Log commands for withdrawals. All are safe to repeat without an idempotency key."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from cartnet.shop.withdrawals.results import Outcome
 
 
 class StoreWithdrawal(Command, frozen=True, tag="store_withdrawal"):
-    """Store a statement, unless its id is known.
+    """Store a statement of withdrawal, unless one with its id is stored already.
 
-    :ivar mailbox: A hash that the usual spellings of ``email`` share.
+    :ivar mailbox: A hash of ``email`` that ignores variations such as case or a +tag.
     :ivar is_held_back: Whether no mail is sent for it, because its sender has made too
         many statements.
     """

@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     SendMail: TypeAlias = Callable[[MailMessage, str], Awaitable[None]]
 
 IDLE_POLL_SECONDS: Final = 60
-"""The interval at which each shard is asked for tasks while the form is turned off."""
+"""The interval between polls of each shard while the withdrawal form is turned off."""
 
 RETRY_SECONDS_MIN: Final = 5
 RETRY_SECONDS_MAX: Final = 600
@@ -128,7 +128,7 @@ class WithdrawalsJob(ShardJob):
         except Exception as error:
             self._logger.failure("withdrawal {id} failed", id=task.withdrawal.id)
             outcome = _retry(task, f"an internal error ({type(error).__name__})")
-        # If the outcome went unrecorded, a mail would be sent twice.
+        # The outcome must be recorded, or a mail would be sent twice.
         args = {"withdrawal": task.withdrawal.id, "task": task.name, "outcome": outcome}
         while (client := self._shards.get(shard)) is not None:
             with suppress(ApiError):
@@ -206,7 +206,7 @@ class WithdrawalsJob(ShardJob):
     async def _ask_shards(self, task: Task, order: str | None) -> list[Match]:
         """Return the matching orders of all shards that respond.
 
-        :raises ApiError: None matches, and a shard did not respond.
+        :raises ApiError: if no order matches, and a shard did not respond.
         """
         errors: list[ApiError] = []
 

@@ -7,7 +7,10 @@ from typing import Literal
 import msgspec
 
 TaskName = Literal["acknowledge", "notify", "match", "erase"]
-"""Mail the customer, mail the shop's owner, find the order, or erase the statement."""
+"""The tasks for a withdrawal.
+
+They mail the customer, mail the shop's owner, find the order, and erase the statement.
+"""
 
 
 class WithdrawalReceipt(msgspec.Struct, frozen=True):

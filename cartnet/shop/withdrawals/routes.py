@@ -29,13 +29,13 @@ if TYPE_CHECKING:
     from cartnet.shop.settings.cache import SettingsCache
 
 WITHDRAWALS_MAILED_PER_HOUR_MAX: Final = 20
-"""The most withdrawals from one client address in an hour, at each server, that cause
-mail. Further ones are stored, and listed as undelivered.
+"""Each server sends mail for at most this many withdrawals an hour from one client
+address. Further ones are stored, and listed as undelivered.
 """
 
 WITHDRAWALS_PER_HOUR_MAX: Final = 100
 """The most withdrawals from one client address in an hour, at each server. Further ones
-are ``rate_limited``. One with a valid ``access_key`` is then counted for its order.
+are ``rate_limited``. One with a valid ``access_key`` counts against its order instead.
 """
 
 _decode_page = msgspec.json.Decoder(Withdrawals).decode
@@ -105,7 +105,7 @@ class WithdrawalRoutes:
         return (self._clock.seconds() + context.deadline) / 2
 
     async def _count(self, context: RequestContext[calls.WithdrawArgs]) -> bool:
-        """Count a statement for its sender, and return whether to hold its mails back.
+        """Apply the sender's rate limits, and return whether to hold back the mails.
 
         :raises ApiError: ``rate_limited``.
         """
@@ -113,7 +113,8 @@ class WithdrawalRoutes:
         if not address or is_loopback(address):
             return False
         sender = client_network(address)
-        # Others at the same address must not block a customer who can prove her order.
+        # A customer with an order's access key gets a separate limit for that order, so
+        # that others at the same IP address cannot block her.
         if self._mailed.seconds_to_wait(sender) and await self._proves_order(context):
             sender = f"order {context.args.order}"
         self._stored.admit(sender)

@@ -21,13 +21,13 @@ class WithdrawalRow(msgspec.Struct, frozen=True, gc=False):
     """A statement of withdrawal.
 
     :ivar withdrawal: Its id. After a timeout, a second shard may store a copy.
-    :ivar mailbox: A hash that the usual spellings of ``email`` share.
+    :ivar mailbox: A hash of ``email`` that ignores variations such as case or a +tag.
     :ivar mail_at: The time on the replicated clock from which the acknowledgement may
         be sent; null if it is held back for good.
     :ivar mail_problem: The reason why the acknowledgement has not been sent.
     :ivar order_id: The order that the customer named, and later the one that was found.
     :ivar access_key: The customer's proof of that order, until it has been checked.
-    :ivar verified: 1 if the order has that access key, or the statement's address.
+    :ivar verified: 1 if the order has that access key, or the same e-mail address.
     """
 
     withdrawal: str

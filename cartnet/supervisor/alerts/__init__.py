@@ -1,6 +1,8 @@
-"""Mails the owner when a problem begins and ends, and pings while there is none.
+"""Mails the owner about problems, and pings a monitoring URL while there are none.
 
-The inventory's leader does this, and stores what it has mailed in the inventory.
+One mail is sent when a problem begins, and one when it ends.
+
+The inventory's leader runs the checks, and stores what it has mailed in the inventory.
 While that group is down, nothing is mailed. The pings to the monitoring URL stop too,
 so the service behind that URL can raise the alarm.
 

@@ -1,4 +1,4 @@
-"""The periodic check that mails problems, and pings while there are none."""
+"""The periodic check that mails problems, or pings a monitoring URL if all is well."""
 
 from __future__ import annotations
 
@@ -139,7 +139,8 @@ class AlertJob:
         reading = self._store.read(lambda tables: failing_deliveries(tables, now))
         failures = await self._with_timeout(reading)
         health.deliveries = (*failures, *filter(None, [self._mail_failure]))
-        # The query would mistake a cancellation for a replica that does not respond.
+        # Shield the query from cancellation with observe(). The query would otherwise
+        # report a cancelled request as a replica that does not respond.
         querying = Deferred.fromCoroutine(cluster.statuses(cluster.topology.names))
         statuses = [*await observe(querying), health.own_status()]
         shards = cluster.shards.known()

@@ -32,7 +32,8 @@ class AlertMailer:
 
     async def send(self, alerts: Sequence[AlertRow], now: int) -> None:
         """Make one attempt to send one mail. Raises what :meth:`Mailer.send` does."""
-        # A leader that repeats its predecessor's mail gives it the same id.
+        # Derive the mail's id from the alerts, so that it stays the same if a new
+        # leader sends the mail again.
         changes = [(a.kind, a.subject, a.began_at, a.ended_at) for a in alerts]
         digest = sha256(repr(changes).encode()).hexdigest()[:24]
         message = alert_mail(self._settings, self._to, alerts, now)
@@ -63,7 +64,10 @@ def alert_mail(
 
 
 def _by_kind(alerts: Sequence[AlertRow]) -> dict[Kind, list[AlertRow]]:
-    """Group alerts, most urgent first. A newer release may have stored other kinds."""
+    """Group alerts by kind, most urgent first.
+
+    Unknown kinds, which a newer release may have stored, come last.
+    """
     names = dict.fromkeys([*KINDS, *(each.kind for each in alerts)])
     return {
         KINDS.get(name, Kind(name, "")): same

@@ -2,7 +2,7 @@
 
 Stock stays conserved throughout (guarantee S7). A correction that takes units from
 stock is returned as a :class:`Withdrawal`, and is carried out after all restocks, so
-that it finds as many units as there are.
+that the restocked units are available to it.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ class Withdrawal(NamedTuple):
 
 
 def undo_allocation(inventory: GroupCopy, allocation: AllocationRow) -> None:
-    """Return the units that an order still has to stock, and delete its allocation."""
+    """Put an order's remaining units back into stock, and delete its allocation."""
     objects, order = inventory.objects, (allocation.group_id, allocation.order_index)
     whole = objects.get(RestockRow, order)
     if whole is not None:

@@ -45,7 +45,11 @@ if TYPE_CHECKING:
 
 
 def find_shards(configuration: Configuration) -> tuple[Configuration, set[str]]:
-    """Return the configuration with the map's shards, and the shards to be read."""
+    """Read the shard map from the replicas' files.
+
+    Return the configuration with the map's shards added, and the names of the shards
+    whose data must be copied.
+    """
     rows = read_shard_map(configuration)
     names = shards_to_copy(configuration, rows)
     topology = configuration.topology

@@ -42,7 +42,9 @@ T = TypeVar("T")
 
 @dataclass(frozen=True)
 class Download:
-    """A temporary backup file that was made from a chain.
+    """A temporary backup file that was made from a chain in the bucket.
+
+    A chain is a full backup and the changes that were uploaded after it.
 
     :ivar address: the chain's address.
     """
@@ -64,7 +66,7 @@ class Download:
 
 
 def list_chains(configuration: Configuration, address: str) -> list[str]:
-    """Return one line for each chain at an address."""
+    """Return one line for each chain (a full backup and later changes) in a bucket."""
     reader, path = _open(configuration, address)
     return reader.describe(reader.chains(path)) or [f"{address} has no backups."]
 
@@ -79,7 +81,9 @@ def download(
     *,
     latest_shop: bool = False,
 ) -> Iterator[Download]:
-    """Replay a chain into a backup file, which exists until the block ends.
+    """Download a full backup and its later changes into a temporary backup file.
+
+    The file exists until the ``with`` block ends.
 
     :param workspace: the folder for temporary files, if not the system's.
     :param latest_shop: if there are several shops, take the one that uploaded last.
@@ -108,7 +112,7 @@ def download(
 
 
 def _open(configuration: Configuration, address: str) -> tuple[BucketReader, str]:
-    """Return the bucket in an address, and the ``SHOP`` or ``SHOP/CHAIN`` after it."""
+    """Split an address into a bucket's reader and any ``SHOP`` or ``SHOP/CHAIN``."""
     settings, address = configuration.offsite, address.rstrip("/")
     if settings is None:
         raise ToolError(

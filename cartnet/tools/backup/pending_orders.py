@@ -81,7 +81,8 @@ def settle_orders(
         _finish_checkouts(shard, shard_id, inventory, terms)
         notes += _cancel_restocked_orders(shard, shard_id, inventory)
         _resolve_matched_payments(shard, inventory)
-    # Stored refusals only serve retries, and no checkout is left to retry.
+    # Delete the rejected allocations. They are stored only to answer retries, and no
+    # checkout is left to retry.
     for rejection in inventory.objects.select(RejectedAllocationRow, "TRUE"):
         inventory.objects.remove(rejection)
     events = {each: order_events.count(shard.objects) for each, shard in ids.items()}
@@ -137,7 +138,10 @@ def _restocked_in_full(inventory: GroupCopy, shard_id: str) -> set[int]:
 def _finish_restocks(
     shard: GroupCopy, shard_id: str, inventory: GroupCopy
 ) -> Iterator[str]:
-    """Return the stock of cancelled orders and refunds; report repeated restocks."""
+    """Put the units of cancelled orders and refunds back into stock.
+
+    Yield a note on each refund whose restock was lost, and has had to be repeated.
+    """
     for hold in shard.objects.select(HoldRow, "ends_at = 0"):
         inventory.apply(Restock(shard_id, hold.log_index))
         shard.apply(FinishRestock(f"{shard_id}-{hold.log_index}"))

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 def is_same_cluster(topology: Topology, rows: Iterable[ShardRow]) -> bool:
-    """Return whether the configured shards are where the shard map has them.
+    """Return whether the configured shards' addresses match the shard map.
 
     Only then may a restore use the map's addresses for the other shards. A rehearsal
     at other addresses must never contact the shards of the live shop.

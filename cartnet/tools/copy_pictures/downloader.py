@@ -1,4 +1,4 @@
-"""Downloads pictures. It follows redirects, retries, and pauses if a server asks it."""
+"""Downloads pictures, with redirects, retries, and the pauses that servers ask for."""
 
 from __future__ import annotations
 
@@ -116,7 +116,7 @@ class Downloader:
     def _pause(
         self, server: _Server, response: Response, default_seconds: float
     ) -> ServerFailure:
-        """Make all downloads from a busy server wait, and return this one's failure."""
+        """Pause all downloads from a busy server, and return this download's error."""
         now = self._clock.seconds()
         header = response.header(b"Retry-After").decode("latin-1")
         seconds = retry_after_seconds(header, now) or default_seconds

@@ -111,7 +111,7 @@ def _explain(error: Exception) -> ServerFailure:
 
 
 class _Body(Protocol):
-    """Collects a body. Its result fires early if the rest is of no use."""
+    """Collects a response's body, and stops early if the rest is of no use."""
 
     def __init__(self, status: int, length: int | str) -> None:
         self.result: Deferred[bytes] = Deferred()

@@ -33,7 +33,7 @@ _ADDRESSES_MAX: Final = 4
 
 _GATEWAY_ERRORS: Final = (502, 503, 504)
 
-_RENEW: Final = "Renew it, and look in the proxy's log for why that did not happen."
+_RENEW: Final = "Renew it, and check the proxy's log for why it was not renewed."
 _CERTIFICATE_ADVICE: Final = {
     9: "Check this machine's clock.",
     10: _RENEW,
@@ -110,10 +110,11 @@ def check_address(configuration: Configuration) -> Iterator[Finding]:
     if site.scheme == "http" and not is_loopback(site.name):
         yield warning(
             "certificate",
-            "The shop has none, so passwords and addresses travel unencrypted. Set up"
-            " HTTPS, and use https:// in [shop] url.",
+            "The shop has no certificate, so passwords and addresses travel"
+            " unencrypted. Set up HTTPS, and use https:// in [shop] url.",
         )
-    # Browsers may choose any address, such as a forgotten IPv6 one.
+    # Check each of the name's IP addresses, because browsers may choose any of them,
+    # such as a forgotten IPv6 one.
     has_checked_proxy = False
     for ip in ips[:_ADDRESSES_MAX]:
         server = WebServer(site.host, partial(site.connect, ip))
@@ -204,7 +205,7 @@ def _explain_error(
 def _explain_response(
     configuration: Configuration, response: Response, where: str
 ) -> Finding:
-    """Explain a response that is not the shop's description of the connection."""
+    """Explain why a server did not respond with the expected ``ConnectionInfo``."""
     status = response.status
     if status == HTTPStatus.NOT_FOUND and response.decode(ErrorResponse) is not None:
         return warning(

@@ -48,8 +48,8 @@ def check_bucket(configuration: Configuration) -> Iterator[Finding]:
     if configuration.engine is None and _shares_disk(bucket, configuration.data):
         yield warning(
             "bucket",
-            "Its folder is on the same disk as the shop's data. Mount a share there, or"
-            " use an S3 bucket.",
+            "The off-site backup's folder is on the same disk as the shop's data."
+            " Mount a share there, or use an S3 bucket.",
         )
     assert settings.encryption_key is not None
     reader = BucketReader(bucket, Cipher(settings.encryption_key))
@@ -61,7 +61,7 @@ def check_bucket(configuration: Configuration) -> Iterator[Finding]:
 
 
 def _probe(bucket: Bucket) -> Finding:
-    """Do everything that the uploader does, to an object with a new random name."""
+    """Write, read, list and delete a test object that has a new random name."""
     token = os.urandom(16).hex()  # noqa: TID251 (commands use the real system)
     name, data = f"{PROBES}/{token}", b"cartnet doctor wrote this. You can delete it.\n"
     step = "write"
@@ -105,7 +105,7 @@ def _shares_disk(bucket: Bucket, data: Path) -> bool:
 
 
 def _check_newest(reader: BucketReader, hours: int) -> Finding:
-    """Decrypt the description and the last round of the newest complete chain."""
+    """Decrypt the newest complete backup's description and last uploaded changes."""
     newest = sorted(_newest_chains(reader.bucket))
     chains = reader.chains(newest[-1][1]) if newest else []
     if chains and chains[0].problem:

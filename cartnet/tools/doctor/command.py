@@ -39,7 +39,8 @@ def run(
         failures, warnings = levels[Level.FAILED], levels[Level.WARNING]
         print(f"{count(failures, 'failure')}, {count(warnings, 'warning')}")
         sys.stdout.flush()
-        # The reactor's shutdown would wait for a name lookup that hangs.
+        # Exit at once, because the reactor's shutdown would wait for any name lookup
+        # that hangs.
         os._exit(1 if failures else 0)
 
     run_reactor(main)

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 
 class Level(Enum):
-    """The weight of a finding. Only ``FAILED`` changes the exit status."""
+    """The severity of a finding. Only ``FAILED`` changes the exit status."""
 
     OK = "ok"
     SKIPPED = "skipped"
@@ -18,7 +18,7 @@ class Level(Enum):
 class Finding(NamedTuple):
     """The result of one check.
 
-    :ivar text: whole sentences. Those of a warning or failure say what to do.
+    :ivar text: whole sentences. For a warning or failure, they also say what to do.
     """
 
     level: Level

@@ -25,7 +25,7 @@ def check_headers(info: ConnectionInfo, host: str, *, is_https: bool) -> Finding
     is_host_kept = info.host.lower().removesuffix(":443" if is_https else ":80") == host
     lacks_scheme = is_https and not info.is_secure
     if is_host_kept and not lacks_scheme and not info.is_proxied:
-        return ok("headers", "There is no proxy, so none are needed.")
+        return ok("headers", "There is no proxy, so no forwarding headers are needed.")
     faults = []
     if not is_host_kept:
         faults.append(
@@ -66,8 +66,8 @@ def check_websocket(server: WebServer, origin: str) -> Finding:
         if status == HTTPStatus.FORBIDDEN:
             return failed(
                 "websockets",
-                f"They are refused ({outcome}). Correct the headers first, and check"
-                " that the proxy does not block /ws.",
+                f"WebSockets are refused ({outcome}). Correct the headers first, and"
+                " check that the proxy does not block /ws.",
             )
     return failed(
         "websockets",
@@ -92,7 +92,7 @@ def check_metrics(
     if response and response.status == HTTPStatus.OK and b"cartnet_" in response.body:
         return failed(
             "metrics",
-            "Anyone can read /metrics, because cartnet takes the proxy's requests for"
-            " local ones. Make the proxy pass on Host and set X-Forwarded-For.",
+            "Anyone can read /metrics, because cartnet mistakes the proxy's requests"
+            " for local ones. Make the proxy pass on Host and set X-Forwarded-For.",
         )
     return ok("metrics", "/metrics is closed to the public.")

@@ -80,7 +80,7 @@ def check_stripe(configuration: Configuration, reactor: Any) -> Iterator[Finding
         mode = "live" if stripe.livemode else "test"
         text = f"Stripe accepts the {mode} key."
         if (settings.secret_key or "").startswith("rk_"):
-            text += " It is restricted, and its permissions to write were not tried."
+            text += " The key is restricted, and its write permissions were not tested."
         yield ok("stripe", text)
     if not stripe.livemode:
         yield warning("stripe", STRIPE_TEST_MODE)
@@ -116,5 +116,6 @@ def check_alerts(configuration: Configuration) -> Iterator[Finding]:
     else:
         yield skipped(
             "alerts",
-            "[alerts] ping was not requested, because that would say that all is well.",
+            "[alerts] ping was not requested, because a request would tell your"
+            " monitoring service that the shop is healthy.",
         )

@@ -69,7 +69,8 @@ def local_server(configuration: Configuration) -> WebServer | None:
         connection = connect_tcp(url.hostname or "", port)
         if not endpoint.encrypted:
             return connection
-        # Its certificate is for the public name, and no secret is sent.
+        # Do not verify the certificate, which is for the public name and not for this
+        # address. That is safe, because no secret is sent.
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
         return context.wrap_socket(connection)
@@ -131,7 +132,11 @@ def _list_problems(server: WebServer) -> Iterator[Finding]:
     families = text_string_to_metric_families(response.body.decode() if is_open else "")
     gauge = next((each for each in families if each.name == "cartnet_problem"), None)
     if gauge is None:
-        yield skipped("problems", "Only the operator's page can list them here.")
+        yield skipped(
+            "problems",
+            "The shop's problems cannot be read from /metrics here."
+            " See the operator's page for them.",
+        )
         return
     if not gauge.samples:
         yield ok("problems", "The shop reports none.")

@@ -1,4 +1,4 @@
-"""``cartnet init``: writes the files that a folder lacks, and says what remains."""
+"""``cartnet init``: writes a shop's missing files, and prints the next steps."""
 
 from __future__ import annotations
 
@@ -28,7 +28,10 @@ if TYPE_CHECKING:
 _CERTIFICATE_DAYS: Final = 730
 
 _FIRST_HOST_FILE: Final = "first-host.ini"
-"""The configuration with which a growing shop runs until its replicas are added."""
+"""A temporary configuration for a shop that grows from one server to several hosts.
+
+The first host runs with it until the other hosts' replicas are added.
+"""
 
 _NEXT_STEPS: Final = """
 Next:
@@ -44,7 +47,7 @@ Without it, the off-site backup cannot be read."""
 
 
 def run(parsed: argparse.Namespace, token_bytes: Callable[[int], bytes]) -> None:
-    """Write the missing files, then print or run the commands that remain."""
+    """Write the missing files, then print or run the commands that start the shop."""
     folder: Path = parsed.folder
     file = folder / FILE_NAME
     if parsed.source is not None and not parsed.hosts:

@@ -15,7 +15,7 @@ HOSTS_MAX: Final = 9
 
 DESCRIPTION: Final = """\
 Write cartnet.ini, cartnet.service and Caddyfile for a public shop, and print the
-commands that remain. Existing files in FOLDER are kept.
+commands that start the shop. Existing files in FOLDER are kept.
 
   cartnet init --domain shop.example --start /etc/cartnet
       set up this server and open the shop
@@ -39,7 +39,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     either.add_argument(
         "--start",
         action="store_true",
-        help="also run the remaining commands, which start or restart the service",
+        help="also run the commands that install and start (or restart) the service",
     )
     either.add_argument(
         "--hosts",
@@ -82,7 +82,7 @@ def parse_domain(text: str) -> str:
 
 
 def parse_hosts(text: str) -> tuple[str, ...]:
-    """Return the hosts in a list that is separated by commas, without brackets."""
+    """Parse a comma-separated list of hosts, removing brackets from IPv6 addresses."""
     hosts = tuple(each.strip().strip("[]").lower() for each in text.split(","))
     if len(set(hosts)) < len(hosts) or not HOSTS_MIN <= len(hosts) <= HOSTS_MAX:
         raise argparse.ArgumentTypeError(

@@ -88,9 +88,10 @@ def is_empty_server(configuration: Configuration) -> bool:
 
 
 def find_backup(configuration: Configuration) -> str | None:
-    """Return the bucket's address if it has a backup and this sole server has no data.
+    """Return the address of the off-site backup to restore first, if there is one.
 
-    One of several hosts must start empty instead, and copy the data from the others.
+    Only a shop's sole server is restored, and only if it has no data. In a shop with
+    several hosts, a host must start empty instead, and copy the data from the others.
 
     :raises ToolError: if the bucket cannot be read. To start anyway could open an empty
         shop in place of the real one.
@@ -108,7 +109,7 @@ def find_backup(configuration: Configuration) -> str | None:
 
 
 def require_server(folder: Path) -> None:
-    """Raise ToolError unless the commands can work here, for the files in a folder."""
+    """Raise ToolError unless the service can be installed here from ``folder``."""
     if folder.resolve() != FOLDER.resolve():
         raise ToolError(
             f"The service reads its files from {FOLDER}. Name that folder, or omit"
