@@ -19,7 +19,7 @@ def start_child(
 ) -> subprocess.Popen[bytes]:
     """Run a module's function ``serve``, with pipes for standard input and output."""
     return subprocess.Popen(
-        # Import what this process imports, not files in the current folder.
+        # With -P, the child does not import files from the current folder.
         [sys.executable, "-P", "-c", f"from {module} import serve; serve()"],
         env={**os.environ, "PYTHONPATH": _IMPORT_PATH},
         stdin=subprocess.PIPE,

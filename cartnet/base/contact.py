@@ -21,8 +21,8 @@ class ContactField:
     """Declares how a field of :class:`Contact` is labelled, shown and versioned.
 
     :ivar label: The field's name for people, in English.
-    :ivar since: The format version that added it. A shard refuses the field until it
-        has that version.
+    :ivar since: The format version that added it. A shard refuses the field until the
+        shard has been upgraded to that version.
     :ivar optional: Whether customers may leave it empty when the shop asks for it. The
         checkout form does not remember such a field for the next order.
     :ivar multiline: Whether its text may have several lines.
@@ -41,7 +41,8 @@ class ContactField:
 class Contact(msgspec.Struct, frozen=True, omit_defaults=True):
     """The contact details of an order's recipient, as the customer entered them."""
 
-    # Keep the order: idempotency keys are stored with a hash of the encoded contact.
+    # Do not reorder the fields: idempotency keys are stored with a hash of the encoded
+    # contact.
     name: Annotated[
         str | None, ContactField(N_("Name"), since=versions.V4, own_layout=True)
     ] = None

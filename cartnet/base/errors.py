@@ -58,8 +58,8 @@ class ApiError(Exception):
     def for_version(self, version: int) -> ApiError:
         """Return this error with a code that a peer at format ``version`` knows.
 
-        The peer would treat an unknown code as ``internal``, and so conclude that the
-        request may have taken effect.
+        An older peer would treat a code that it does not know as ``internal``, and so
+        conclude that the request may have taken effect.
         """
         if CODE_VERSIONS.get(self.code, 0) <= version:
             return self

@@ -33,7 +33,10 @@ _language: Final = ContextVar("language", default="en")
 
 @contextmanager
 def use_language(tag: str) -> Iterator[None]:
-    """Use a language such as ``de-CH`` within a block, which may await."""
+    """Use a language such as ``de-CH`` within a ``with`` block.
+
+    The block may contain ``await``.
+    """
     token = _language.set(tag)
     try:
         yield
@@ -54,7 +57,7 @@ def _locale(tag: str) -> Locale:
     try:
         return Locale.parse(tag, sep="-")
     except (ValueError, UnknownLocaleError):
-        # The tag may have been accepted by another version of Babel than this one.
+        # The tag may have been saved under a Babel version that knows other tags.
         return Locale("en")
 
 
@@ -69,7 +72,7 @@ def pgettext(context: str, message: str) -> str:
 
 
 def ngettext(singular: str, plural: str, count: int) -> str:
-    """Return the form of a message that ``count`` requires."""
+    """Return the translated singular or plural form that fits ``count``."""
     return _translate(singular, singular if count == 1 else plural, count)
 
 
@@ -83,7 +86,8 @@ def _translate(key: str, english: str, count: int = 1) -> str:
 def install_in_templates(environment: Any) -> None:
     """Give an autoescaping Jinja2 environment ``_``, ``ngettext`` and ``pgettext``.
 
-    Jinja2 trusts translations, so they are escaped here. Pass markup as a value.
+    Jinja2 does not escape translations, so they are escaped here. To include markup,
+    pass it as the value of a placeholder.
     """
 
     def escaped(translate: Callable[..., str]) -> Callable[..., str]:
@@ -172,7 +176,7 @@ def format_datetime(moment: datetime) -> str:
 
 
 def _zone_abbreviation(moment: datetime) -> str:
-    """Return the language's abbreviation, such as ``MEZ``, or else the English one."""
+    """Abbreviate a time zone in the current language (``MEZ``), or else in English."""
     english, locale = moment.tzname() or "", current_locale()
     # Babel can confuse Ireland's summer and winter time, which are IST and GMT.
     if locale.language == "en" or english in ("", "UTC", "GMT", "IST"):

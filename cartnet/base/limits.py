@@ -149,8 +149,8 @@ user. Other sessions are read from the database again.
 
 SESSIONS_ENDED_AT_ONCE_MAX: Final = 256
 """The most expired sessions that one log entry deletes. This cleanup runs at most once
-per second of the replicated clock. The rest already count as expired and are deleted
-later.
+per second of the replicated clock. Any further sessions already count as expired and
+are deleted later.
 """
 
 LOGIN_DELAY_SECONDS_MAX: Final = 60.0
@@ -173,8 +173,8 @@ CATALOGUE_ITEMS_MAX: Final = 1_000_000
 """The most items in the catalogue."""
 
 SMALL_CATALOGUE_ITEMS_MAX: Final = 4_000
-"""The most items in a small catalogue, which ``get_inventory`` can list, and in a small
-import.
+"""The most items in a catalogue or an import that counts as small. ``get_inventory``
+can list only a small catalogue.
 """
 
 ITEM_IDS_MAX: Final = 200
@@ -229,7 +229,8 @@ payments and a cancellation.
 """
 
 ORDERS_PAGE_BYTES_MAX: Final = 960 * 1024
-"""The encoded size of one page of orders. Orders that do not fit go on the next page.
+"""The largest encoded size of one page of orders. Orders that do not fit go on the next
+page.
 """
 
 # --- Catalogue imports ----------------------------------------------------------------
@@ -361,8 +362,8 @@ retried.
 """
 
 RESPONSE_GRACE_SECONDS: Final = 0.5
-"""A call is not retried after its deadline, but an attempt in flight may take this much
-longer.
+"""A call is not retried after its deadline, but an attempt that is already in flight
+gets this much extra time to finish.
 """
 
 SWEEP_SECONDS: Final = 0.05
@@ -457,7 +458,8 @@ assert IMPORT_PART_DELIMITERS_MAX < JSON_DELIMITERS_MAX
 # A price must be an exact number in JavaScript. Totals are checked at the checkout.
 assert PRICE_MAX < INTEGER_MAX
 
-# An append must fit in a line and in the window, and the window in the log's cache.
+# An AppendEntries message must fit in a protocol line and in the window of
+# unacknowledged entries. That window must fit in the log's cache.
 assert APPEND_BYTES_MAX + PROPOSAL_BYTES_MAX < LINE_BYTES_MAX
 assert WINDOW_BYTES_MAX >= APPEND_BYTES_MAX
 assert CACHE_ENTRIES_MAX >= WINDOW_ENTRIES_MAX

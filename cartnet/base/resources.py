@@ -15,5 +15,6 @@ def resource(name: str) -> Path:
         if candidate.exists():
             return candidate
     raise FileNotFoundError(
-        f"incomplete installation: {name} is neither in {here} nor in its parent folder"
+        f"incomplete installation: {name} is neither in {here} nor in its parent"
+        " folder; install cartnet again"
     )

@@ -164,9 +164,10 @@ class StripeApi(Protocol):
         """Whether the secret key is for real money, rather than for test mode."""
 
     def check_key(self, *, for_dashboard: bool = False) -> Deferred[None]:
-        """Make requests whose only purpose is to update :meth:`list_problems`.
+        """Test the secret key at Stripe. :meth:`list_problems` reports the result.
 
-        :param for_dashboard: Whether the shop offers the dashboard's payment methods.
+        :param for_dashboard: Whether the shop offers the payment methods that are
+            turned on in Stripe's dashboard.
         """
 
     def list_problems(self) -> tuple[str, ...]:
@@ -201,7 +202,7 @@ class StripeApi(Protocol):
     def create_refund(
         self, payment: str, amount: int, refund: str, key: str
     ) -> Deferred[StripeRefund]:
-        """Refund a part of a payment, and label it with the shop's id ``refund``.
+        """Refund a part of a payment, labelled with the shop's refund id ``refund``.
 
         Stripe carries out only the first request with a given idempotency ``key``.
         Later requests get the same response, even if that was an error. Stripe forgets

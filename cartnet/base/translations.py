@@ -26,7 +26,7 @@ BUILT_IN: Final = resource("web_console") / "locales"
 CONTEXT_SEPARATOR: Final = "\x04"
 
 _SCRIPT_SOURCES: Final = (".js", "contact.py")
-"""Endings of the names of the files whose messages are translated in the browser."""
+"""Messages from source files with these name endings are translated in the browser."""
 
 _PLACEHOLDER: Final = re.compile(r"%\(\w+\)s|%%?")
 _own_files: dict[str, Path] = {}
@@ -52,7 +52,8 @@ class Catalogue(NamedTuple):
     :ivar messages: the translations. The key is the English singular, preceded by the
         message's context if it has one.
     :ivar problems: a sentence on each translation that was left out as unusable.
-    :ivar server_only: the messages that no script uses, going by the file's comments.
+    :ivar server_only: the messages that no browser script uses, according to the source
+        locations in the ``.po`` file.
     """
 
     messages: dict[str, Translation]
@@ -122,7 +123,10 @@ def read_catalogue(path: Path) -> Catalogue:
         po = read_po_file(path, Locale.parse(_tag_of(path), sep="-"))
         plural = _compile_rule(po.plural_expr)
         if any(not 0 <= plural(n) < po.num_plurals for n in range(200)):
-            raise ValueError("the plural rule chooses a form beyond nplurals")
+            raise ValueError(
+                "the plural rule chooses more forms than nplurals allows; correct the"
+                " Plural-Forms header"
+            )
     except Exception as error:  # Babel raises many types for a malformed file.
         return Catalogue({}, problems=(f"{path} is ignored: {error}",))
     messages, problems, server_only = {}, [], set()
@@ -168,7 +172,10 @@ def read_po_file(path: Path, locale: Locale) -> Catalog:
 
 
 def _decode(content: bytes) -> str:
-    """Try UTF-8 first, because editors do not update the header's ``charset``."""
+    """Decode the bytes of a ``.po`` file.
+
+    UTF-8 is tried first, because editors do not update the header's ``charset``.
+    """
     declared = re.findall(r"charset=([\w-]+)", content.decode("latin-1"))
     for encoding in ("utf-8-sig", *declared[:1]):
         with suppress(UnicodeError, LookupError):
@@ -195,7 +202,7 @@ def _translation_problem(sources: Sequence[str], forms: Sequence[str]) -> str | 
         if "%" in found - allowed:
             return "write a placeholder as %(name)s, and a percent sign as %%"
         if unknown := found - allowed:
-            return f"the English text has no {min(unknown)}"
+            return f"the English text has no {min(unknown)}; remove that placeholder"
         if missing := required - found:
             return f"the translation lacks {min(missing)}"
     return None
@@ -210,7 +217,7 @@ def _is_within(tag: str, language: str) -> bool:
 
 
 def _tag_of(path: Path) -> str:
-    """Return a file's tag as the setting spells it: ``pt-BR`` for ``pt_br.po``."""
+    """Return the language tag in a file's name: ``pt-BR`` for ``pt_br.po``."""
     language, *rest = re.split("[-_]", path.stem)
     parts = [part.title() if len(part) == 4 else part.upper() for part in rest]
     return "-".join([language.lower(), *parts])

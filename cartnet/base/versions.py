@@ -41,7 +41,9 @@ V8: Final = 8
 """Adds the columns, tables and commands of release 0.7.0."""
 
 RELEASES: Final = {V7: "0.6.0", V8: "0.7.0"}
-"""The first release of each format version that a shop can require of all processes."""
+"""The release that introduced each format version. Only the versions that a shop can
+require all its processes to support are listed.
+"""
 
 NEWEST: Final = V8
 """The newest format version that this release supports. Every database file that a
@@ -50,7 +52,7 @@ replica opens is marked with this version.
 
 
 class Capability(NamedTuple):
-    """Something that the shop can do from the format version ``since`` on."""
+    """A feature that needs at least the format version ``since``."""
 
     since: int
 
@@ -60,7 +62,7 @@ class Capability(NamedTuple):
 
 
 FULFILMENT: Final = Capability(V4)
-"""Orders can be paid, packed and cancelled, and have a feed."""
+"""Orders can be paid, packed and cancelled, and a feed reports their changes."""
 
 ITEM_DETAILS: Final = Capability(V5)
 """Items have descriptions, pictures and variants, and imports are atomic."""
@@ -110,7 +112,7 @@ that were not delivered are stored.
 """
 
 CURRENCIES: Final = Capability(V7)
-"""Groups record their currency, which has the decimals of ISO 4217."""
+"""Groups record their currency. Amounts have the decimals that ISO 4217 gives it."""
 
 RELEASED_NAMES: Final = Capability(V8)
 """The usernames of a lost shard can be registered again."""
@@ -122,7 +124,7 @@ REFUND_FAILURES: Final = Capability(V8)
 """A refund records why Stripe refused it, and whether the payment is disputed."""
 
 REFUND_SPLITS: Final = Capability(V8)
-"""When a refund is split in two, the order's past events keep its former amount."""
+"""When a refund is split in two, earlier order events still show the whole amount."""
 
 REFUND_CANCELS: Final = Capability(V8)
 """A full refund in Stripe's dashboard cancels the order."""
@@ -131,16 +133,16 @@ ANONYMISED_COUNTRY: Final = Capability(V8)
 """An anonymised order keeps its country and region."""
 
 UNPAID_LIMIT: Final = Capability(V8)
-"""The state machine enforces the limit on unpaid units."""
+"""The state machine enforces the limit on units that unpaid orders may hold."""
 
 SHIPPING_TAXED_LIKE_ITEMS: Final = Capability(V8)
 """Shipping is taxed even if tax rates are set only on the items."""
 
 PICKUP_WITH_ADDRESS: Final = Capability(V8)
-"""A shop that only offers pickup accepts an address."""
+"""A checkout may include an address even if the shop offers only pickup."""
 
 REGION_LABELS: Final = Capability(V8)
-"""Address labels print the name or postal code of a region."""
+"""Address labels print the name or postal abbreviation of a region."""
 
 STANDARD_TIME_ZONES: Final = Capability(V8)
 """A saved time zone is read under its standard name."""

@@ -32,8 +32,8 @@ class TookTooLong(Exception):
 class WorkerProcess:
     """The parent's side of a child process.
 
-    :param module: Its function ``serve`` runs in the child, and calls
-        :func:`serve_calls`.
+    :param module: The module whose ``serve`` function runs in the child. That function
+        must call :func:`serve_calls`.
     :param purpose: Completes "the process that ...", in error messages.
     """
 

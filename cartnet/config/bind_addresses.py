@@ -19,7 +19,8 @@ class Binding:
     """Maps the replicas' advertised addresses to the addresses that they bind.
 
     :ivar interface: a local IP address, or the wildcard address.
-    :ivar ports: ``(advertised, local)`` pairs for the ports that differ.
+    :ivar ports: ``(advertised, local)`` pairs, for each port that is advertised under
+        one number and bound under another.
     """
 
     interface: str
@@ -50,8 +51,8 @@ def parse_binding(section: Section, key: str) -> Binding:
     except ValueError:
         section.reject(
             key,
-            "expected an IP address, then OUTER:INNER for each port that differs, such"
-            " as 0.0.0.0 18005:8005",
+            "expected an IP address, then OUTER:INNER for each advertised port that is"
+            " forwarded to another local port, such as 0.0.0.0 18005:8005",
         )
 
 

@@ -26,7 +26,8 @@ class CliOptions:
     :ivar port: with ``peers``, selects one replica (:mod:`cartnet.config.peer_flags`).
     :ivar admin: a server endpoint string, ``none``, or None to use the configuration.
     :ivar console: the console's endpoint, in the same form as ``admin``.
-    :ivar added_shard: a shard that the file may lack, as ``NAME=HOST:PORT,...``.
+    :ivar added_shard: an added shard that the configuration file may not list, as
+        ``NAME=HOST:PORT,...``.
     """
 
     roles: tuple[str, ...] = ()

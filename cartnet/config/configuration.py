@@ -307,7 +307,7 @@ class Configuration:
 
     @property
     def picture_folder(self) -> Path:
-        """The picture folder of earlier releases, with the default applied."""
+        """The configured or default folder in which earlier releases kept pictures."""
         return self.pictures or self.data / "pictures"
 
     @property
@@ -338,7 +338,9 @@ KEYS: Final = {
     "mail": list_keys(Mail, "mail"),
     "alerts": list_keys(Alerts, "alerts"),
 }
-"""The valid keys of each section that is always present, if only with defaults."""
+"""The valid keys of each standard section. If a file omits such a section, its defaults
+apply.
+"""
 
 
 def load(path: Path | None = None) -> Configuration:
@@ -466,7 +468,9 @@ def _reject_misplaced_keys(
         for name, keys in optional.items():
             if key in keys and name not in present:
                 section.reject(
-                    key, f"This is an unknown key here. Is the line [{name}] missing?"
+                    key,
+                    f"This is an unknown key here. It belongs in another section."
+                    f" Is the line [{name}] missing?",
                 )
 
 

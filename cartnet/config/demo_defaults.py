@@ -1,4 +1,4 @@
-"""Completes a file that has no groups with the demo's groups and ports.
+"""Adds the demo's groups and ports to a configuration file that lists no groups.
 
 An owner who runs the demo can therefore start a ``cartnet.ini`` with just the section
 that they need, such as ``[mail]``.
@@ -44,7 +44,10 @@ def add_demo_defaults(sections: dict[str, Section]) -> None:
 
 
 def _use_console_as_url(console: Section, shop: Section) -> None:
-    """Give Stripe an address to send customers back to, if the console has one."""
+    """Default ``[shop] url`` to the console's address, if there is one.
+
+    Stripe needs that URL to send customers back to the shop.
+    """
     listen = console.endpoint("listen")
     if listen is not None and (endpoint := parse_endpoint(listen)).port:
         url = endpoint.local_url(endpoint.port).removesuffix("/")

@@ -43,7 +43,7 @@ def parse_groups(sections: Mapping[str, Section]) -> tuple[Group, ...]:
                 f"{sections['cluster'].source}: The file has sections for groups, but"
                 f" no [{section}] replicas. List the replicas of the balancers, the"
                 " inventory and every shard, or remove all these sections to use the"
-                " demo's."
+                " demo's groups."
             )
         return group_of_addresses(name, kind, sections[section].addresses("replicas"))
 

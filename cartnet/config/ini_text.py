@@ -13,7 +13,7 @@ _UNPRINTABLE_CATEGORIES: Final = frozenset({"Cc", "Cs", "Zl", "Zp"})
 _DIRECTION_OVERRIDES: Final = "\N{LEFT-TO-RIGHT OVERRIDE}\N{RIGHT-TO-LEFT OVERRIDE}"
 
 _COMMENT: Final = re.compile(r"[ \t]([#;])(?![0-9])")
-"""Matches an inline comment, but not a number as in the address "Suite #4"."""
+"""Matches an inline comment, but not a # before a digit, as in "Suite #4"."""
 
 _QUOTED: Final = re.compile(r"""(?s)"[^"]*"|'[^']*'""")
 

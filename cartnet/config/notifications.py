@@ -41,7 +41,10 @@ _TOKEN_AS_USER: Final = re.compile(r"(?<=://)[^/?#:]+(?=@)")
 
 
 def _mask_credentials(url: str) -> str | None:
-    """Mask a URL's password. A user name without a password is masked as a token."""
+    """Mask the password in a URL.
+
+    A user name without a password is masked too, because it may be a token.
+    """
     return mask_url_password(_TOKEN_AS_USER.sub(SECRET_PLACEHOLDER, url, count=1))
 
 
@@ -64,7 +67,7 @@ def _host(section: Section, key: str) -> str:
     return section.matching(
         key,
         _HOST,
-        "expected a host name or address without a port; use the port setting for that",
+        "expected a host name or address without a port; put the port in [mail] port",
     )
 
 

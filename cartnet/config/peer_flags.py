@@ -51,7 +51,9 @@ def apply_peer_flags(
     for replica in options.replicas:
         if replica != name:
             reject_option(
-                "--replica", replica, f"--port and --peers select the replica {name}"
+                "--replica",
+                replica,
+                f"--port and --peers select the replica {name}; omit --replica",
             )
     return replace(
         configuration, topology=configuration.topology.with_group(group)
@@ -91,7 +93,7 @@ def _group(
     addresses = (address, *peers)
     if len({normalise_address(*split(each)) for each in addresses}) != len(addresses):
         reason = (
-            "expected each other member of the group once, without this replica's "
+            "expected the group's other members, each listed once. Omit this replica's "
             f"own address, {address}"
         )
         reject_option("--peers", ",".join(peers), reason)

@@ -39,7 +39,7 @@ It maps each such host to a local address to bind. IPv6 hosts have no brackets.
 ShardLookup: TypeAlias = Callable[[Configuration, str], Iterable[Group]]
 """A function that returns the shards in the running cluster's shard map.
 
-It connects under the given name, which is a replica's or ``console``.
+It identifies itself to the cluster by the given name: a replica's name, or ``console``.
 """
 
 _SHARD_REPLICA: Final = re.compile(rf"({SHARD_NAME.pattern})r(?:0|[1-9][0-9]?)")
@@ -90,7 +90,7 @@ class ProcessPlan:
         return self.configuration.topology.group_of(replica_name)
 
     def is_local(self, address: str) -> bool:
-        """Return whether ``address`` has the host of one of the local replicas."""
+        """Return whether ``address`` is on the same host as a local replica."""
         members = map(self.configuration.topology.member, self.replicas)
         hosts = {normalise_address(split(each.address)[0], 0) for each in members}
         return normalise_address(split(address)[0], 0) in hosts
@@ -230,7 +230,7 @@ def make_plan(
 def _added_shards(
     options: CliOptions, configuration: Configuration, fetch_shards: ShardLookup
 ) -> list[Group]:
-    """Return the shards that the options name and the configuration lacks."""
+    """Return the shards named on the command line but not in the configuration."""
     given = [] if options.added_shard is None else [_added_shard(options.added_shard)]
     known = {group.name for group in (*configuration.topology.shards, *given)}
     # Maps each named shard to the name (a replica's or the console's) under which this
@@ -407,7 +407,8 @@ def _local_replicas(
     if not replicas:
         reason = (
             "no replica of the given role is placed on this host;"
-            f" {configuration.source} has {', '.join(dict.fromkeys(hosts.values()))}"
+            f" {configuration.source} places that role on"
+            f" {', '.join(dict.fromkeys(hosts.values()))}"
         )
         reject_option("--host", options.host or "(this machine)", reason)
     return replicas
@@ -425,8 +426,9 @@ def _explain_unknown_replica(name: str, configuration: Configuration) -> str:
         if group.is_replica_name(name) and configuration.engine is None:
             return (
                 f"{expected}; append a new replica's address to [{group.section}]"
-                f" replicas in {configuration.source}, with a - for each removed one:"
-                f" cartnet ctl add-replica {group.name} HOST:PORT prints the line"
+                f" replicas in {configuration.source}, with a - for each removed one."
+                f" The command cartnet ctl add-replica {group.name} HOST:PORT prints"
+                " the line to use"
             )
     match = _SHARD_REPLICA.fullmatch(name)
     return expected + (_advise_on_added_shard(match[1], configuration) if match else "")

@@ -106,7 +106,7 @@ class Section:
                     self.warn(
                         key,
                         f"the line with {other.strip()} is indented, so it is part of"
-                        " this value",
+                        " this value; remove the indentation to make it a setting",
                     )
 
     def reject_unknown_keys(self, known: tuple[str, ...]) -> None:
@@ -142,7 +142,7 @@ class Section:
         """Return one non-empty line of printable text."""
         value = self.raw(key)
         if not value or "\n" in value:
-            self.reject(key, "expected one line of printable text, not empty")
+            self.reject(key, "expected one line of printable text that is not empty")
         if character := first_unprintable(value):
             self.reject(key, f"expected one line of printable text, not {character}")
         return value
@@ -174,7 +174,10 @@ class Section:
         return Path(value)
 
     def matching(self, key: str, pattern: str, expected: str) -> str:
-        """Return the value if it matches ``pattern``; ``expected`` is the error."""
+        """Return the value, which must match ``pattern``.
+
+        :param expected: the error message for a value that does not match.
+        """
         if not re.fullmatch(pattern, self.raw(key)):
             self.reject(key, expected)
         return self.raw(key)
@@ -249,7 +252,9 @@ class Section:
         if value == SECRET_PLACEHOLDER:
             self.reject(key, f"expected the secret itself, not the placeholder {value}")
         if not value or not value.isprintable():
-            self.reject(key, "expected one line of printable characters, not empty")
+            self.reject(
+                key, "expected one line of printable characters that is not empty"
+            )
         return value
 
 

@@ -33,9 +33,11 @@ class Setting:
     :ivar format: returns the text for the field's value, or None to omit the key.
     :ivar key: the key, if it differs from the field's name.
     :ivar section: the section. A class that spans several sections must always set it.
-    :ivar is_required: whether ``parse`` also runs, and so fails, if the key is absent.
-        Otherwise the field keeps its default.
-    :ivar print_before: a key to print this one before, instead of in field order.
+    :ivar is_required: whether the key must be present. If so, ``parse`` runs even for
+        an absent key, and fails. Otherwise an absent key leaves the field at its
+        default.
+    :ivar print_before: if set, this setting is printed just before the named key.
+        Otherwise settings are printed in the order of their fields.
     """
 
     parse: Callable[[Section, str], Any]

@@ -88,7 +88,7 @@ def _timezone(section: Section, key: str) -> str:
         section.warn(
             key,
             f"browsers do not know this time zone, so the shop uses {standard}. Name"
-            " the shop's own, such as Europe/Zurich",
+            " the shop's own time zone, such as Europe/Zurich",
         )
     return standard
 

@@ -38,8 +38,9 @@ def _webhook_secret(section: Section, key: str) -> str:
 class StripeConfig:
     """The ``[stripe]`` section.
 
-    :ivar secret_key: None if neither the file nor the environment has it. Only a server
-        needs it, so the tools work without the server's environment.
+    :ivar secret_key: Stripe's API key, or None if neither the file nor the environment
+        has it. Only a server needs it, so the tools work without the server's
+        environment.
     :ivar webhook_secret: the secret that signs Stripe's webhook requests, or None.
     :ivar api_base: the address of Stripe's API, or of an imitation of it.
     """

@@ -88,7 +88,7 @@ def _connect(listen: str) -> socket.socket:
         endpoint = parse_endpoint(listen)
     except ValueError as error:
         raise ToolError(
-            f"--admin {listen}: {error}; expected the admin port's [admin] listen,"
+            f"--admin {listen}: {error}; expected the value of [admin] listen,"
             " such as tcp:8023:interface=127.0.0.1"
         ) from None
     try:

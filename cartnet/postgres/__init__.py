@@ -5,7 +5,7 @@ Read in this order::
     connection.py       a non-blocking connection, driven by the reactor
     pool.py             the connection pool and the database's clock
     transaction.py      runs synchronous code as a pipelined transaction
-    backlog_queries.py  revisions and feed offsets, as they are with the backlog
+    backlog_queries.py  SQL for revisions and feed offsets that includes the backlog
     dialect.py          translates the state machines' SQL from SQLite's dialect
     server_state.py     detects that the database may have lost commits
     schema.py           creates and migrates one schema for each group

@@ -4,9 +4,11 @@ A transaction that updated a shared counter would hold its row until the commit,
 checkouts would commit one at a time. Instead, a checkout or other order change inserts
 a row into the table ``backlog``. A later transaction *drains* that table: it deletes
 the rows, gives their events the next feed offsets, gives their items a revision, and
-counts their uses of unlimited discount codes. A crash in between only delays that.
+counts their uses of unlimited discount codes. A crash between the two transactions only
+delays the drain.
 
-Older releases do not know the backlog, so it is only used once they are shut out.
+Older releases do not know the backlog, so it is used only once the database rejects
+their writes.
 """
 
 from __future__ import annotations
@@ -71,7 +73,7 @@ class Entry:
     uses: int = 0
 
     def take_from(self, changes: ObjectChanges) -> None:
-        """Take over the changes that would otherwise update shared counters.
+        """Move the changes that would update shared counters into this backlog row.
 
         These are the items' new revisions, and the use of a discount code that has no
         limit. They are removed from ``changes``.
@@ -139,7 +141,9 @@ SELECT count(*) FROM taken
 
 
 def queue_drain(transaction: Transaction) -> Callable[[], int]:
-    """Queue the draining, and return a function that fetches the number of its rows.
+    """Queue the statements that drain the backlog into the shared counters.
+
+    Return a function that fetches the number of drained rows.
 
     After a restore, nothing is drained until the feed's offset has been advanced.
     """
@@ -176,7 +180,7 @@ _DRAINED_ROWS: Final = {
 def select_drained(schema: str, table: str, columns: list[str]) -> str:
     """Return a query for a table's rows as they would be after a drain.
 
-    Backups and copies read these, so that they need no backlog of their own.
+    Backups and copies use this query, so they need not include the backlog.
     """
     values = ", ".join(_DRAINED_COLUMNS.get((table, name), name) for name in columns)
     query = f'SELECT {values} FROM "{schema}".{table}'

@@ -5,12 +5,14 @@ in the backlog (:mod:`cartnet.postgres.backlog`). Each stock change therefore ra
 revision as it commits, without a lock, and a revision still stands for one state of the
 items.
 
-Draining the backlog stores the current revision for its items, which leaves the sum as
-it is. It stores them in ``stock_revisions``, because checkouts lock the items' rows.
+Draining the backlog stores the current revision for each item in it, so the catalogue's
+revision does not change. These revisions go into the table ``stock_revisions``, because
+checkouts lock the rows of ``items``.
 
-Once older releases are shut out, changes by staff store their revisions there too. An
-older process reads only ``items.revision``, so it would report such a revision without
-the earlier sales, and its subscribers would miss them when they resume elsewhere.
+Once older releases may no longer write, changes by staff also store their revisions in
+``stock_revisions``. An older process reads only ``items.revision``. If it found a new
+revision there, it would report that revision without the sales that preceded it. Its
+subscribers would then miss those sales when they resume at another process.
 """
 
 from __future__ import annotations
@@ -52,7 +54,9 @@ commit a higher revision first.
 """
 
 IS_IN_USE: Final = f"(SELECT minimum_version >= {versions.V7} FROM {_IT}.machine)"
-"""An expression for whether the backlog is in use: older releases are shut out."""
+"""An SQL condition that is true if the backlog is in use. That is the case once older
+releases may no longer write.
+"""
 
 STORE_REVISION: Final = f"""
 INSERT INTO {_IT}.stock_revisions

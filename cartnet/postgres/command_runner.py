@@ -93,7 +93,8 @@ class _Participant:
 class CommandRunner:
     """Applies the commands of one group.
 
-    :ivar uses_backlog: whether this shard has seen that older releases are shut out.
+    :ivar uses_backlog: whether order changes go through the backlog. It becomes true
+        once this shard has seen that older releases may no longer write.
     """
 
     def __init__(
@@ -108,8 +109,8 @@ class CommandRunner:
         self._inventory = inventory
         self._inventory_machine = machine_for("inventory")
         self._terms = terms
-        # A cache of each group's own row. Once it has an id, only its minimum version
-        # changes.
+        # A cache of each group's metadata row. Once the group has an id, only its
+        # minimum version changes.
         self._group_rows: dict[str, GroupRow] = {}
         self.uses_backlog = False
 
@@ -122,7 +123,8 @@ class CommandRunner:
         """
         changes_group_row = isinstance(command, InitGroup | RecordClockSkew)
         if not changes_group_row and Lock.CATALOGUE in (command.locks or ()):
-            # The catalogue's limits depend on the row's minimum version.
+            # The catalogue's limits depend on the group's minimum version, so read that
+            # again.
             self._group_rows.pop(self._group.name, None)
         objects = self._objects(
             transaction, self._group, now, changes_group_row=changes_group_row
@@ -162,8 +164,9 @@ class CommandRunner:
     ) -> Callable[[], list[Any]]:
         """Queue a query for the shard's event counter, if the backlog may be used.
 
-        An event in the backlog is numbered with the sum of that counter and its log
-        index. Both are read after its order is locked, so an order's numbers ascend.
+        The number of an event in the backlog is that counter plus the command's log
+        index. Both are read after the order is locked, so an order's later events get
+        higher numbers.
         """
         if not changes_order(command):
             return list

@@ -116,7 +116,10 @@ class DatabaseConnection:
         reactor.addReader(self)
 
     async def detect_pooler(self) -> None:
-        """Set :attr:`pooled` if the pid announced on connecting is not the server's."""
+        """Find out whether a connection pooler is in use, and set :attr:`pooled`.
+
+        A pooler announces a process id that differs from the server's own.
+        """
         announced = self._pgconn.backend_pid
         (((actual,),),) = await self.execute([(BACKEND_PID, ())])
         self.pooled = actual != announced

@@ -21,7 +21,8 @@ _TABLE: Final = re.compile(r"\b(FROM|INTO|JOIN|UPDATE) (?!SET\b|unnest\b)(\w+)")
 _SELECT_STAR: Final = re.compile(r"SELECT \* FROM (\w+)")
 
 _COLUMNS: Final = [column for table in TABLES.values() for column in table.columns]
-# Numbers take no collation, so a name that is a number in any table is left out.
+# Leave out a column name if it is numeric in any table, because COLLATE cannot be
+# applied to numbers.
 _TEXT_NAMES: Final = {each.name for each in _COLUMNS} - {
     each.name for each in _COLUMNS if each.type != "TEXT"
 }

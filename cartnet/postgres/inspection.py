@@ -24,7 +24,9 @@ _OTHERS_SCHEMAS: Final = (
 )
 
 _UNESCAPED_PASSWORD: Final = re.compile(r"[^/]*//[^/@]*(@[^?]*|/[^?]*)@.*")
-"""Matches a URL whose password libpq would take for a host or port, and then quote."""
+"""Matches a URL with an unescaped @ or / in its password. libpq would mistake part of
+the password for a host or port, and reveal it in an error message.
+"""
 
 
 class DatabaseUnusable(Exception):
@@ -69,8 +71,8 @@ def _inspect(connection: psycopg.Connection[Any], topology: Topology) -> Databas
     names = [group.name for group in topology.groups]
     if closed := connection.execute(_OTHERS_SCHEMAS, (names,)).fetchall():
         raise DatabaseUnusable(
-            f"The role may not use the schema {closed[0][0]}. Name the role that owns"
-            " the shop's tables in [cluster] engine."
+            f"The role may not use the schema {closed[0][0]}. In [cluster] engine,"
+            " name the role that owns the shop's tables."
         )
     version = schema.check(topology, connection)
     if not version and connection.execute(_MAY_CREATE).fetchone() != (True,):

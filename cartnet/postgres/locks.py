@@ -1,10 +1,10 @@
 """Row locks for commands, always taken in the same order to prevent deadlocks.
 
-Each command declares its locks; see :mod:`cartnet.shop.machines.locks`. The books are
-locked first, then accounts and API tokens, the terms of sale, the catalogue, a discount
-code, and items sorted by id. The counters come last: a shard's event numbers, the
-catalogue's revision and the last feed offset. Order changes avoid the counters if they
-can (:mod:`cartnet.postgres.backlog`).
+Each command declares its locks; see :mod:`cartnet.shop.machines.locks`. The invoice
+counters are locked first, then accounts and API tokens, the terms of sale, the
+catalogue, a discount code, and items sorted by id. The counters come last: a shard's
+event numbers, the catalogue's revision and the last feed offset. Order changes avoid
+the counters if they can (:mod:`cartnet.postgres.backlog`).
 """
 
 from __future__ import annotations
@@ -58,12 +58,13 @@ _ON_CART: Final = CartCommand | BeginCheckout
 _TERMS: Final = int.from_bytes(b"cartnetT")
 """The id of the advisory lock on the terms of sale: the settings and discount codes.
 
-Checkouts share it, and a change takes it exclusively. So a checkout never commits at
-terms that a finished change has replaced. A row lock would not do: the settings have no
-row until they are first saved, and a steady stream of checkouts could starve a change.
+Checkouts take the lock in shared mode, and a change to the terms takes it exclusively.
+So a checkout never commits with terms that have already been replaced. A row lock would
+not do: the settings have no row until they are first saved, and a steady stream of
+checkouts could starve a change.
 
-Restocks share it too. Commands that may change any item, such as the steps of an import
-job, take it exclusively instead of locking the items.
+Restocks also take the lock in shared mode. Commands that may change any item, such as
+the steps of an import job, take it exclusively instead of locking the items.
 """
 
 _LOCK_TERMS: Final = f"SELECT pg_advisory_xact_lock({_TERMS})"
@@ -71,7 +72,10 @@ _SHARE_TERMS: Final = f"SELECT pg_advisory_xact_lock_shared({_TERMS})"
 _LOCK_CATALOGUE: Final = f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetC')})"
 
 LOCK_BOOKS: Final = f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetB')})"
-"""Protects the series' counters. A sequence would leave a gap at every rollback."""
+"""The SQL that locks the counters for invoice and credit note numbers.
+
+A PostgreSQL sequence is not used, because every rollback would leave a gap.
+"""
 
 _LOCK_WITHDRAWALS: Final = (
     f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetW')})"
@@ -182,7 +186,9 @@ def lock_for_checkout(inventory: TransactionObjects, begun: CheckoutBegun) -> No
 
 
 def lock_for_restock(inventory: TransactionObjects, command: Restock) -> None:
-    """Lock and cache the restocked items, and the code whose use may be returned.
+    """Lock and cache the restocked items, and the order's discount code.
+
+    The code is locked because the restock may undo the order's use of it.
 
     The caller's lock on the order protects the order's allocation.
     """
@@ -204,7 +210,7 @@ def _lock_code_and_items(
     if code is None:
         _lock_items(inventory, items)
         return
-    # The backlog counts the uses of an unlimited code, so that needs no lock.
+    # The backlog counts the uses of an unlimited code, so such a code needs no lock.
     inventory.cursor.execute(
         "SELECT FROM discounts WHERE code = ? AND uses IS NOT NULL FOR UPDATE", (code,)
     )
@@ -256,7 +262,7 @@ def prefetch(tables: TransactionObjects, command: Command) -> None:
     """Read the rows that a command needs in one round trip. Call this after locking."""
     fetches: list[Callable[[], object]] = []
     if changes_order(command):
-        # An order without a currency of its own is shown in the recorded one.
+        # An order without a currency of its own is shown in the group's currency.
         fetches.append(tables.queue_get(CurrencyRow, 1))
         if order := getattr(command, "order", None):
             fetches += _queue_order(tables, order)
@@ -272,8 +278,8 @@ def _queue_documents(
 ) -> list[Callable[[], object]]:
     """Read invoices and credit notes, and queue the locking reads of their orders.
 
-    When a document is numbered, it records from which change of its order onwards the
-    number is shown. The order must therefore not change meanwhile.
+    When a document gets its number, it records the point in the order's history from
+    which that number is shown. The order must therefore not change meanwhile.
     """
     keys = [documents.parse_id(each.id) for each in command.numbers]
     rows = [fetch() for fetch in [tables.queue_get(DocumentRow, key) for key in keys]]

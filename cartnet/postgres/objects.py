@@ -72,7 +72,9 @@ _DRAW: Final = {
     LAYOUTS[OrderEventRow].table: _DRAW_EVENT_NUMBER,
     LAYOUTS[PaymentRow].table: _DRAW_EVENT_NUMBER,
 }
-"""For each of those tables, the statements that advance and lock the counter."""
+"""For each table in ``_COUNTED_COLUMNS``, the statements that advance and lock the
+counter.
+"""
 
 _NOT_WRITTEN: Final = (ShardCountersRow, InventoryCountersRow)
 """The counter rows that are never written to PostgreSQL.
@@ -88,7 +90,8 @@ class TransactionObjects(Tables):
     :param group: the row with the group's metadata and replicated clock. The caller
         sets that clock to the command's timestamp. Otherwise every command would have
         to advance the clock, and so update this one row.
-    :ivar entry: if set, it collects the changes to shared counters instead.
+    :ivar entry: the command's backlog row, or None. If it is set, changes to shared
+        counters are collected there instead of being written.
     """
 
     cursor: GroupCursor

@@ -1,4 +1,4 @@
-"""Makes the database reject the writes of older releases, once the shop needs that.
+"""Makes the database reject writes from releases that are too old for the shop.
 
 Every process declares its format version in the setting ``cartnet.format_version``,
 which releases before 0.6.0 do not know. If a write comes from a process that declares
@@ -29,7 +29,7 @@ _DECLARED: Final = (
 )
 
 _LOCK_ID: Final = int.from_bytes(b"cartnetV")
-"""The id of an advisory lock that older writers share.
+"""The id of an advisory lock that older releases' writes hold in shared mode.
 
 Raising the minimum version takes it exclusively, and so waits for their commits.
 """
@@ -72,7 +72,7 @@ def create_statements(group: str, tables: Iterable[Table]) -> Iterator[str]:
 
 
 def require_version(group: str, version: int, transaction: Transaction) -> None:
-    """Raise a group's minimum version, once older releases' current writes end."""
+    """Wait for older releases' open writes, then raise a group's minimum version."""
     cursor = GroupCursor(transaction, group)
     cursor.execute(f"SELECT pg_advisory_xact_lock({_LOCK_ID})")
     cursor.execute(

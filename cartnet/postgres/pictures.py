@@ -148,7 +148,7 @@ class BulkPictures:
         return data if is_intact(name, data) else None
 
     def write(self, pictures: Iterable[tuple[str, bytes]]) -> None:
-        """Fill the empty table."""
+        """Insert pictures into the picture table, which must be empty."""
         statement = f"COPY {_TABLE} FROM STDIN (FORMAT binary)".encode()
         with self._connection.cursor().copy(statement) as copy:
             copy.set_types(["text", "int8", "bytea"])

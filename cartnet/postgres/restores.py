@@ -80,7 +80,7 @@ def check(
     """
     name = topology.inventory.name
     inventory = GroupCursor(transaction, name)
-    # The lock lets only one process skip.
+    # Lock the row, so that only one process advances the counters.
     fetch_now = inventory.queue(f"SELECT {NOW} FROM heartbeat FOR UPDATE")
     state = ServerState(*inventory.queue(SELECT_STATE)()[0])
     ((now,),) = fetch_now()
@@ -92,7 +92,8 @@ def check(
     _skip_revisions(inventory, int(now))
     _skip_feed_positions(inventory, int(now))
     inventory.execute(mark_checked(name))
-    # Customers see these numbers, so they change only if there are signs of a loss.
+    # Customers see invoice and order numbers, so those jump only if there are signs
+    # that commits were lost.
     if state.suggests_loss(lossless_failover=lossless_failover):
         _interrupt_invoice_series(inventory, int(now))
     if not state.suggests_loss():
@@ -116,8 +117,9 @@ def _skip_indexes(cursor: GroupCursor, group: str, now: float) -> None:
 def _skip_revisions(inventory: GroupCursor, now: int) -> None:
     """Advance the catalogue's revision, so that every subscriber reloads it.
 
-    Older releases only notice new item revisions. Until they are shut out, the
-    catalogue is small enough to rewrite every item.
+    Older releases notice a change only if an item's own revision rises. While they may
+    still write, every item is therefore updated. The catalogue cannot be large at that
+    stage.
     """
     minimum = _fetch_value(inventory, "SELECT minimum_version FROM machine")
     rewrites_items = minimum < versions.V7

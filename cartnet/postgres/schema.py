@@ -62,8 +62,8 @@ def create(topology: groups.Topology, connection: Connection[Any]) -> None:
             continue
         statements = [each.encode() for each in _migration_statements(group, version)]
         # Migrate in one transaction per statement, so that others wait for only one
-        # table at a time. Each sets its own timeouts, since a pooler keeps none for the
-        # session.
+        # table at a time. Each transaction sets its own timeouts, because session
+        # settings are lost behind a connection pooler.
         steps = [[each] for each in statements] if version else [statements]
         for step in steps:
             with connection.transaction():
@@ -172,7 +172,7 @@ def _migration_statements(group: groups.Group, version: int) -> Iterator[str]:
     yield from older_releases.create_statements(group.name, tables)
     # Write the version last, since it marks the schema as complete.
     row = replace(GroupRow(), version=versions.NEWEST)
-    # A new shop has no older processes, so it shuts them out from the start.
+    # A new shop has no older processes, so it rejects older releases from the start.
     yield (
         f"INSERT INTO {schema}.machine (id, log_time, version, ahead, minimum_version)"
         f" VALUES ({row.id}, {row.log_time}, {row.version}, {row.ahead}, {row.version})"

@@ -232,7 +232,8 @@ class _Sql:
     def index_texts(self, removed: dict[int, Text], added: dict[int, Text], /) -> None:
         """Refresh the planner's statistics each time that the index doubles in size.
 
-        PostgreSQL maintains the trigrams itself. Autovacuum would be minutes late.
+        Autovacuum would refresh them only minutes later. Nothing else needs doing here,
+        because PostgreSQL updates the trigram index itself.
         """
         if len(added) > len(removed):
             before = read_state(self).items

@@ -50,8 +50,8 @@ class ServerState(NamedTuple):
     :ivar idle_seconds: the heartbeat's age; None if there has never been one.
     :ivar same_start: whether the server has kept running. Like ``same_file``, it is
         None after a crash, a failover or the restore of a base backup.
-    :ivar same_file: whether the tables are in the same files, unlike after the restore
-        of a dump.
+    :ivar same_file: whether the tables are still in the same files. Restoring a dump
+        creates new files.
     """
 
     idle_seconds: int | None

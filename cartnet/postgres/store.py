@@ -70,7 +70,9 @@ DATABASE_TRIES_MAX: Final = 50
 """The most times that a PostgreSQL transaction is tried if it conflicts with others."""
 
 DRAIN_WAIT_SECONDS_MAX: Final = 1.0
-"""The longest that the reply to a committed order change waits for the backlog."""
+"""The longest that the reply to a committed order change waits for the change to reach
+the order feed.
+"""
 
 
 T = TypeVar("T")
@@ -150,7 +152,10 @@ class DatabaseStore:
         return self._run_with_timeout(job, idempotent=True, writes=True)
 
     def confirm_new(self) -> Deferred[None]:
-        """Confirm at once, because all groups share one database."""
+        """Confirm at once that this group is new, and has not just lost its data.
+
+        All groups share one database, so there are no others to ask.
+        """
         return succeed(None)
 
     def now(self) -> int:
@@ -176,7 +181,7 @@ class DatabaseStore:
         return result
 
     async def _await_drain(self) -> None:
-        """Wait for the next drain, so that the caller finds its change in the feed.
+        """Wait until the backlog is drained, so the caller's change is in the feed.
 
         Concurrent callers share one drain. If it fails, :meth:`clean_up` repeats it.
         """

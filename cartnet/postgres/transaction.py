@@ -49,10 +49,10 @@ def configure(*, local: bool) -> bytes:
     """Return SQL that sets up a connection, and declares this release's format version.
 
     The timeouts keep a dead process from holding locks forever. Sequential scans are
-    discouraged because a prepared statement keeps its plan: one that was made for a
-    small table would read all of it, long after it has grown. Discouraging them
+    discouraged because a prepared statement keeps its plan: a plan that was made for a
+    small table would still scan the whole table after it has grown. Discouraging scans
     inflates the estimated cost of unavoidable scans, which would trigger JIT
-    compilation, so that is turned off too.
+    compilation, so JIT is turned off too.
 
     :param local: whether the settings apply to the current transaction only, instead of
         the whole session.

@@ -9,8 +9,8 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
 UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX: Final = 20
-"""The most log lines per minute and port that unauthenticated clients can cause, so
-that they cannot flood the log.
+"""The most log lines per minute that the unauthenticated clients of one port can cause,
+so that they cannot flood the log.
 """
 
 

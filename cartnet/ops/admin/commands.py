@@ -270,7 +270,7 @@ class AdminCommandRunner:
         password = msgspec.json.decode(response)["password"]
         if password is None:
             # Do not change this text. In JSON mode, it is the only way for a client to
-            # tell this reply from a new password.
+            # distinguish this reply from one that contains a new password.
             return _text_reply("the operator's password is the configured one again")
         return AdminReply((f"the operator's new password: {password}",), password)
 

@@ -39,7 +39,10 @@ def find_listening_cluster(endpoint: str) -> str | None:
 
 
 def _start_tls(connection: socket.socket) -> ssl.SSLSocket:
-    """Accept any certificate: nothing is sent, and only the greeting is read."""
+    """Start TLS without checking the certificate.
+
+    That is safe, because nothing is sent and only the greeting is read.
+    """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     return context.wrap_socket(connection)

@@ -47,7 +47,8 @@ EXCLUDED_TABLES: Final = frozenset({"sessions", "resets"})
 """
 
 SHARED_PICTURES_CHECK_DAYS: Final = 16
-"""Daily backups that share their pictures check each of them once in this many days.
+"""If backups are made daily, each picture in their shared folder is checked for damage
+once in this many days.
 """
 
 _PICTURE_NAME: Final = re.compile(f'"({NAME.pattern})'.encode())
@@ -59,7 +60,7 @@ def mentioned_pictures(encoded: bytes) -> set[str]:
 
 
 def shared_folder(backup: Path) -> PictureFolder:
-    """Return the folder in which the backups of one folder share their pictures."""
+    """Return the picture folder that a backup shares with the backups beside it."""
     return PictureFolder(backup.with_name(PICTURES))
 
 
@@ -306,7 +307,8 @@ class BackupReader:
         if self.contents.shared_pictures and not shared.path.is_dir():
             raise ToolError(
                 f"{self._path} keeps its pictures in {shared.path}, which is missing: "
-                "copy that folder too, or create it empty to do without the pictures"
+                "copy that folder too, or create an empty one to continue without "
+                "the pictures"
             )
         for name in self.contents.shared_pictures:
             if NAME.fullmatch(name) and (data := shared.read(name)):

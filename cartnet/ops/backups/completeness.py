@@ -33,7 +33,9 @@ def needed_shards(rows: Collection[ShardRow], in_use: Iterable[str] = ()) -> set
 def shards_to_copy(
     configuration: Configuration, rows: Collection[ShardRow]
 ) -> set[str]:
-    """Return the shards to copy first. Their rows may show that more are needed.
+    """Return the shards that a copy is known to need before it starts.
+
+    The copied rows may show that further shards are needed.
 
     :param rows: the shard map.
     :raises ToolError: if a shard with files is neither configured nor in the map.
@@ -59,7 +61,7 @@ def require_configured(shards: set[str], configuration: Configuration) -> None:
 def with_shards(
     configuration: Configuration, rows: Iterable[ShardRow]
 ) -> Configuration:
-    """Add the shards that the configuration lacks, at their addresses in the map."""
+    """Return the configuration plus the shards that only the shard map lists."""
     topology = configuration.topology
     configured = {shard.name for shard in topology.shards}
     for row in rows:
@@ -114,7 +116,7 @@ class Coverage:
 
     @property
     def group_ids(self) -> dict[str, str]:
-        """The id of each group so far, by name."""
+        """The id of each group that has been written or read so far, by name."""
         return {name: known for name, known in self._group_ids.items() if known}
 
     @property

@@ -44,7 +44,7 @@ class Listing:
 
     :ivar good: the readable backups of this shop that are not dated in the future,
         oldest first. Only these delay the next backup or are ever deleted.
-    :ivar warnings: one sentence for each kind of file that is not good.
+    :ivar warnings: one sentence for each kind of file that was left out of ``good``.
     """
 
     good: tuple[BackupFile, ...] = ()
@@ -65,8 +65,8 @@ class BackupFolder:
         A shop is identified by ``inventory_id``, the random id of its inventory group.
         That id changes after a restore, or if the group starts without its data.
         Earlier backups then count as another shop's, so they are never pruned in favour
-        of backups of an empty shop. The same holds for backups with a shard that the
-        newest one lacks, but not for those from before a shard was added.
+        of backups of an empty shop. Nor is a backup pruned if it has a shard that the
+        newest backup lacks. Backups from before a shard was added are pruned as usual.
         """
         files = self._read_all()
         future = [each for each in files if each.made_at > now + CLOCK_SKEW_SECONDS_MAX]

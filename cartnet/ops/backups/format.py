@@ -19,7 +19,9 @@ SELF_CONTAINED_FORMAT: Final = 1
 
 CONTENTS: Final = "contents.json"
 PICTURES: Final = "pictures"
-"""The folder of pictures, inside a backup or beside those that share their pictures."""
+"""The name of the picture folder. It is inside the archive or, if backups share their
+pictures, beside the archives.
+"""
 
 OMISSION: Final = "the backup lacks"
 """The prefix of warnings that a backup is incomplete.
@@ -72,7 +74,8 @@ class Contents(msgspec.Struct, frozen=True):
     :ivar shared_pictures: the names of the pictures that are kept in the folder beside
         the archive.
     :ivar missing_pictures: the picture names that occur in the inventory's rows, but
-        had no picture. Items may no longer use them. None in older releases' backups.
+        for which no picture was found. Some may no longer be used by any item. None in
+        older releases' backups.
     """
 
     format: int

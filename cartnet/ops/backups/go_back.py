@@ -1,7 +1,8 @@
 """Writes the script that returns a shop to its copy from before an upgrade.
 
-The script runs the older release's ``backup`` and ``restore``. Starting that release on
-the copied files would reuse the ids and numbers of the orders placed since.
+The script runs the older release's ``backup`` and ``restore``. Simply starting that
+release on the copied files would reuse the ids and numbers of the orders placed since
+the upgrade.
 """
 
 from __future__ import annotations

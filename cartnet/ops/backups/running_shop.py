@@ -48,7 +48,7 @@ RETRY_SECONDS_MAX: Final = 60.0
 """A backup fails if copying a group makes no progress for this long."""
 
 STATUS_SECONDS_MAX: Final = 1.0
-"""The time for which a replica is asked why its group cannot be copied."""
+"""The timeout for asking a replica why its group cannot be copied."""
 
 _COPY = msgspec.json.Decoder(CopyStatus)
 
@@ -148,7 +148,7 @@ class _RetryBudget:
         await deferLater(self._clock, POLL_SECONDS)
 
     async def _stopped_reason(self) -> str | None:
-        """Return why the group needs repair, unless it has a working leader."""
+        """Return why the group needs repair. None if it has a working leader."""
         outcomes = await self._client.call_members("status", timeout=STATUS_SECONDS_MAX)
         statuses = [
             msgspec.json.decode(each, type=Status)
@@ -208,7 +208,7 @@ async def _copy_group(
             if error.code == "bad_request":
                 raise ToolError(
                     f"{group.name} runs an older release, which does not "
-                    "support backups"
+                    "support backups: upgrade its replicas first"
                 ) from None
             await retries.wait_after(error)
             continue

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
 
 CHECK_SECONDS: Final = 60.0
-"""The interval between checks for a due backup, and so between backup attempts."""
+"""How often to check whether a backup is due. Failed backups are retried as often."""
 
 RETRY_SECONDS: Final = 1.0
 """The delay before the next check if the inventory group did not respond."""
@@ -103,8 +103,9 @@ class BackupSchedule:
         return BackupLeaderTask(self)
 
     def set_leader(self, task: BackupLeaderTask, *, is_leader: bool) -> None:
-        """Record whether this process leads the inventory group; check for a due
-        backup.
+        """Record whether this process leads the inventory group.
+
+        Then check whether a backup is due.
         """
         if is_leader == (task in self._leaders):
             return

@@ -2,11 +2,13 @@
 
 A replica marks its database with the newest format version when it opens it, and older
 releases refuse the file from then on. The copy is therefore made only while *no*
-database in the folder is marked, under a lock that holds up every other starting
-process. It appears by a rename once it is complete, and is never changed or deleted.
+database in the folder is marked. Meanwhile, a lock makes every other starting process
+wait. The copy gets its final name only once it is complete, and is never changed or
+deleted.
 
-The copy consists of the older release's own files, and is not a backup file. That takes
-a fraction of the time, and no release has to write the formats of its predecessors.
+The copy consists of the older release's own files, and is not a backup file. Copying
+files is much faster than making a backup, and no release has to write the formats of
+its predecessors.
 """
 
 from __future__ import annotations
@@ -47,14 +49,14 @@ COPY_NAME: Final = f"before-{__version__}"
 """The name of the copy's folder. Further copies get a number."""
 
 SKIP_NAME: Final = f"{COPY_NAME}.skip"
-"""The name of the empty file with which the operator upgrades without a copy."""
+"""To upgrade without a copy, the operator creates an empty file with this name."""
 
 SPARE_BYTES_MIN: Final = 64 * 1024**2
 """The free space that the copy must leave, so that the shop can run afterwards."""
 
 
 class _State(NamedTuple):
-    """Identifies a database and its contents. Any start or write changes it."""
+    """A fingerprint of a database, which changes with every start or write."""
 
     meta: dict[str, str]
     last_entry: tuple[int, int]
@@ -158,7 +160,8 @@ def _copy_once(
 def _older_databases(folder: Path) -> dict[str, _State]:
     """Return a folder's databases by file name, or none if the upgrade has begun.
 
-    :raises ToolError: if that depends on a database that cannot be read just now.
+    :raises ToolError: if a database cannot be read, and none of the others shows that
+        the upgrade has begun.
     """
     databases, failure = {}, None
     for path in sorted(folder.glob("*.db")):
@@ -183,7 +186,8 @@ def _older_databases(folder: Path) -> dict[str, _State]:
 def _read_state(path: Path) -> _State | None:
     """Return a database's state, or None if it is empty, damaged or not a replica's.
 
-    A replica never marks a damaged database: it quarantines the file as it is.
+    A damaged database needs no copy, because its replica quarantines the file without
+    upgrading it.
     """
     dbapi = importlib.import_module(choose_library()[0])
     try:
@@ -247,7 +251,7 @@ def _copy_shared_files(configuration: Configuration, draft: Path) -> None:
 
 
 def _link(source: Path, names: list[str], target: Path) -> None:
-    """Give a new folder hard links to some pictures, whose files never change."""
+    """Hard-link pictures into a new folder. This is safe, as they never change."""
     if not names:
         return
     target.mkdir(parents=True)
@@ -255,7 +259,7 @@ def _link(source: Path, names: list[str], target: Path) -> None:
         paths = f"{source}/{name}", f"{target}/{name}"
         try:
             os.link(*paths)
-        except OSError:  # The file system has no hard links, or is another one.
+        except OSError:  # Links are unsupported, or would cross file systems.
             shutil.copy(*paths)
             sync_folder(target / name)
     sync_folder(target)

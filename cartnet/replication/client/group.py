@@ -46,13 +46,19 @@ CALLS_PER_GROUP_MAX: Final = 8_192
 """
 
 MEMBER_REPLY_SECONDS_MAX: Final = 1.5
-"""The time after which a call that any member can serve goes to the next member."""
+"""If any member can serve a call, the next member is tried after this long without a
+reply.
+"""
 
 LEADER_WAIT_SECONDS_MAX: Final = 0.2
-"""The longest that such a call waits to learn which member is the leader."""
+"""If any member can serve a call, the call waits at most this long for the leader to be
+found.
+"""
 
 SILENT_MEMBER_SECONDS: Final = 10.0
-"""The time for which such calls go last to a member that has not replied to one."""
+"""After a member fails to reply, it is tried last for this long. This applies to calls
+that any member can serve.
+"""
 
 
 class _PendingCall(msgspec.Struct):
@@ -144,7 +150,9 @@ class GroupClient:
             ``overloaded`` if too many calls are in flight.
         """
         if self._in_flight_count >= CALLS_PER_GROUP_MAX:
-            too_many = f"too many calls to {self.group.name} are in flight"
+            too_many = (
+                f"too many calls to {self.group.name} are in flight; try again shortly"
+            )
             return fail(ApiError("overloaded", too_many))
         now = self._clock.seconds()
         if deadline is None:

@@ -1,4 +1,4 @@
-"""``host:port`` addresses, and the order that picks the preferred leader.
+"""``host:port`` addresses, and the sort order that picks the preferred leader.
 
 See guarantee L2.
 

@@ -156,7 +156,10 @@ class Topology:
         raise KeyError(name)
 
     def with_group(self, group: Group) -> Topology:
-        """Return a copy in which ``group`` replaces its namesake, or is a new shard."""
+        """Return a copy in which ``group`` replaces the group of the same name.
+
+        If there is no such group, ``group`` is added as a new shard.
+        """
         groups = [group if each.name == group.name else each for each in self.groups]
         if group not in groups:
             shards = sorted((*self.shards, group), key=lambda g: shard_order(g.name))

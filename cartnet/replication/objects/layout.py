@@ -230,10 +230,11 @@ class Layout:
 
     :ivar key: returns an object's key: one field, or a tuple of several.
     :ivar always: whether the table starts with one row of default values.
-    :ivar kept: whether an object stays cached after it is flushed. A predicate decides
-        per object, and gets None for a deleted one.
+    :ivar kept: whether an object stays cached after it is flushed. It may be a
+        function, which is called with each object, or with None for a deleted one.
     :ivar caches_absence: whether a read that finds no object is cached too. That is
-        safe only if clients cannot invent keys, because they could fill the cache.
+        safe only if clients cannot invent keys, because they could otherwise fill the
+        cache.
     :ivar cached_max: the most objects of this type to cache, if it has its own limit.
     :ivar line: the struct type of the object's lines, which are stored in ``lines``.
     """

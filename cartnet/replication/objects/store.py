@@ -37,7 +37,8 @@ class ClientProcess(msgspec.Struct, frozen=True):
 class Versions(msgspec.Struct, frozen=True):
     """The format versions of a group and of its clients, as one member knows them.
 
-    :ivar minimum: The version that clients are known to need; 0 for none.
+    :ivar minimum: The version that every client must support; 0 if no such requirement
+        is known.
     :ivar older_clients: The connected processes that run an older release.
     """
 
@@ -80,7 +81,7 @@ class Store(Protocol):
         """Return the format versions of the group and of this member's clients."""
 
     def require_version(self, version: int) -> Deferred[None]:
-        """Shut out, for good, all processes that do not support a format version.
+        """Permanently reject all processes that do not support a format version.
 
         The group must have that version already. Repeating the call has no effect.
         Fails like :meth:`propose`.

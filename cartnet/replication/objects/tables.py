@@ -29,7 +29,9 @@ is used first.
 _LOAD_KEYS_MAX: Final = 500
 
 _MERGED_OBJECTS_MAX: Final = 256
-"""A read of more objects of one limited type is a scan, and does not fill the cache."""
+"""A read that loads more objects of one type than this counts as a scan, and they are
+not cached. This applies only to types that have their own cache limit.
+"""
 
 S = TypeVar("S", bound=msgspec.Struct)
 T = TypeVar("T")
@@ -51,7 +53,8 @@ class Tables:
     so nothing else may write to the tables.
 
     :ivar cursor: the cursor for searches. It sees only flushed changes.
-    :ivar digest_delta: the change to the digest from flushes that is not saved yet.
+    :ivar digest_delta: the amount by which flushes have changed the tables' digest
+        since it was last saved.
     :ivar notes: values that a state machine derives from its tables. They are cleared
         with the cache. Set them with :meth:`note`.
     :ivar keys_used: notes on each user's idempotency keys, by username.
@@ -67,7 +70,8 @@ class Tables:
         self.digest_delta = 0
         self.notes: dict[Any, Any] = {}
         self.keys_used: dict[str, tuple[int, bytes]] = {}
-        # The order of first use, unlike that of LAYOUTS, does not depend on imports.
+        # Types are added as they are first used. Copying them from LAYOUTS would make
+        # their order depend on the order of imports.
         self._cache: _ByKind = defaultdict(dict)
         self.extra_size = self.generation = 0
         self._originals: _ByKind = defaultdict(dict)
@@ -343,7 +347,7 @@ class CacheView(Tables):
 
 
 def padded(keys: Sequence[Any]) -> list[Any]:
-    """Repeat the last key of an ``IN`` list until its length is a power of two.
+    """Pad an ``IN`` list by repeating its last key, to a power-of-two length.
 
     Each length needs its own prepared statement, and a connection caches only a limited
     number of those.

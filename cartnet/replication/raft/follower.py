@@ -191,8 +191,8 @@ class Follower:
         if match_index > log.base_index:
             raft.commit_through(min(message.commit_index, match_index))
         if is_compacted:
-            # Acknowledge all that both sides know to be committed, so the leader skips
-            # it.
+            # Acknowledge every entry that both sides know to be committed, so that the
+            # leader does not send those entries.
             known_index = min(message.commit_index, raft.commit_index)
             match_index = max(match_index, known_index)
         self._acknowledge(leader, match_index)

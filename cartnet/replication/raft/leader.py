@@ -38,8 +38,8 @@ entries. Smaller advances wait for the next tick.
 """
 
 ENTRIES_DEFERRED_MAX: Final = 128
-"""A follower that the majority does not need gets its deferred entries once there are
-this many. It can then still apply them without a transaction.
+"""The most entries that a leader holds back from a follower that is not needed for a
+majority. The follower can still apply a batch of this size without a transaction.
 """
 
 
@@ -264,10 +264,9 @@ class Leader:
     def _on_stored(self, name: str, progress: Progress) -> None:
         """Advance the commit index after a replica has stored entries.
 
-        If those entries were committed already, defer the replica's next ones.
-
-        A follower whose acknowledgement arrives after the commit was not needed for it.
-        Sending it fewer, larger batches saves messages and syncs on both sides.
+        If those entries were already committed, the replica was not needed for the
+        majority, and its next entries are held back. Sending it fewer, larger batches
+        saves messages and syncs on both sides.
         """
         if progress.match_index > self.raft.commit_index:
             progress.ticks_deferred = 0
@@ -447,8 +446,8 @@ class Leader:
         The announced index advances in batches, because a follower applies committed
         entries before it acknowledges, and a batch costs little more than one entry.
         The commit of a membership change or of a new database's registration is
-        announced at once, so that a follower that acknowledges a later message is known
-        to have learned of it.
+        announced at once. If a follower acknowledges any later message, the leader then
+        knows that the follower has seen that commit.
         """
         announced, commit_index = self._announced_index, self.raft.commit_index
         if (

@@ -66,7 +66,7 @@ class Preference:
     def election_ticks(self) -> int:
         """Return an election timeout, which is longer for less preferred replicas.
 
-        The random jitter is too small to change their order.
+        The random jitter is too small to change which replica times out first.
         """
         ticks = self._ticks
         return ticks.election + self.rank() * ticks.rank + self._jitter()
@@ -136,7 +136,7 @@ class TransferPolicy:
 
 
 class TransferBackoff:
-    """The pause between leadership transfers, which doubles if they recur quickly."""
+    """The pause between leadership transfers, doubled when they come too often."""
 
     def __init__(self, ticks: Ticks) -> None:
         self._min = ticks.transfer_backoff_min

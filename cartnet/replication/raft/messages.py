@@ -94,7 +94,8 @@ class ClusterConfiguration(msgspec.Struct, frozen=True, forbid_unknown_fields=Tr
     :ivar members: the address of each voter and learner, by name; empty if unknown.
     :ivar learners: the members that receive the log but do not vote.
     :ivar places: the number of replica names ever assigned. Names are never reused.
-    :ivar index: the index of this entry; 0 for the bootstrap members, which have none.
+    :ivar index: the index of this entry; 0 for the initial members, which no entry
+        records.
     """
 
     members: dict[str, str]
@@ -104,7 +105,10 @@ class ClusterConfiguration(msgspec.Struct, frozen=True, forbid_unknown_fields=Tr
 
     @property
     def voters(self) -> tuple[str, ...]:
-        """The voters, sorted by address (unknown ones last) as preferred leaders."""
+        """The voters in order of preference as the leader.
+
+        They are sorted by address. Voters whose address is unknown come last.
+        """
         addresses = self.members
         voters = (name for name in addresses if name not in self.learners)
         return tuple(

@@ -24,8 +24,7 @@ Mode = Literal["probing", "streaming", "snapshot"]
 
 Probing sends one append at a time to find where the logs match. Streaming pipelines
 appends without waiting for acknowledgements (Raft dissertation, 10.2.1). Snapshot mode
-is for a follower
-that needs compacted entries (Raft dissertation, 5.2).
+is for a follower that needs compacted entries (Raft dissertation, 5.2).
 """
 
 

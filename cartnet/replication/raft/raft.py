@@ -153,7 +153,8 @@ class Raft:
     :ivar configuration_changed: set when the latest or the applied configuration may
         have changed. The driver handles and clears it before the next Ready.
     :ivar admitted: whether this replica may vote, campaign and count towards a quorum.
-        A replica with a new database may not, because it may have lost a vote.
+        This is false for a replica with a new database, because it may have forgotten a
+        vote that it cast.
     :ivar uncounted: the other voters that are not admitted. They receive entries, but
         do not count towards a quorum.
     :ivar connected: the peers with an open connection.
@@ -517,7 +518,10 @@ class Raft:
 
     @property
     def is_busy(self) -> bool:
-        """Whether to batch new proposals, as a disk write and a commit are pending."""
+        """Whether both a disk write and a commit are pending.
+
+        New proposals are batched meanwhile.
+        """
         return (
             self._pending_ready is not None and self.commit_index < self.log.last_index
         )

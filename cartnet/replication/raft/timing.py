@@ -32,8 +32,8 @@ PRE_VOTE_SECONDS: Final = 0.05
 """The interval between unsuccessful rounds of pre-votes."""
 
 DEFER_SECONDS: Final = 0.1
-"""The longest that a leader defers entries for a follower that the majority does not
-need. A shorter heartbeat interval takes its place.
+"""The longest that a leader holds back entries from a follower that is not needed for a
+majority. If the heartbeat interval is shorter, that interval is used instead.
 """
 
 

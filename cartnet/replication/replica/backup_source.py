@@ -79,7 +79,9 @@ class BackupSource:
         if copy != self._copy_id:
             if self._copy_id:
                 raise ApiError(
-                    "unavailable", "another backup is reading from this replica"
+                    "unavailable",
+                    "another backup is reading from this replica; wait for it to"
+                    " finish",
                 )
             self._copy_id = copy
             # Flush first: recent changes are only in memory and in the log.

@@ -287,7 +287,9 @@ class Bootstrap:
         )
 
     def decide_founders(self) -> dict[str, str] | None:
-        """Decide which database ids form the new group, and return them only once.
+        """Decide which database ids form the new group.
+
+        The call that makes the decision returns the ids. All other calls return None.
 
         The caller must write the ids to disk before anything else, and then call
         :meth:`mark_persisted`.

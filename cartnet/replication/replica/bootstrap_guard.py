@@ -3,8 +3,8 @@
 The members of such a group look like those of a new one. A replica with an empty
 database therefore vetoes the bootstrap until it has searched for evidence of earlier
 data, in its own folder and in the other groups. If there is any, the veto stays until
-the operator overrides it. One member's veto is enough, because a bootstrap needs them
-all. No veto keeps a replica from joining a group that still exists.
+the operator overrides it. One member's veto is enough, because a bootstrap needs every
+member. A veto never keeps a replica from joining a group that still exists.
 
 If the other groups do not respond, the group may form and elect a leader, so that a new
 shop's groups can start in any order. But a group accepts no data until it has an id,
@@ -34,7 +34,9 @@ if TYPE_CHECKING:
     from cartnet.replication.storage.storage import Storage
 
 GUARD_POLL_SECONDS: Final = 0.2
-"""The pause before a vetoing replica looks for the start-empty file, or asks, again."""
+"""While a replica blocks its group's bootstrap, it waits this long before it asks the
+other groups again, or looks again for the operator's start-empty file.
+"""
 
 FindWitness: TypeAlias = Callable[[], Awaitable[str | None]]
 """Returns the name of another group's replica that knows of this group's data, or None.
@@ -44,7 +46,7 @@ It raises :class:`~cartnet.base.errors.ApiError` if that cannot be decided yet.
 
 
 class BootstrapGuard:
-    """Holds one replica's veto against the bootstrap of its group.
+    """Keeps one replica from forming a new group if the group may have had data.
 
     :param has_lost_files: whether this process saw the replica's database disappear.
     :param on_lifted: called when the veto has been lifted.
@@ -102,7 +104,7 @@ class BootstrapGuard:
                 await self._storage.delete_start_empty_file()
 
     async def confirm_new(self) -> None:
-        """Wait until the group is known to be new, or may start empty.
+        """Wait until the group is known to be new, or is allowed to start empty.
 
         The leader of a group without an id calls this.
         """

@@ -25,8 +25,8 @@ class ReplicaConfig:
     :ivar group: the group as the configuration file lists it. The log may have other
         members.
     :ivar membership: the process's view of the membership, which this replica updates.
-    :ivar secrets: the cluster's secrets. The first is used and any is accepted. A
-        cluster without a secret has one empty value.
+    :ivar secrets: the cluster's secrets. This replica authenticates with the first, and
+        accepts any of them. A cluster without a secret has one empty value.
     :ivar lexical: whether the member with the smallest address should lead.
     :ivar request_timeout: seconds after which a request fails with a timeout.
     :ivar log_kept: how many applied entries the log keeps for lagging followers.

@@ -53,7 +53,8 @@ TICKS_CAUGHT_UP_MAX: Final = 2
 LOG_HELD_ENTRIES_MAX: Final = 500_000
 """The most applied entries (about 200 MB) that a leader retains, regardless of
 ``log_kept``, for a follower that installs a snapshot or for an off-site backup. A
-follower that falls further behind gets another snapshot, and a backup a new base.
+follower that falls further behind gets another snapshot. An off-site backup starts
+again with a full backup.
 """
 
 COMPACT_ENTRIES_MAX: Final = 2_000
@@ -494,7 +495,7 @@ class Driver:
         self._drain()
 
     def _apply(self) -> None:
-        """Apply committed entries synchronously, while their objects are cached."""
+        """Apply committed entries synchronously, until one needs uncached data."""
         raft, storage = self.raft, self._storage
         count = raft.applicable_index - raft.applied_index
         if not 0 < count <= APPLY_AT_ONCE_MAX or raft.installing:
@@ -527,7 +528,10 @@ class Driver:
         self.raft.advance(applied_index)
 
     def _check_dispute(self) -> None:
-        """Report when a state digest mismatch starts or ends; fail requests in one."""
+        """Report when a mismatch between the replicas' state digests starts or ends.
+
+        While the mismatch lasts, fail all pending requests.
+        """
         dispute = self.raft.digests.dispute
         if dispute is not None:
             self._proposals.fail_queued(_dispute_error)

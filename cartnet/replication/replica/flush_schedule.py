@@ -1,8 +1,8 @@
 """Decides when a replica flushes its applied changes to its tables.
 
 SQLite allows one writer per file, so log writes wait during a flush. The members of a
-group therefore take turns, by rank, which leaves a majority of three or five
-responsive. An operation that needs current tables forces a flush out of turn.
+group therefore take turns, by rank, so that a majority stays responsive in a group of
+three or five. An operation that needs current tables forces a flush out of turn.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ always free to append to its log.
 """
 
 FLUSH_TURN_ENTRIES_PER_TICK: Final = 16
-"""A member's flush slot lasts one tick for every this many unflushed entries."""
+"""The number of unflushed entries that add one tick to a member's turn to flush."""
 
 
 class FlushSchedule:
@@ -54,7 +54,11 @@ class FlushSchedule:
 
     @property
     def _ticks_behind_max(self) -> int:
-        """The ticks between flushes: 10% fewer for each member, to stagger them."""
+        """The most ticks between two flushes of this member.
+
+        Each later turn shortens the interval by 10%, so members flush at different
+        times.
+        """
         return UNFLUSHED_TICKS_MAX - self._turn * UNFLUSHED_TICKS_MAX // 10
 
     def tick(self) -> None:

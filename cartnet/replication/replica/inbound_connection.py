@@ -76,8 +76,9 @@ those of many users.
 """
 
 ACTIVE_SECONDS: Final = 30.0
-"""A process of an older release stops holding up new features once it has been silent
-for this long. Its host may have vanished without closing the connection.
+"""New features stay off while a process of an older release is connected. A process
+that has been silent for this long no longer counts, because its host may have vanished
+without closing the connection.
 """
 
 

@@ -49,7 +49,7 @@ if TYPE_CHECKING:
     from cartnet.replication.rpc.requests import Request
 
 PARTIAL_LINE_BYTES_PER_ADDRESS_MAX: Final = 8 * 1024 * 1024
-"""The bytes buffered in incomplete lines from one client address. Beyond this, the
+"""The most bytes buffered in incomplete lines from one client address. Beyond this, the
 connection with the longest line is closed. Authenticated peers are exempt.
 """
 
@@ -302,7 +302,7 @@ class Listener:
             connection.on_healed()
 
     def _sweep(self) -> None:
-        """Check all connections for timeouts, instead of a timer for each."""
+        """Check all connections for timeouts, so that none needs its own timer."""
         self._sweep_timer = self.clock.callLater(LISTENER_SWEEP_SECONDS, self._sweep)
         now = self.clock.seconds()
         for connection in list(self._connections):

@@ -19,7 +19,8 @@ class LogPart(msgspec.Struct, frozen=True):
     """The commands of the committed entries that follow an index.
 
     :ivar previous_term: the term of the entry at that index.
-    :ivar last_term: the term of the last entry that this part includes or follows.
+    :ivar last_term: the term of this part's last entry, or ``previous_term`` if the
+        part is empty.
     :ivar end: the last applied index. A read up to it has every acknowledged write.
     :ivar term: the leader's term.
     :ivar group_id: the group's id, or null if it is still being formed.
@@ -51,7 +52,10 @@ class LogHolds:
         self._holds: dict[str, tuple[int, float]] = {}
 
     def hold(self, reader: str, after: int) -> None:
-        """Keep the entries after an index for a while, instead of the earlier hold."""
+        """Keep the entries after index ``after`` for ``LOG_HOLD_SECONDS``.
+
+        This replaces any earlier request from the same reader.
+        """
         self._holds[reader] = after, self._clock.seconds() + LOG_HOLD_SECONDS
 
     @property

@@ -17,7 +17,7 @@ SKEW_SECONDS_MAX: Final = 60.0
 """Log a warning if the local wall clock differs from the group's by more than this."""
 
 JUMP_SECONDS_MAX: Final = KEY_SECONDS_MAX / 2
-"""Ignore a larger forward jump of the wall clock until the next start.
+"""If the wall clock jumps ahead by more than this, ignore the jump until a restart.
 
 Replicas on one machine share a clock, so a wrong year could expire every session and
 idempotency key. Jumps of some hours are accepted, as after a suspended machine resumes.
@@ -69,7 +69,7 @@ class LogTime:
 
     @property
     def wall_ms(self) -> int:
-        """The local wall clock without implausible jumps, for the leader."""
+        """The wall-clock time to report to the leader, ignoring implausible jumps."""
         return int((self._clock.seconds() + self._plausible_offset) * 1000)
 
     def on_follower_clock(self, member: str, wall_ms: int) -> None:

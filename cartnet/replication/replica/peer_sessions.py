@@ -193,7 +193,7 @@ class PeerSessions:
         return difference or self._upgrader.too_old_reason(identity)
 
     def _foreign_epoch_reason(self, identity: Identity, name: str | None) -> str | None:
-        """Return why to reject a peer that claims a later restore, or None.
+        """Return the reason to reject a peer that claims a later restore, or None.
 
         Such a peer would normally make this replica discard its data. However, a
         restore's number (its epoch) comes from the clock, so the old hosts that a
@@ -262,8 +262,9 @@ class PeerSessions:
     def _passes_fence(self, identity: Identity) -> bool:
         """Return whether a peer's data is compatible with our last restore.
 
-        If the peer's data is from a later restore, this replica's data is outdated. If
-        it has any, it stops, so that it can start again with an empty database.
+        If the peer's data is from a later restore, this replica's data is outdated.
+        Unless its database is empty, this replica then stops, so that it can start
+        again with an empty one.
         """
         bootstrap = self._bootstrap
         if self._driver.stopped:
@@ -338,7 +339,10 @@ class PeerSessions:
             )
 
     def _announce_seen_files(self) -> None:
-        """Repeat the handshakes once all peers replied, to share their database ids."""
+        """Tell the peers which database ids this replica has seen.
+
+        It does so by repeating the handshakes, once all peers have replied.
+        """
         bootstrap = self._bootstrap
         if bootstrap.has_all_replies and bootstrap.seen_files != self._announced_files:
             self._announced_files = bootstrap.seen_files

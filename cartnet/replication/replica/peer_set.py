@@ -93,13 +93,13 @@ class PeerSet:
         if self._membership is not None:
             self._membership.record_address(
                 name, address
-            )  # TLS looks up the expected name there.
+            )  # TLS uses this record to find the name that it expects at the address.
         self._raft.add_peers(name)
         self.peers.add(Member(name, address))
 
     def _on_unreachable(self, name: str) -> None:
-        # A file that is not admitted may know only old members, so keep trying those in
-        # the configuration file.
+        # Until its database is registered with the group, this replica may know only
+        # former members. So keep trying the members in the configuration file.
         keep_trying = name in self._configured and not self._raft.admitted
         if name not in self._members and not keep_trying:
             self.peers.drop(name)

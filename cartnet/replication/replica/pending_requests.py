@@ -82,7 +82,7 @@ class PendingProposals:
         self.waiting.clear()
 
     def track_entry(self, index: int, term: int) -> Deferred[Any]:
-        """Return a Deferred for an entry that bypassed the queue into the log."""
+        """Return a Deferred for an entry that was appended without being queued."""
         deferred: Deferred[Any] = Deferred()
         now = self._clock.seconds()
         if index in self._in_log:
@@ -292,7 +292,8 @@ class PendingReads:
                     Failure(
                         ApiError(
                             "unavailable",
-                            "the read timed out before a majority confirmed the leader",
+                            "the read timed out before a majority confirmed the"
+                            " leader; try again",
                         )
                     )
                 )

@@ -2,8 +2,9 @@
 
 One uploader, a child process of the inventory's leader, writes a *chain*: a *base*,
 which is a backup of all groups, and then every few seconds a *round* with the groups'
-new log entries. Anything unusual starts a new chain. No object is ever changed and no
-chain has two writers, so nothing needs a lock.
+new log entries. If a chain cannot be continued, for example after an election or a gap
+in a log, a new chain is started. No object is ever changed and no chain has two
+writers, so nothing needs a lock.
 
 Read in this order::
 

@@ -53,7 +53,7 @@ class Bucket(Protocol):
         """Return all objects in a folder and in its subfolders, in any order."""
 
     def folders(self, folder: str) -> list[str]:
-        """Return the sorted names of a folder's subfolders. ``""`` is the top."""
+        """Return the sorted names of a folder's subfolders. ``""`` is the root."""
 
     def delete(self, names: Sequence[str]) -> None:
         """Delete objects, in any order. They need not exist."""

@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     from cartnet.ops.backups.offsite.source import Source
 
 BASE_PART_BYTES: Final = 2 * 1024 * 1024
-"""A base is uploaded in objects of this size."""
+"""A full backup is uploaded to the bucket in parts of this size."""
 
 BUCKET_RETRY_SECONDS_MAX: Final = 5.0
 """The longest pause before a failed request to a bucket is repeated."""
@@ -48,8 +48,8 @@ T = TypeVar("T")
 class RetryingBucket:
     """Uses a bucket from a thread, and repeats each request until it succeeds.
 
-    :param on_failure: called with the reason for each failure, and with None after a
-        request that has failed before succeeds.
+    :param on_failure: called with the reason for each failure, and with None when a
+        retry succeeds.
     """
 
     def __init__(
@@ -129,7 +129,7 @@ class Chain:
         self._stored_pictures: set[str] = set()
 
     async def begin(self) -> None:
-        """Upload the base and the pictures."""
+        """Upload the full backup (the base) and the pictures."""
         if self._logs is not None:
             self._holding = Deferred.fromCoroutine(self._logs.keep_holding_logs())
             self._holding.addErrback(lambda failure: failure.trap(CancelledError))
@@ -145,7 +145,8 @@ class Chain:
                     await self._bucket.put(name, part, compress=False)
         except OSError as error:
             raise ToolError(
-                f"A base cannot be written to the temporary folder: {error.strerror}."
+                "A full backup cannot be written to the temporary folder:"
+                f" {error.strerror}. Check that folder's free space and permissions."
             ) from None
         stored = await self._bucket.request(
             self._bucket.bucket.objects, layout.PICTURES
@@ -156,9 +157,10 @@ class Chain:
     async def complete(self) -> None:
         """Upload the entries since the base, and then the base's table of contents.
 
-        The chain can then be restored. No other chain may grow meanwhile.
+        The chain can then be restored. Nothing may be uploaded to another chain during
+        this call.
 
-        :raises ApiError: if a later attempt may succeed.
+        :raises ApiError: after a temporary failure. The call may be repeated.
         """
         # Upload no-op entries too. If the previous chain had any entry that this one
         # lacks, a restore could not tell which of the two chains is the right one.
@@ -175,8 +177,8 @@ class Chain:
     async def add_round(self, *, even_no_ops: bool = False) -> None:
         """Upload the groups' new entries.
 
-        :raises ApiError: if a group does not answer. If that is a shard, the others'
-            entries have been uploaded.
+        :raises ApiError: if a group does not answer. If that group is a shard, the
+            other groups' entries have still been uploaded.
         :raises ChainBroken: if the chain has ended.
         """
         if self._logs is not None:
@@ -197,7 +199,8 @@ class Chain:
     async def _copy_into(self, file: IO[bytes]) -> None:
         self.uploaded_at = self._environment.wall()
         with archive_in(file) as archive:
-            # Later entries need the sessions. The restore removes them.
+            # Include the login sessions, because replaying later log entries needs
+            # them. A restore removes the sessions afterwards.
             writer = BackupWriter(archive, credentials=True, excluded=())
             await self._source.copy(writer, self._logs)
             self.warnings = writer.coverage.check_against(self._configuration)

@@ -1,7 +1,7 @@
 """Runs the uploader in a child process, while this process leads the inventory group.
 
-Whatever the bucket or its library does, it cannot delay the server. The child prints
-its progress as lines of JSON, and ends when its standard input is closed.
+A slow bucket or a fault in the S3 library therefore cannot delay the server. The child
+prints its progress as lines of JSON, and ends when its standard input is closed.
 """
 
 from __future__ import annotations
@@ -39,13 +39,15 @@ UPLOADER_RESTART_SECONDS_MAX: Final = 60.0
 """The longest pause before an uploader that has crashed is started again."""
 
 _START_SECONDS: Final = 0.5
-"""A new leader waits this long, because it may be about to hand over to another."""
+"""A new leader waits this long before it starts the uploader, because it may be about
+to transfer its leadership.
+"""
 
 _ERRORS_KEPT_BYTES: Final = 8192
 
 _NOT_UPLOADED: Final = (
-    "No leader of the inventory is uploading it. If that lasts, give all hosts the same"
-    " [backup] section, and restart them."
+    "No leader of the inventory is uploading the backup. If this continues, give all"
+    " hosts the same [backup] section, and restart them."
 )
 
 _decode = msgspec.json.Decoder(UploadProgress).decode

@@ -48,7 +48,7 @@ class Cipher:
         self._naming_key = self._derive(b"picture names")
 
     def picture_name(self, picture: str) -> str:
-        """Return the name of a picture's object, which does not reveal its hash."""
+        """Return a picture's name in the bucket. The name hides the picture's hash."""
         hidden = hmac.digest(self._naming_key, picture.encode(), "sha256")
         return f"{PICTURES}/{hidden[:16].hex()}"
 
@@ -88,10 +88,12 @@ class Cipher:
         if self.is_foreign(stored):
             return WrongKey(
                 f"The object {name} was encrypted with another key. Set [backup]"
-                " encryption_key to the key that the shop had then."
+                " encryption_key to the key that the shop had when it made this backup."
             )
         if stored.startswith(_FAMILY) and not stored.startswith(_FORMAT):
-            return UnreadableObject(f"The object {name} needs a later release.")
+            return UnreadableObject(
+                f"The object {name} needs a later release. Upgrade cartnet to read it."
+            )
         return UnreadableObject(f"The object {name} is damaged.")
 
     def _derive(self, purpose: bytes, salt: bytes | None = None) -> bytes:

@@ -1,9 +1,10 @@
-"""The names and contents of the objects in a bucket, below its prefix.
+"""The names and contents of the objects in an off-site backup's bucket.
 
-::
+A backup *chain* is a full backup (the *base*), followed by batches of new log entries
+(the *rounds*). All names are relative to the bucket's prefix::
 
-    SHOP/CHAIN/base/00000001   the parts of a backup file, which includes sessions
-    SHOP/CHAIN/base/contents   written after them and after the first round
+    SHOP/CHAIN/base/00000001   the parts of the base, which includes login sessions
+    SHOP/CHAIN/base/contents   its table of contents, written after the first round
     SHOP/CHAIN/00000001        the rounds
     pictures/HMAC-OF-NAME      the pictures of all shops and chains
 
@@ -29,14 +30,17 @@ _NUMBER: Final = re.compile(r"[0-9]{8}")
 
 
 class BaseContents(msgspec.Struct, frozen=True):
-    """Describes a chain's base. A chain is complete once it has this object.
+    """The table of contents of the full backup (the base) that starts a chain.
+
+    The chain is complete, and can be restored, once this object is in the bucket.
 
     :ivar cluster: the value of ``[cluster] name``.
     :ivar parts: the number of objects that the backup file is cut into.
     :ivar rounds: the number of rounds that were uploaded before this object.
     :ivar pictures: the names of the shop's pictures, all of which are in the bucket.
     :ivar time: the earliest time that the chain can restore, in Unix seconds.
-    :ivar group_ids: the id of each group, by name. One that starts empty gets a new id.
+    :ivar group_ids: the id of each group, by name. A group that restarts without its
+        data gets a new id.
     """
 
     cluster: str
@@ -50,7 +54,8 @@ class BaseContents(msgspec.Struct, frozen=True):
 class Segment(msgspec.Struct, frozen=True):
     """The commands of a group's log entries that follow the index ``after``.
 
-    :ivar digests: the digests that the group had at some of these entries, by index.
+    :ivar digests: checksums of the group's tables after some of these entries, by log
+        index.
     """
 
     after: int
@@ -63,16 +68,16 @@ class Segment(msgspec.Struct, frozen=True):
 
 
 class Round(msgspec.Struct, frozen=True):
-    """The entries that all groups have committed since the previous round.
+    """One upload: the log entries that the groups have committed since the last one.
 
     :ivar groups: a segment for every group of the chain, by name.
     :ivar time: when the last group had been read, in Unix seconds, rounded up. It is
         null if the entries did not fit and continue in the next object. A restore
         cannot stop at such a round.
     :ivar silent: the shards that did not answer, and may have more entries.
-    :ivar pictures: the pictures that the entries mention, and the chain did not have.
-    :ivar follows_contents: whether the chain was already complete. This tells a chain
-        whose contents were deleted from one that was never finished.
+    :ivar pictures: the pictures that these entries add to the chain.
+    :ivar follows_contents: whether the chain was already complete. This distinguishes a
+        chain whose table of contents was deleted from one that was never finished.
     """
 
     groups: dict[str, Segment]
@@ -83,7 +88,7 @@ class Round(msgspec.Struct, frozen=True):
 
 
 def next_chain(existing: Iterable[str], suffix: bytes) -> str:
-    """Return a name that sorts after those of a shop's existing chains."""
+    """Return a name for a new backup chain. It sorts after all ``existing`` names."""
     numbers = (int(name[:8]) for name in existing if CHAIN.fullmatch(name))
     return f"{max(numbers, default=0) + 1:08}-{suffix[:4].hex()}"
 
@@ -105,6 +110,9 @@ def round_name(chain: str, number: int) -> str:
 
 
 def last_round_number(chain: str, names: Iterable[str]) -> int:
-    """Return the highest number of a round among the names of a chain's objects."""
+    """Return the number of a chain's last round (upload of log entries), or 0.
+
+    :param names: the names of the chain's objects in the bucket.
+    """
     rests = (name.removeprefix(f"{chain}/") for name in names)
     return max((int(rest) for rest in rests if _NUMBER.fullmatch(rest)), default=0)

@@ -1,4 +1,7 @@
-"""Lists the shops and chains in a bucket, and chooses the chain to restore."""
+"""Lists the shops and backup chains in a bucket, and chooses the chain to restore.
+
+A chain is a full backup (the base), followed by batches of log entries (the rounds).
+"""
 
 from __future__ import annotations
 
@@ -21,9 +24,10 @@ if TYPE_CHECKING:
     from cartnet.ops.backups.offsite.encryption import Cipher
 
 OVERLAP_SECONDS_MAX: Final = 300
-"""Two chains count as written side by side if the older one went on for this long after
-the newer one was complete, both by the hosts' clocks and by the bucket's. A host's
-clock may be wrong, and copying a bucket changes its times.
+"""If a backup chain was still written to for longer than this after a newer one was
+complete, two copies of the shop are assumed to have run at once. Both the hosts' clocks
+and the bucket's must show the overlap, because a host's clock may be wrong, and copying
+a bucket changes its timestamps.
 """
 
 T = TypeVar("T")
@@ -36,14 +40,16 @@ def format_time(time: int) -> str:
 
 @dataclass(frozen=True)
 class StoredChain:
-    """A chain in a bucket.
+    """A chain in a bucket: a full backup, and the rounds of log entries after it.
 
     :ivar path: its ``SHOP/CHAIN``.
     :ivar rounds: the number of its last round, or 0.
-    :ivar contents: None if the chain is unfinished, or has a ``problem``.
+    :ivar contents: its table of contents; None if the chain is unfinished or has a
+        ``problem``.
     :ivar last_round: the last round at which a restore can stop, if that is readable.
     :ivar problem: why a chain that may once have been complete cannot be restored.
-    :ivar completed_at: when its contents were stored, by the bucket's clock, or 0.
+    :ivar completed_at: when its table of contents was stored, by the bucket's clock, or
+        0.
     :ivar written_at: when its last object was stored, by the same clock.
     """
 
@@ -58,7 +64,7 @@ class StoredChain:
 
     @property
     def last_time(self) -> int:
-        """The latest time that a complete chain is known to reach."""
+        """The latest known time to which this complete chain can restore the shop."""
         assert self.contents is not None
         return (self.last_round and self.last_round.time) or self.contents.time
 
@@ -146,16 +152,19 @@ class BucketReader:
         return None
 
     def describe(self, chains: Iterable[StoredChain]) -> list[str]:
-        """Return one line for each chain, which begins with its address."""
+        """Return one line for each backup chain: its address, then its description."""
         return [f"{self.bucket.url}/{each.path}  {each.describe()}" for each in chains]
 
     # --- Choosing --------------------------------------------------------------------
 
     def choose(self, path: str = "", until: int | None = None) -> StoredChain:
-        """Return the newest complete chain, or the newest that begins by ``until``.
+        """Return the newest complete backup chain.
+
+        With ``until``, chains that begin after that time are skipped.
 
         :param path: as for :meth:`chains`.
-        :raises ToolError: if there is none, or if the choice would be a guess.
+        :raises ToolError: if there is no such chain, or if the user has to choose
+            between several.
         """
         chains = [each for each in self.chains(path) if each.contents or each.problem]
         if not chains:
@@ -172,7 +181,7 @@ class BucketReader:
             raise self._refusal(
                 "The bucket has backups of several shops. A shop gets a new id when it"
                 " is restored, or starts empty. Run cartnet restore with one of these"
-                " addresses. The one that was written to last comes first:",
+                " addresses. The most recently updated backup comes first:",
                 sorted(chains, key=lambda each: -each.written_at),
             )
         for position, chain in reversed(list(enumerate(chains))):
@@ -189,7 +198,9 @@ class BucketReader:
                         chains,
                     )
                 return chain
-        raise self._refusal("No backup goes back to that time. These exist:", chains)
+        raise self._refusal(
+            "No backup goes back to that time. These backups exist:", chains
+        )
 
     def _refusal(self, message: str, chains: Sequence[StoredChain]) -> ToolError:
         return ToolError("\n".join([message, *self.describe(chains)]))

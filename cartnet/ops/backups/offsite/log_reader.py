@@ -1,7 +1,7 @@
-"""Reads the groups' new log entries, and cuts them into rounds.
+"""Reads the groups' new log entries, and batches them into uploads called rounds.
 
 A round reads the shards, then the inventory, then the directory, each up to its commit
-index. That is the order of a backup, which the restore expects.
+index. A full backup copies the groups in the same order, and a restore relies on it.
 """
 
 from __future__ import annotations
@@ -32,10 +32,12 @@ if TYPE_CHECKING:
     from cartnet.shop.shards.tables import ShardRow
 
 ROUND_BYTES: Final = 8 * 1024 * 1024
-"""A round with more entries than this is uploaded as several objects."""
+"""An upload with more bytes of log entries than this is split into several objects."""
 
 READ_LOG_SECONDS_MAX: Final = 2.0
-"""A round waits this long for a group's leader. It then goes on without that shard."""
+"""The longest that an off-site backup waits to read a group's log. A shard that does
+not answer in time is left out of that upload.
+"""
 
 _HOLD_INTERVAL_SECONDS: Final = LOG_HOLD_SECONDS / 6
 
@@ -43,7 +45,7 @@ _decode = msgspec.json.Decoder(LogPart).decode
 
 
 class ChainBroken(ToolError):
-    """A chain cannot be continued, so a new one is needed."""
+    """No more log entries can be added to a backup, so a new full backup is needed."""
 
 
 class LeaderChanged(Exception):
@@ -77,7 +79,7 @@ async def read_log(
 
 
 class _Tail:
-    """One group's entries that have been read, but are not in a round yet.
+    """One group's log entries that have been read, but not yet batched for upload.
 
     :ivar origin: the group's id and epoch. If either changes, the chain ends.
     :ivar after: the last index that is in the base or in a round.
@@ -117,7 +119,7 @@ class _Tail:
 
 
 class LogReader:
-    """Follows the logs of a chain's groups, from the indexes of its base.
+    """Reads the log entries that each group commits after a full backup (the base).
 
     :param term: the inventory's term when the uploader started.
     """
@@ -135,7 +137,10 @@ class LogReader:
     # --- While the base is made ------------------------------------------------------
 
     async def add_group(self, name: str) -> None:
-        """Keep a group's log from now on. Call this just before the group is copied."""
+        """Stop a group from compacting the log entries that the backup will need.
+
+        Call this just before the group is copied.
+        """
         client = self._shop.clients[name]
         self._tails[name] = _Tail(client, await read_log(client, self._clock))
         await self._hold_logs()
@@ -184,8 +189,9 @@ class LogReader:
         """Read the new entries, and upload them unless they are all no-ops.
 
         :param upload: stores a round. If it fails, the chain must not be continued.
-        :raises ApiError: if a group does not answer. A round is uploaded without a
-            shard, but not without the inventory or the directory.
+        :raises ApiError: if a group does not answer. If that group is a shard, the
+            other groups' entries are still uploaded. If it is the inventory or the
+            directory, the round is not finished.
         :raises ChainBroken: if a log has a gap, or a shard has been added or lost.
         """
         inventory = self._tails[self._shop.inventory.group.name]
@@ -224,7 +230,7 @@ class LogReader:
     async def _catch_up(
         self, tails: list[_Tail], upload: Callable[[Round], Awaitable[None]]
     ) -> dict[str, ApiError]:
-        """Read groups side by side, and return the errors of those that fail."""
+        """Read several groups' logs concurrently, and return any errors by group."""
         errors: dict[str, ApiError] = {}
         ends: dict[_Tail, int] = {}
 

@@ -1,4 +1,8 @@
-"""Deletes a shop's old chains. Other shops and the pictures are never touched."""
+"""Deletes a shop's old backup chains from the bucket.
+
+A chain is a full backup and the log entries that follow it. Pictures and other shops'
+backups are never deleted.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +39,8 @@ def prune(reader: BucketReader, current: str, days: int) -> None:
             continue
         objects = bucket.objects(f"{shop}/{name}")
         if objects and all(now - each.stored_at > days * 86_400 for each in objects):
-            # A chain that is partly deleted must not pass for a complete one.
+            # Delete the table of contents first, so that a partly deleted chain is not
+            # mistaken for a complete one.
             bucket.delete([layout.contents_name(f"{shop}/{name}")])
             bucket.delete([each.name for each in objects])
 

@@ -1,4 +1,8 @@
-"""Turns a chain into an ordinary backup, by applying its rounds to its base."""
+"""Turns an off-site backup chain into an ordinary backup file.
+
+It loads the chain's full backup (the base), and then applies the batches of log entries
+that were uploaded later (the rounds).
+"""
 
 from __future__ import annotations
 
@@ -42,7 +46,7 @@ _USE_ANOTHER: Final = "Name an older chain; cartnet backup --list shows them."
 
 
 class ReplayedGroup:
-    """One group's tables in a scratch database, in the format version that it had.
+    """One group's tables in a scratch database, in the backup's format version.
 
     :ivar index: the last log index that has been applied.
     """
@@ -60,14 +64,17 @@ class ReplayedGroup:
         base.load(part, self._tables)
 
     def apply(self, segment: Segment) -> None:
-        """Apply the next entries, and compare the digests that the group recorded."""
+        """Apply log entries, and check the tables against the recorded digests."""
         name = self._part.name
         if segment.after != self.index:
             raise ToolError(f"The entries of {name} after {self.index} are missing.")
         for command in map(bytes, segment.commands):
             upgrade = decode_group_command(command)
             if isinstance(upgrade, Upgrade) and upgrade.upgrade > versions.NEWEST:
-                raise ToolError("A later release of cartnet is needed to go further.")
+                raise ToolError(
+                    "A later release of cartnet is needed to replay the rest of the"
+                    " log."
+                )
             self.index += 1
             apply.apply(self._tables, self.index, command, self._machine)
             expected = segment.digests.get(self.index)
@@ -120,7 +127,7 @@ class Outcome:
     def warnings(self) -> list[str]:
         lines = [
             f"Shard {name} did not answer after {format_time(time)}, so the backup"
-            " lacks any orders and accounts that it got later."
+            " lacks any orders and accounts that the shard stored after that time."
             for name, time in self.silent_since.items()
         ]
         if self.lost_pictures:
@@ -216,7 +223,8 @@ class Replay(ExitStack):
             if applied >= needed:
                 time = format_time(self.outcome.time)
                 advice = (
-                    f"To restore the shop as it was before that, add --until {time}"
+                    f"To restore the shop as it was before the problem, add"
+                    f" --until {time}"
                 )
             raise ToolError(f"{error} {advice}") from None
 

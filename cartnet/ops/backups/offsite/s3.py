@@ -47,7 +47,8 @@ class S3Bucket:
     """Implements :class:`~cartnet.ops.backups.offsite.bucket.Bucket`."""
 
     def __init__(self, settings: Offsite) -> None:
-        # Without keys, the library would ask the cloud's metadata address for some.
+        # Without keys, obstore would request credentials from the cloud provider's
+        # metadata service.
         assert settings.endpoint and settings.access_key and settings.secret_key  # noqa: PT018
         # The library reads these variables, and some override its arguments.
         for variable in [name for name in os.environ if name.startswith("AWS_")]:

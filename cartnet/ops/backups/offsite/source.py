@@ -1,4 +1,4 @@
-"""The shop as the uploader reads it, and the implementation for replicas."""
+"""The uploader's interface for reading a shop, and its implementation for replicas."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class Source(Protocol):
         """Return the inventory's group id."""
 
     def log_reader(self) -> LogReader | None:
-        """Return a reader for a new chain, or None if the shop has no logs."""
+        """Return a log reader for a new backup, or None without Raft logs."""
 
     async def copy(self, writer: BackupWriter, logs: LogReader | None) -> None:
         """Write all groups, and add each of them to ``logs``."""

@@ -1,7 +1,11 @@
-"""Starts a new chain whenever one is needed, and adds a round every few seconds.
+"""Keeps the off-site backup up to date.
 
-The old chain goes on while the new one's base is uploaded. It stops while the new chain
-catches up and is completed, so the newest complete chain includes all earlier ones.
+The uploader starts a backup chain with a full backup (the base), and adds a batch of
+log entries (a round) every few seconds. It starts a new chain whenever one is needed.
+
+The old chain still gets rounds while the new chain's base is uploaded. It gets none
+while the new chain catches up and is completed. The newest complete chain therefore has
+every write that the earlier ones have.
 """
 
 from __future__ import annotations
@@ -31,10 +35,10 @@ if TYPE_CHECKING:
     from cartnet.ops.backups.offsite.source import Source
 
 CHAIN_RETRY_SECONDS_MAX: Final = 300.0
-"""The longest pause before a new chain, while chains keep failing."""
+"""The longest pause before a new full backup is uploaded after repeated failures."""
 
 CHAIN_CHECK_SECONDS: Final = 900.0
-"""The interval at which the uploader checks that the bucket still has its chain."""
+"""The interval at which the uploader checks that its backup is still in the bucket."""
 
 _POLL_SECONDS: Final = 1.0
 
@@ -133,7 +137,7 @@ class Uploader:
         return chain
 
     async def _switch_to(self, chain: Chain) -> bool:
-        """Complete a chain and end the previous one, if all groups answer."""
+        """Complete a new backup chain and end the old one, if all groups answer."""
         try:
             # This first round may take long. Do it outside the lock, so that the old
             # chain keeps getting its rounds meanwhile.
@@ -161,8 +165,8 @@ class Uploader:
                 if self._bucket.cipher.is_foreign(contents):
                     self._warnings["key"] = (
                         "The previous backup was encrypted with another key. Check that"
-                        " your copy of cartnet.ini away from the server has the new"
-                        " [backup] encryption_key, and keep the old key too."
+                        " the copy of cartnet.ini that you keep off the server has the"
+                        " new [backup] encryption_key, and keep the old key too."
                     )
                 return
 
