@@ -121,10 +121,12 @@ class ClaimTests(ClaimCase):
         line = self.claim_error(replace(OWNER, members=members, members_hash="0"))
 
         self.assertIn(
-            "s1r1 is 127.0.0.1:5006 there and no member in the configuration", line
+            "s1r1 is 127.0.0.1:5006 in that file but not listed in the configuration",
+            line,
         )
         self.assertIn(
-            "s1r2 is no member there and 127.0.0.1:5007 in the configuration", line
+            "s1r2 is not listed in that file but 127.0.0.1:5007 in the configuration",
+            line,
         )
         self.assertNotIn("127.0.0.1:5005", line)
 
@@ -140,7 +142,7 @@ class ClaimTests(ClaimCase):
                 save(connection.cursor(), "format", str(format_))
 
             if not possible:
-                self.assertIn("s1r3 is no member there", self.claim_error(more))
+                self.assertIn("s1r3 is not listed in that file", self.claim_error(more))
                 join_marker.write(
                     self.path, 0
                 )  # Marks it as a copy from before a change.
@@ -162,7 +164,7 @@ class ClaimTests(ClaimCase):
         self.create_database()
         members = (("s1r0", "127.0.0.1:5005"), ("s1r1", "10.0.0.7:5006"))
         moved = replace(OWNER, members=members, members_hash="0")
-        self.assertIn("s1r1 is 127.0.0.1:5006 there", self.claim_error(moved))
+        self.assertIn("s1r1 is 127.0.0.1:5006 in that file", self.claim_error(moved))
 
         connection = sqlite.connect(self.path, isolation_level=None)
         save(connection.cursor(), "founders", '{"s1r0": "07", "s1r1": "08"}')
