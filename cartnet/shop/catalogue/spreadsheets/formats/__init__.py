@@ -7,6 +7,7 @@ Read in this order::
     code_pages.py  guesses which legacy code page a text is in
     csv_rows.py    splits CSV into cells
     workbooks.py   reads Excel and LibreOffice workbooks
+    old_excel.py   reads the files of Excel 2 to 4
     appearance.py  finds the hidden rows and the number formats of a workbook
     feeds.py       reads product feeds in XML
 """

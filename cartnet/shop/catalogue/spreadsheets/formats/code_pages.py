@@ -135,7 +135,10 @@ def guess_code_page(sample: bytes) -> Guess:
         return Guess("cp1252")
     best = from_bytes(sample, cp_isolation=_OTHER_ENCODINGS).best()
     if best is None:
-        raise UnreadableFile("the file is neither text nor a workbook")
+        raise UnreadableFile(
+            "the file is neither text nor a workbook: save the table as .xlsx or as"
+            " CSV in UTF-8, or choose the file's encoding"
+        )
     return Guess(best.encoding)
 
 

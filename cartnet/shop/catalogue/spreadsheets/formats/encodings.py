@@ -79,22 +79,25 @@ def parse_encoding(name: str) -> str:
 
 
 def choose_encoding(
-    file: IO[bytes], chosen: str | None
+    file: IO[bytes], chosen: str | None, declared: str | None = None
 ) -> tuple[str, EncodingDoubt | None]:
     """Return the name of the codec for a text file, and any doubt about it.
 
     :param chosen: the codec that the user has chosen, if any.
+    :param declared: the codec that the file itself names, if any.
     :raises UnreadableFile: if the file is not text.
     """
     unicode = _detect_unicode(file)
+    chosen = chosen or declared
     if chosen in ("utf-16", "utf-32"):
         has_byte_order = unicode is not None and unicode.startswith(chosen)
         return str(unicode) if has_byte_order else f"{chosen}-le", None
     if chosen is not None:
         # Check the user's choice too: it may have been made for an earlier file, and
         # not fit this one.
-        sample = b"" if unicode in (None, chosen) else _sample(file)
-        return chosen, _doubt(sample, chosen, unicode) if sample else None
+        rival = unicode or declared
+        sample = b"" if rival in (None, chosen) else _sample(file)
+        return chosen, _doubt(sample, chosen, rival) if sample else None
     if unicode is not None:
         return unicode, None
     sample = _sample(file)

@@ -18,6 +18,10 @@ from cartnet.base.limits import (
     IMPORT_ROW_CHARACTERS_MAX,
 )
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+from cartnet.shop.catalogue.spreadsheets.formats.appearance import (
+    struck_xls_rows,
+    xls_shows_three_decimals,
+)
 from cartnet.shop.catalogue.spreadsheets.formats.csv_rows import (
     SEPARATORS,
     detect_separator,
@@ -35,10 +39,13 @@ from cartnet.shop.catalogue.spreadsheets.formats.feeds import (
     is_feed,
     read_feed,
 )
+from cartnet.shop.catalogue.spreadsheets.formats.old_excel import OldWorkbook
 from cartnet.shop.catalogue.spreadsheets.formats.workbooks import (
     MergedCells,
     Workbook,
+    is_old_excel,
     is_workbook,
+    read_workbook_bytes,
 )
 
 IMPORT_ROWS_MAX: Final = 5_000_000
@@ -59,7 +66,8 @@ class Sheet:
     """One table: a CSV file, a product feed, or a sheet of a workbook.
 
     :ivar format: a description of the file's format, for the report.
-    :ivar encoding: the name of the text encoding, or None for a workbook.
+    :ivar encoding: the name of the text encoding, or None for a workbook that is
+        newer than Excel 4.
     :ivar name: the name of a workbook's sheet, and otherwise None.
     :ivar hidden_rows: returns the numbers of the hidden rows, or None if unknown.
     :ivar struck_rows: returns the rows with struck-out text in any of the given
@@ -94,7 +102,7 @@ class Sheet:
 def read_sheets(file: IO[bytes], encoding: str | None = None) -> Iterator[Sheet]:
     """Yield each sheet of a workbook, or the single table of a text file.
 
-    :param encoding: the codec for a text file, if the user has chosen one.
+    :param encoding: the codec for text or Excel 2 to 4, if the user has chosen one.
     :raises UnreadableFile: if the file cannot be read.
     """
     size = file.seek(0, io.SEEK_END)
@@ -105,6 +113,9 @@ def read_sheets(file: IO[bytes], encoding: str | None = None) -> Iterator[Sheet]
     if not is_workbook(file):
         sheet = _text_sheet(file, encoding)
         yield replace(sheet, fraction_read=lambda: file.tell() / size)
+        return
+    if is_old_excel(file):
+        yield from _old_excel_sheets(read_workbook_bytes(file), encoding)
         return
     workbook = Workbook(file)
     for name, is_hidden in workbook.sheets():
@@ -117,6 +128,21 @@ def read_sheets(file: IO[bytes], encoding: str | None = None) -> Iterator[Sheet]
             shows_three_decimals=partial(workbook.shows_three_decimals, name),
             merged_cells=partial(workbook.merged_cells, name),
             struck_rows=partial(workbook.struck_rows, name),
+            hidden_rows=partial(workbook.hidden_rows, name),
+        )
+
+
+def _old_excel_sheets(data: bytes, chosen: str | None) -> Iterator[Sheet]:
+    workbook = OldWorkbook(data, chosen)
+    for name in workbook.sheet_names():
+        yield Sheet(
+            "workbook",
+            display_name(workbook.encoding),
+            partial(workbook.rows, name),
+            name,
+            encoding_doubt=workbook.encoding_doubt,
+            shows_three_decimals=partial(xls_shows_three_decimals, data, name),
+            struck_rows=partial(struck_xls_rows, data, name),
             hidden_rows=partial(workbook.hidden_rows, name),
         )
 

@@ -57,6 +57,10 @@ MergedCells = dict[int, list[MergedCell]]
 
 _ZIP: Final = b"PK\x03\x04"
 _OLE: Final = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
+_OLD_EXCEL: Final = re.compile(
+    rb"\x09[\0\x02\x04][\x04-\x14]\0..\x10\0|\x09\x04\x06\0..\0\x01", re.DOTALL
+)
+"""Matches the first record of an Excel 2 to 4 sheet, or of an Excel 4 workbook."""
 
 _CELL_REFERENCE: Final = re.compile(
     rb'<c [^<>]*\br="([A-Z]{1,3})([0-9]{1,7})"[^<>]*(?<!/)>'
@@ -74,9 +78,36 @@ _DAMAGED: Final = (
 
 
 def is_workbook(file: IO[bytes]) -> bool:
-    """Return whether a file starts like a ZIP or OLE container."""
+    """Return whether a file starts like a ZIP or OLE container, or Excel 2 to 4."""
     file.seek(0)
-    return file.read(len(_OLE)).startswith((_ZIP, _OLE))
+    return file.read(len(_OLE)).startswith((_ZIP, _OLE)) or is_old_excel(file)
+
+
+def is_old_excel(file: IO[bytes]) -> bool:
+    """Return whether a file starts like those of Excel 2 to 4."""
+    file.seek(0)
+    return _OLD_EXCEL.match(file.read(8)) is not None
+
+
+def read_workbook_bytes(file: IO[bytes]) -> bytes:
+    """Return a whole workbook, or raise :class:`UnreadableFile` if it is too large."""
+    file.seek(0)
+    data = file.read(IMPORT_WORKBOOK_BYTES_MAX + 1)
+    if len(data) > IMPORT_WORKBOOK_BYTES_MAX:
+        raise UnreadableFile(
+            f"the workbook is larger than {IMPORT_WORKBOOK_BYTES_MAX // _MIB} MiB: "
+            "save the table as CSV"
+        )
+    return data
+
+
+def check_sheet_count(count: int) -> None:
+    """Raise :class:`UnreadableFile` if a workbook has too many sheets."""
+    if count > IMPORT_SHEETS_MAX:
+        raise UnreadableFile(
+            f"a workbook can have at most {IMPORT_SHEETS_MAX} sheets: delete those"
+            " that you do not need"
+        )
 
 
 class Workbook:
@@ -86,13 +117,7 @@ class Workbook:
     """
 
     def __init__(self, file: IO[bytes]) -> None:
-        file.seek(0)
-        data = file.read(IMPORT_WORKBOOK_BYTES_MAX + 1)
-        if len(data) > IMPORT_WORKBOOK_BYTES_MAX:
-            raise UnreadableFile(
-                f"the workbook is larger than {IMPORT_WORKBOOK_BYTES_MAX // _MIB} MiB: "
-                "save the table as CSV"
-            )
+        data = read_workbook_bytes(file)
         if data.startswith(_ZIP):
             _check_size(data)
         with _explained_errors():
@@ -103,11 +128,7 @@ class Workbook:
     def sheets(self) -> Iterator[tuple[str, bool]]:
         """Yield the name of each sheet that has content, and whether it is hidden."""
         sheets = self._workbook.sheets_metadata
-        if len(sheets) > IMPORT_SHEETS_MAX:
-            raise UnreadableFile(
-                f"a workbook can have at most {IMPORT_SHEETS_MAX} sheets: delete those"
-                " that you do not need"
-            )
+        check_sheet_count(len(sheets))
         for each in sheets:
             is_table = each.typ == python_calamine.SheetTypeEnum.WorkSheet
             if is_table and self._sheet(each.name).end is not None:
@@ -126,7 +147,7 @@ class Workbook:
                     f"a workbook can have at most {IMPORT_WORKBOOK_ROWS_MAX} rows:"
                     " save the table as CSV"
                 )
-            yield number, [*margin, *map(_cell, row)]
+            yield number, [*margin, *map(to_cell, row)]
 
     def merged_cells(self, name: str) -> MergedCells:
         merged: MergedCells = defaultdict(list)
@@ -192,7 +213,8 @@ def _explained_errors() -> Iterator[None]:
         ) from None
 
 
-def _cell(value: object) -> str | Decimal:
+def to_cell(value: object) -> str | Decimal:
+    """Convert a number to a Decimal, and any other value to text."""
     match value:
         case bool():
             return str(value).lower()
