@@ -213,6 +213,7 @@ def _parse_options(parsed: Namespace) -> ImportOptions:
             columns,
             parsed.encoding,
             parsed.omit_rows,
+            parsed.correct,
         )
     except UnreadableFile as error:
         name, _, reason = str(error).partition(":")

@@ -62,6 +62,14 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
         "each --sheet",
     )
     parser.add_argument(
+        "--correct",
+        action="append",
+        default=[],
+        metavar="CELL=TEXT",
+        help="read a cell as another text, as in C14=9.50 or Mugs!C14=9.50; F[few]=3"
+        " corrects every cell of column F that says few; repeat it for several",
+    )
+    parser.add_argument(
         "--omit-hidden-rows",
         action="store_true",
         help="leave out the rows that are hidden in the workbook",

@@ -214,3 +214,36 @@ def test_prices_become_variants_and_rows_are_left_out(browsers, shop, width):
     field(page, "C").select_option("")
     expect(products).not_to_contain_text("30 cm")
     expect(field(page, "D")).to_have_value("variant_price")
+
+
+@pytest.mark.parametrize("width", [1280, 375])
+def test_cells_are_corrected(browsers, shop, width):
+    page = open_page(browsers, shop, "import", width)
+    dialog = page.get_by_role("dialog")
+    corrections = page.get_by_role("list", name="Corrections")
+    mug, jug = f"mug-{width}", f"jug-{width}"
+    content = f"SKU,Name,Price,Stock\n{mug},Mug,1.50,Few\n{jug},Jug,2/3,few\n".encode()
+
+    choose_file(page, "words.csv", content)
+    page.get_by_role("button", name="Correct cells").click()
+    dialog.get_by_label("Cells to correct").select_option("all")
+    expect(dialog.get_by_label("Text in the file")).to_have_value("Few")
+    dialog.get_by_label("New text").fill("3")
+    assert violations(page) == []
+    dialog.get_by_role("button", name="Correct", exact=True).click()
+    expect(corrections).to_contain_text('"Few" in column D is read as "3"')
+    page.get_by_role("cell", name="2/3").dblclick()
+    dialog.get_by_label("New text").fill("2.50")
+    dialog.get_by_label("New text").press("Enter")
+    expect(corrections).to_contain_text('Cell C3 is read as "2.50"')
+    assert violations(page) == []
+    page.get_by_role("button", name="Import 2 items").click()
+    expect(page.get_by_text("2 items imported.")).to_be_visible()
+    assert (shop.price(jug), shop.stock(jug), shop.stock(mug)) == (250, 3, 3)
+
+    page.reload()
+    choose_file(page, "words-2.csv", content)
+    expect(corrections.get_by_role("listitem")).to_have_count(1)
+    expect(page.get_by_role("cell", name="2/3")).to_be_visible()
+    corrections.get_by_role("button", name="Undo").click()
+    expect(page.get_by_role("cell", name="few")).to_have_count(2)

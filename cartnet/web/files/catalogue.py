@@ -62,9 +62,12 @@ PARAMETERS: Final = (
     "omit_rows",
     "omit_hidden_rows",
     "omit_zero_prices",
+    "correct",
     "preview",
 )
-_REPEATABLE: Final = frozenset(("sheet", "header_row", "columns", "omit_rows"))
+_REPEATABLE: Final = frozenset(
+    ("sheet", "header_row", "columns", "omit_rows", "correct")
+)
 
 PROGRESS_TYPE: Final = "application/x-ndjson"
 """The media type of a response with lines of progress."""
@@ -367,6 +370,7 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
             query.get("columns", ()),
             query.get("encoding"),
             query.get("omit_rows", ()),
+            query.get("correct", ()),
         )
     except UnreadableFile as error:
         raise ApiError("bad_request", str(error)) from None

@@ -154,6 +154,12 @@ FILE_ROUTES: Final = (
                 " or once for each `sheet`",
                 "pattern": "^[0-9,-]*$",
             },
+            "correct": {
+                "type": "string",
+                "description": "a new text for one cell, as in `C14=9.50`, or for the"
+                " cells of a column that have a certain text, as in `F[few]=3`; may be"
+                " repeated",
+            },
             "omit_hidden_rows": {
                 **_FLAG,
                 "description": "leave out the rows that are hidden in the workbook",

@@ -1,6 +1,7 @@
 // The first rows of a file, with the choices of its sheets, header row, encoding and fields.
 
 import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
+import { correctionItem, openCorrectionDialog } from "./import_corrections.js";
 import { encodingLabel } from "./import_encodings.js";
 import { columnLetters, VARIANT_PRICE } from "./import_layout.js";
 import { shorten } from "./import_report.js";
@@ -125,6 +126,8 @@ export class ImportGrid {
       this.#updateExtent(this.#sheet);
       this.scroller.scrollIntoView({ block: "nearest" });
     });
+    this.correctButton = smallButton("Correct cells", () => this.#correct(this.#firstError));
+    this.corrections = h("ul", { class: "import-extent", "aria-label": "Corrections" });
     this.result = h("p", { class: "import-result wrap-anywhere" });
     this.element = h(
       "section",
@@ -144,7 +147,15 @@ export class ImportGrid {
         this.sheets,
       ),
       this.scroller,
-      h("div", { class: "import-extent" }, this.extent, this.morePrices, this.expander),
+      h(
+        "div",
+        { class: "import-extent" },
+        this.extent,
+        this.morePrices,
+        this.correctButton,
+        this.expander,
+      ),
+      this.corrections,
       this.result,
     );
   }
@@ -158,7 +169,7 @@ export class ImportGrid {
 
   /**
    * Show the layout's preview.
-   * @param remarks rows that give no item: `{ row, sheet, reason, isError }`
+   * @param remarks rows that give no item: `{ row, column, sheet, reason, isError }`
    * @param result one line about the result of the choices
    */
   show(layout, remarks, result) {
@@ -177,6 +188,17 @@ export class ImportGrid {
 
   get #sheet() {
     return this.#layout.preview.sheets.find(({ name }) => name === this.#sheetName);
+  }
+
+  get #sheetRemarks() {
+    return this.#remarks.filter(({ sheet }) => (sheet ?? this.#sheetName) === this.#sheetName);
+  }
+
+  /** The first cell with an error in the sheet in view, or else the first column. */
+  get #firstError() {
+    const { row, column } = this.#sheetRemarks.find(({ isError }) => isError) ?? {};
+    const isColumn = (title, at) => column === title || column === `column ${columnLetters(at)}`;
+    return { position: Math.max(0, this.#sheet.titles.findIndex(isColumn)), row };
   }
 
   #view(sheet) {
@@ -204,6 +226,8 @@ export class ImportGrid {
     if (isNewTable) this.#buildTable(sheet);
     this.#updateTable(sheet);
     this.#updateExtent(sheet);
+    const corrections = this.#layout.corrections(sheet);
+    if (this.#isNew("corrections", [sheet.name, corrections])) this.#listCorrections(corrections);
     const first = firstProductRow(sheet);
     if (this.#isNew("start", [sheet.name, sheet.header_row, first]) || isNewTable) {
       this.#scrollToStart(sheet, first);
@@ -338,7 +362,10 @@ export class ImportGrid {
       "tr",
       {},
       h("th", { scope: "row" }, button),
-      cells.map((cell) => h("td", { dir: "auto", title: cell.length > 20 && cell }, cell)),
+      cells.map((cell, position) => {
+        const ondblclick = () => this.#correct({ position, row: number });
+        return h("td", { dir: "auto", title: cell.length > 20 && cell, ondblclick }, cell);
+      }),
     );
   }
 
@@ -357,7 +384,7 @@ export class ImportGrid {
       select.disabled = fields[position] === "currency";
       select.parentElement.classList.toggle("used", isChosen && fields[position] !== null);
     }
-    const remarks = this.#remarks.filter((each) => (each.sheet ?? sheet.name) === sheet.name);
+    const remarks = this.#sheetRemarks;
     for (const [number, row] of this.#rows) {
       const remark = isChosen && remarks.find((each) => each.row === number);
       const isLeftOut = !isChosen || number < headerRow || remark;
@@ -413,6 +440,27 @@ export class ImportGrid {
     const [header, product] = [offsetAbove(headerRow), offsetAbove(firstProduct)];
     const isFar = product - header > (this.scroller.clientHeight - headHeight) / 2;
     this.scroller.scrollTop = isFar ? product : header;
+  }
+
+  #correct(cell) {
+    const sheet = this.#sheet;
+    openCorrectionDialog(sheet, cell, (correction) => {
+      this.#layout.addCorrection(sheet, correction);
+      this.#onChange();
+    });
+  }
+
+  #listCorrections(corrections) {
+    const undo = (correction) => {
+      this.#layout.removeCorrection(this.#sheet, correction);
+      this.correctButton.focus();
+      this.#onChange();
+    };
+    this.corrections.hidden = !corrections.length;
+    setChildren(
+      this.corrections,
+      corrections.map((each) => correctionItem(each, () => undo(each))),
+    );
   }
 
   #setHeaderRow(number) {

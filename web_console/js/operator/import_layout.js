@@ -21,9 +21,9 @@ export class ImportLayout {
   /** Import options that are worth remembering, such as `encoding` and `prices`. */
   answers = {};
   /**
-   * By sheet name: `{ chosen, headerRow, omitRows, columns }`. `columns` has the position of each
-   * field's column, or null if the field is not imported. `name_suffix` has a list of positions,
-   * and so has `price` if the prices are those of variants.
+   * By sheet name: `{ chosen, headerRow, omitRows, corrections, columns }`. `columns` has the
+   * position of each field's column, or null if the field is not imported. `name_suffix` has a
+   * list of positions, and so has `price` if the prices are those of variants.
    * `ownColumns` lists the columns that were chosen on this sheet, and not on a similar one.
    * `headerFrom` names the sheet on which the header row was chosen.
    * The map is empty until the first choice.
@@ -77,6 +77,21 @@ export class ImportLayout {
 
   omittedRows(sheet) {
     return this.sheets.get(sheet.name)?.omitRows ?? "";
+  }
+
+  corrections(sheet) {
+    return this.sheets.get(sheet.name)?.corrections ?? [];
+  }
+
+  /** Add a correction, which replaces any earlier one of the same cells. */
+  addCorrection(sheet, correction) {
+    this.removeCorrection(sheet, correction);
+    this.#edit(sheet).corrections.push(correction);
+  }
+
+  removeCorrection(sheet, correction) {
+    const isOther = (each) => cellReference(each) !== cellReference(correction);
+    this.#edit(sheet).corrections = this.corrections(sheet).filter(isOther);
   }
 
   /** Return the positions of the columns that were chosen as the prices of variants. */
@@ -200,6 +215,9 @@ export class ImportLayout {
       ...perSheet("header_row", ({ headerRow }) => String(headerRow ?? "")),
       ...perSheet("omit_rows", ({ omitRows }) => omitRows ?? ""),
       ...perSheet("columns", ({ columns }) => formatColumns(columns)),
+      ...this.chosenSheets.flatMap((sheet) =>
+        this.corrections(sheet).map((each) => ["correct", formatCorrection(sheet, each)]),
+      ),
     ];
   }
 }
@@ -238,6 +256,15 @@ function assign(columns, fields, position, field) {
     const others = [...fields.keys()].filter((at) => at !== position && fields[at] === former);
     columns[former] ??= others.length === 1 ? others[0] : null;
   }
+}
+
+function cellReference({ position, row, oldText }) {
+  return columnLetters(position) + (row ?? `[${oldText.toLowerCase()}]`);
+}
+
+function formatCorrection({ name }, correction) {
+  const sheet = name === null ? "" : `'${name.replaceAll("'", "''")}'!`;
+  return `${sheet}${cellReference(correction)}=${correction.text}`;
 }
 
 function formatColumns(columns) {

@@ -56,6 +56,8 @@ export class ImportMemory {
         name: sheet.name,
         chosen: layout.isChosen(sheet),
         columns: layout.sheets.get(sheet.name)?.columns ?? {},
+        // In the next list, the same row may hold another product.
+        corrections: layout.corrections(sheet).filter(({ row }) => !row),
         ...(sheet.header_row ? { titles } : { shape: shapeOf(sheet) }),
       };
     });
@@ -94,6 +96,7 @@ function choiceFor(sheet, remembered) {
     chosen: match.chosen && (!sheet.hidden || Boolean(namesake)),
     headerRow: headerRow(sheet, match),
     columns: { ...match.columns },
+    corrections: match.corrections,
   };
 }
 

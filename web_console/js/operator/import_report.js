@@ -10,6 +10,9 @@ import { encodingLabel } from "./import_encodings.js";
 const OPEN_ROWS_MAX = 20;
 const NAME_CHARACTERS_MAX = 60;
 const RENAME_LABEL = "Import rows with the same SKU as separate products";
+const CELL_ADVICE =
+  'To say what a cell means, click "Correct cells" below your file. To ignore a column, choose ' +
+  '"Not imported" above it.';
 
 const CHANGES = { added: ["New", "accent"], changed: ["Changed", "warn"] };
 
@@ -57,6 +60,7 @@ export function errorList({ errors, errors_count: count, notices }, preview) {
       { class: "stack-s grow" },
       h("p", { class: "title" }, "This file cannot be imported yet. Nothing has been changed."),
       request && h("p", {}, `${request} Use the lists above the columns of your file.`),
+      !request && errors.some(({ row, column }) => row && column) && h("p", {}, CELL_ADVICE),
       request && count > 1
         ? h("details", {}, h("summary", {}, plural(count, "error")), reasonList(errors, count))
         : reasonList(errors, count),

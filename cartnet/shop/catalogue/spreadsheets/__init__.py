@@ -9,6 +9,7 @@ Read in this order::
     options.py      parses the options for sheets, rows, columns and encoding
     reader.py       reads the chosen sheets of a file into one table of items
     sheets.py       finds the header of each sheet, and chooses the sheets to import
+    corrections.py  applies the user's corrections to the cells
     table_reader.py reads one sheet in two passes, with the next four packages
     formats/        reads CSV files, workbooks and product feeds as rows of cells
     columns/        recognises the columns, and the platform that exported them

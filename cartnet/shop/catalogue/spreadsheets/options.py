@@ -10,6 +10,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from cartnet.shop.catalogue.spreadsheets.columns.headers import parse_column_map
+from cartnet.shop.catalogue.spreadsheets.corrections import parse_corrections
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.fields.context import (
     ImportOptions,
@@ -40,8 +41,9 @@ def with_layout(
     columns: Sequence[str],
     encoding: str | None,
     omit_rows: Sequence[str] = (),
+    corrections: Sequence[str] = (),
 ) -> ImportOptions:
-    """Return ``options`` with the chosen sheets, rows, columns and encoding added.
+    """Return ``options`` with the user's choices of what the file means added.
 
     ``header_rows``, ``columns`` and ``omit_rows`` each have one value for all sheets,
     or one for each. An empty value leaves the choice to the import.
@@ -55,7 +57,11 @@ def with_layout(
         for each in _per_sheet("columns", columns, sheets)
     ]
     omitted = list(map(_parse_ranges, _per_sheet("omit_rows", omit_rows, sheets)))
-    options = replace(options, encoding=parse_encoding(encoding) if encoding else None)
+    options = replace(
+        options,
+        encoding=parse_encoding(encoding) if encoding else None,
+        corrections=parse_corrections(corrections),
+    )
     if not sheets:
         return replace(
             options, header_row=rows[0], columns=maps[0], omit_rows=omitted[0]

@@ -13,7 +13,7 @@ from cartnet.shop.catalogue.spreadsheets.formats.file_types import (
 )
 from cartnet.shop.catalogue.spreadsheets.parsed_file import ParsedFile
 from cartnet.shop.catalogue.spreadsheets.products.rows import Note, is_certainly_an_item
-from cartnet.shop.catalogue.spreadsheets.report import Notice
+from cartnet.shop.catalogue.spreadsheets.report import Notice, abbreviate
 from cartnet.shop.catalogue.spreadsheets.sheets import (
     Table,
     check_tables,
@@ -113,6 +113,7 @@ class FileReader:
                 yield (index + fraction) / len(self.chosen)
         if not parsed.item_rows and not parsed.errors.count:
             raise UnreadableFile(self._explain_missing_items())
+        parsed.add_notices(*self._unused_corrections())
         self._rename_repeats()
         if not (parsed.header.is_platform_export or parsed.header.is_own_export):
             for position in parsed.table.separate_products():
@@ -157,6 +158,19 @@ class FileReader:
                 each.may_list_products for each in self.left_out
             )
             yield Notice(f"These sheets were left out: {names}", warning=is_unexpected)
+
+    def _unused_corrections(self) -> Iterator[Notice]:
+        unused = [
+            quoted(each.reference)
+            for each in self._options.corrections
+            if not any(each in table.corrector.used for table in self.chosen)
+        ]
+        if unused:
+            yield Notice(
+                "These corrections changed no cell, so check their sheet, column and"
+                f" row or text: {abbreviate(unused, len(unused))}",
+                warning=True,
+            )
 
     def _explain_missing_items(self) -> str:
         text = "there are no items below the header row"

@@ -11,6 +11,7 @@ from cartnet.base.limits import IMPORT_HEADER_ROWS_MAX
 from cartnet.shop.catalogue.spreadsheets.columns.header_rows import HeaderFinder
 from cartnet.shop.catalogue.spreadsheets.columns.letters import column_letters
 from cartnet.shop.catalogue.spreadsheets.columns.titles import filled_cells
+from cartnet.shop.catalogue.spreadsheets.corrections import Corrector
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.report import abbreviate
 from cartnet.shop.catalogue.spreadsheets.text import quoted
@@ -48,10 +49,12 @@ class Table:
     top: Sequence[tuple[int, Row]]
     is_recognised: bool
     error: UnreadableFile | None
+    corrector: Corrector
 
     def rows(self) -> Iterator[tuple[int, Row]]:
-        """Yield the rows below the header."""
-        return (each for each in self.sheet.rows() if each[0] > self.header.row)
+        """Yield the rows below the header, with the user's corrections."""
+        rows = self.corrector.apply(self.sheet.rows())
+        return (each for each in rows if each[0] > self.header.row)
 
     @property
     def may_list_products(self) -> bool:
@@ -76,19 +79,24 @@ def find_table(sheet: Sheet, options: ImportOptions, currency: str | None) -> Ta
                 columns=choice.columns,
                 omit_rows=choice.omit_rows,
             )
+    corrector = Corrector(
+        each
+        for each in options.corrections
+        if each.sheet is None or _is_named(sheet, each.sheet)
+    )
     chosen = None if sheet.is_feed else options.header_row
     count = max(IMPORT_HEADER_ROWS_MAX, chosen or 0) + _ROWS_BELOW_HEADER
     top: list[tuple[int, Row]] = []
     error = None
     try:
-        top.extend(islice(sheet.rows(), count))
+        top.extend(islice(corrector.apply(sheet.rows()), count))
     except UnreadableFile as raised:
         error = raised
     finder = HeaderFinder(sheet, top, options.columns, currency)
     known = finder.recognise() if chosen is None else None
     number = chosen if known is None else known
     header = finder.header(finder.guess() if number is None else number)
-    return Table(sheet, header, options, top, known is not None, error)
+    return Table(sheet, header, options, top, known is not None, error, corrector)
 
 
 def choose_tables(tables: Sequence[Table], options: ImportOptions) -> list[Table]:

@@ -341,7 +341,7 @@ class TableReader:
         )
         if twin is not None and self._context.options.merge_repeats:
             return _COPY, twin
-        if twin is not None:
+        if twin is not None and item.price is not None:
             row.notes.append(_MERGEABLE)
         return None
 

@@ -133,6 +133,7 @@ def test_hidden_row_gets_a_warning():
         ("Name,Pack,Price\nMug,small,1.00\n,large,2.00\n", "Left out: row 3"),
         ("Name,Price\nMug,0.00\nJug,1.00\n", "price of these items is 0: Mug (row 2)"),
         ("Name,Price\nMug,1.00\nMug,2.00\n", "have the same name"),
+        ("Name,Prefix,Price\nMug,,1.00\nJug,od,2.00\n", 'says "od" in row 3'),
         ("Name,Price,RRP\nMug,1.00,2.00\n", '"RRP" ("2.00" in row 2)'),
         ("Name,Price,Web\nMug,1.00,ja\nJug,1.00,nein\n", '"Web" ("nein" in row 3)'),
         ("Name,Price,Name,Price\nMug,1.00,Jug,2.00\n", "tables side by side"),

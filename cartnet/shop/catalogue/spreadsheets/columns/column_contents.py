@@ -16,8 +16,12 @@ from cartnet.shop.catalogue.spreadsheets.columns.title_hints import (
     rules_out_price,
 )
 from cartnet.shop.catalogue.spreadsheets.columns.titles import has_word, title_role
+from cartnet.shop.catalogue.spreadsheets.fields.flags import yes_or_no
 from cartnet.shop.catalogue.spreadsheets.fields.money import parse_number
-from cartnet.shop.catalogue.spreadsheets.fields.price_remarks import split_remarks
+from cartnet.shop.catalogue.spreadsheets.fields.price_remarks import (
+    marks_minimum,
+    split_remarks,
+)
 from cartnet.shop.catalogue.spreadsheets.report import Notice, abbreviate
 from cartnet.shop.catalogue.spreadsheets.text import quoted
 
@@ -146,6 +150,7 @@ class ColumnContents:
 
     def _misread_columns(self) -> Iterator[tuple[Notice, set[int]]]:
         yield from self._doubtful_stock()
+        yield from self._minimum_prices()
         if self._header.variants:
             return
         if len(tables := self._tables()) > 1:
@@ -177,6 +182,21 @@ class ColumnContents:
                 " the column, or add it to the name."
             )
             yield Notice(text, {"columns": "name_suffix=TITLE"}, warning=True), set()
+
+    def _minimum_prices(self) -> Iterator[tuple[Notice, set[int]]]:
+        """Warn of a word such as "from" in the ignored column before the prices."""
+        at = self._own.price - 1
+        if at in self._used or at not in self._columns:
+            return
+        for row, cell in self._columns[at].texts.items():
+            if marks_minimum(cell) and yes_or_no(cell) is None:
+                text = (
+                    "Some prices seem to be minimums or estimates, because"
+                    f" {self._label(at)} says {quoted(cell)} in row {row}. Customers"
+                    " will pay exactly those amounts."
+                )
+                yield Notice(text, warning=True), {at}
+                return
 
     def _title(self, at: int) -> str:
         titles = self._header.titles

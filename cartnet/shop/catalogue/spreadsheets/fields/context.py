@@ -13,6 +13,7 @@ if TYPE_CHECKING:
     from cartnet.base.currencies import Currency
     from cartnet.shop.catalogue.spreadsheets.columns.column_names import Field
     from cartnet.shop.catalogue.spreadsheets.columns.headers import Header
+    from cartnet.shop.catalogue.spreadsheets.corrections import Correction
     from cartnet.shop.catalogue.spreadsheets.fields.money import (
         IntegerUnit,
         ParsedNumber,
@@ -56,6 +57,7 @@ class ImportOptions:
     :ivar omit_rows: the rows to leave out.
     :ivar omit_hidden_rows: whether to leave out the rows that a workbook hides.
     :ivar omit_zero_prices: whether to leave out the rows whose price is 0.
+    :ivar corrections: the cells to read with another text.
     :ivar preview: whether the report or the error is to show the file's first rows.
     """
 
@@ -74,6 +76,7 @@ class ImportOptions:
     omit_rows: RowRanges = ()
     omit_hidden_rows: bool = False
     omit_zero_prices: bool = False
+    corrections: tuple[Correction, ...] = ()
     preview: bool = False
 
     @property

@@ -25,6 +25,10 @@ _PER: Final = r"(?:[/\\]|\b(?:per|pro|je|par|por|la|le|za|за)\b|\bp\.) ?(?:1 )
 _TAX: Final = (
     r"(?:\d{1,2}(?:[.,]\d)? ?% ?)?(?:vat|tax|mwst|ust|tva|iva|btw|dph|kdv|ндс|пдв)\b\.?"
 )
+# DA and CA$ are currencies.
+_FROM: Final = (
+    r"(?:ab|from|[aà] partir de|d[eè]s|desde|d(?-i:a)|vanaf|od|от|від|ca\.|approx\.?)"
+)
 
 _REMARKS: Final = tuple(
     (re.compile(pattern, re.IGNORECASE), warning)
@@ -50,9 +54,7 @@ _REMARKS: Final = tuple(
             " sell that unit as one item",
         ),
         (
-            # DA and CA$ are currencies.
-            r"\A(?:ab|from|[aà] partir de|d[eè]s|desde|d(?-i:a)|vanaf|od|от|від|ca\."
-            r"|approx\.?)(?![^\W\d])",
+            rf"\A{_FROM}(?![^\W\d])",
             'These prices are minimums or estimates, such as "from 5", but customers'
             " will pay exactly that amount",
         ),
@@ -89,6 +91,11 @@ class RemarkedPrice(NamedTuple):
 
     amount: str
     warnings: tuple[str, ...] = ()
+
+
+def marks_minimum(cell: str) -> bool:
+    """Return whether a cell holds only a word such as "from" or "approx."."""
+    return bool(re.fullmatch(_FROM, cell, re.IGNORECASE))
 
 
 def is_on_request(cell: str) -> bool:

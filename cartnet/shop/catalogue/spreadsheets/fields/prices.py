@@ -106,6 +106,7 @@ class PriceReader:
         self._money_roles: set[str] = set()
         self._long_fraction_points: set[str] = set()
         self._are_unambiguous = False
+        self._typed = {each.text.strip() for each in options.corrections}
         self._has_sales = any(role in header.positions for role in _SALE_ROLES)
         self._first_row_of_currency: dict[str, int] = {}
         for code in filter(None, map(currency_in, header.variants)):
@@ -152,7 +153,9 @@ class PriceReader:
         if (number := self._survey_cell(self._figure(row, "price"))) is not None:
             if number.is_money and self._options.prices is None:
                 self._are_cents = False
-            self._are_unambiguous |= number.is_unambiguous
+            # A price that the user has typed does not prove the unit of the others.
+            if row.text("price") not in self._typed:
+                self._are_unambiguous |= number.is_unambiguous
             if self._header.source is None:
                 self._survey_size(row, number.value)
 

@@ -26,12 +26,14 @@ _AVAILABLE: Final = frozenset(
     "instock unlimited infinite ∞ availablefororder limitedavailability unbegrenzt"
     " auflager illimité enstock ilimitado illimitato onbeperkt available"
     " lieferbar verfügbar vorrätig lagernd sofortlieferbar disponible disponibile"
-    " opvoorraad skladem dostępny вналичии".split()
+    " opvoorraad skladem dostępny вналичии есть внаявності var mevcut disponível"
+    " ilager raktáron 有货 在庫あり".split()
 )
 _SOLD_OUT: Final = frozenset(
     "outofstock soldout discontinued ausverkauft unavailable notavailable vergriffen"
     " nichtlieferbar nichtverfügbar épuisé rupture rupturedestock indisponible agotado"
-    " sinstock nodisponible esaurito uitverkocht vyprodáno brak нетвналичии".split()
+    " sinstock nodisponible esaurito uitverkocht vyprodáno brak нетвналичии"
+    " немає yok tükendi esgotado indisponível 缺货 无货 在庫なし".split()
 )
 _NOT_YET_AVAILABLE: Final = frozenset(
     ("preorder", "backorder", "onbackorder", "pending")
