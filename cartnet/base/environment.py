@@ -114,7 +114,7 @@ class Disk(Protocol):
         """
 
     def read_join_marker(self, path: Path) -> int | None:
-        """Return the recovery epoch in the marker file beside ``path``, or None."""
+        """Return the epoch that :meth:`write_join_marker` stored, or None."""
 
     def yield_to_threads(self) -> None:
         """Pause a long job in a worker thread, so that other threads can run."""

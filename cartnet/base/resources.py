@@ -6,7 +6,9 @@ from pathlib import Path
 
 
 def resource(name: str) -> Path:
-    """Return the path of a data file, such as ``cartnet.ini``, in a wheel or checkout.
+    """Return the path of a data file that ships with cartnet, such as ``cartnet.ini``.
+
+    This works both in an installed wheel and in the source tree.
 
     :raises FileNotFoundError: if the installation is incomplete.
     """

@@ -44,7 +44,7 @@ class StripeForbiddenError(StripeUnavailableError):
 
 
 class OrderLabel(msgspec.Struct, frozen=True):
-    """The metadata that ties a session to an order.
+    """The metadata that ties a Stripe Checkout Session to an order.
 
     :ivar shop: The shop's URL, because several shops may share a Stripe account.
     :ivar decimals: The number of decimals of the order's amounts.
@@ -61,7 +61,8 @@ class NewSession(msgspec.Struct, frozen=True):
     :ivar currency: An ISO 4217 code in upper case.
     :ivar title: The text that Stripe's page shows beside the amount.
     :ivar language: The shop's language tag.
-    :ivar email: The customer's address, so that the page need not ask for it again.
+    :ivar email: The customer's email address, so that Stripe's page need not ask for it
+        again.
     :ivar has_dashboard_methods: Whether to offer the payment methods that are turned on
         in Stripe's dashboard, and not only cards.
     """
@@ -81,7 +82,8 @@ class NewSession(msgspec.Struct, frozen=True):
 class Session(msgspec.Struct, frozen=True):
     """The state of a Checkout Session.
 
-    :ivar label: Null if another application created the session.
+    :ivar label: The metadata that names its order; null if another application created
+        the session.
     :ivar status: ``open``, ``complete`` or ``expired``.
     :ivar currency: An ISO 4217 code in upper case.
     :ivar url: The address of its page, while it is open.

@@ -68,7 +68,9 @@ ITEM_DETAILS: Final = Capability(V5)
 """Items have descriptions, pictures and variants, and imports are atomic."""
 
 ACCOUNT_DETAILS: Final = Capability(V5)
-"""Accounts have e-mail addresses, Unicode names and renewable password hashes."""
+"""Accounts have e-mail addresses, Unicode names and password hashes that can be
+recomputed.
+"""
 
 IDLE_SESSIONS: Final = Capability(V6)
 """Sessions can have an idle timeout."""
@@ -107,12 +109,12 @@ REVOKED_RESETS: Final = Capability(V7)
 """Changes to an account revoke its password reset links."""
 
 TRACKED_DELIVERIES: Final = Capability(V7)
-"""Subscribers register before the first order, and get events in batches. Mails
-that were not delivered are stored.
+"""Webhook and mail subscribers are registered before the first order is placed, and get
+events in batches. Mails that were not delivered are stored.
 """
 
 CURRENCIES: Final = Capability(V7)
-"""Groups record their currency. Amounts have the decimals that ISO 4217 gives it."""
+"""Groups record their currency, and amounts have its ISO 4217 number of decimals."""
 
 RELEASED_NAMES: Final = Capability(V8)
 """The usernames of a lost shard can be registered again."""
@@ -160,4 +162,6 @@ DISPUTES: Final = Capability(V8)
 """An order records the disputes of its payment."""
 
 PRODUCT_FIELDS: Final = Capability(V8)
-"""Items can have a title, a brand, a GTIN, a net content, a handle and Markdown."""
+"""Items can have a title, a brand, a GTIN, a net content, a handle (a name for URLs)
+and a description in Markdown.
+"""

@@ -93,8 +93,9 @@ class _Participant:
 class CommandRunner:
     """Applies the commands of one group.
 
-    :ivar uses_backlog: whether order changes go through the backlog. It becomes true
-        once this shard has seen that older releases may no longer write.
+    :ivar uses_backlog: whether order events wait in a backlog table, and get their
+        offsets in the order feed later. It becomes true once this shard has seen that
+        older releases may no longer write.
     """
 
     def __init__(
@@ -162,7 +163,8 @@ class CommandRunner:
     def _queue_event_base(
         self, cursor: GroupCursor, command: Command
     ) -> Callable[[], list[Any]]:
-        """Queue a query for the shard's event counter, if the backlog may be used.
+        """Queue a query for the shard's event counter, if the order feed's backlog may
+        be used.
 
         The number of an event in the backlog is that counter plus the command's log
         index. Both are read after the order is locked, so an order's later events get

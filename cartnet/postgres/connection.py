@@ -89,9 +89,10 @@ class DatabaseConnection:
     :ivar closed: fires when the connection is closed or lost.
     :ivar on_notification: called with the payload of each ``NOTIFY`` from another
         process.
-    :ivar pooled: whether a pooler such as PgBouncer is in between, which may give each
-        transaction to another server session. Nothing may then be left in a session: no
-        prepared statement, setting, lock or ``LISTEN``.
+    :ivar pooled: whether a pooler such as PgBouncer sits between this process and the
+        server. A pooler may give each transaction to another server session. Nothing
+        may then be left in a session: no prepared statement, setting, lock or
+        ``LISTEN``.
     :ivar server_version: the server's version, such as 150004 for 15.4.
     """
 

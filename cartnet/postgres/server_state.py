@@ -3,9 +3,10 @@
 Two tables in the inventory group's schema hold the evidence:
 
 ``checked_server``
-    The server start and the table file for which the counters are known to be safe. No
-    command gets an id unless both still match. The table is unlogged, so PostgreSQL
-    empties it after a crash and leaves it out of base backups and standbys.
+    PostgreSQL's start time and the id of a table's file, as they were when the shop's
+    counters (such as order numbers) were last known to be safe. No command gets an id
+    unless both values are unchanged. The table is unlogged, so PostgreSQL empties it
+    after a crash and leaves it out of base backups and standbys.
 ``heartbeat``
     When the shop was last seen running, which bounds how much can be lost.
 """
@@ -21,7 +22,8 @@ if TYPE_CHECKING:
 
 QUICK_RESTART_SECONDS: Final = 600
 """After a clean PostgreSQL restart, no order numbers are skipped if the shop was down
-for less than this. The same limit applies to ``[cluster] lossless_failover``.
+for less than this. The same limit applies after a failover, if ``[cluster]
+lossless_failover`` is set.
 """
 
 NOW: Final = "date_part('epoch', clock_timestamp())"

@@ -149,7 +149,7 @@ def with_stripe(
 def open_stripe(
     configuration: Configuration, reactor: Any, logger: Logger
 ) -> StripeApi:
-    """Return the account that ``[stripe]`` names, without making a request.
+    """Return a client for the account in ``[stripe]``, without contacting Stripe.
 
     :raises StartError: if the secret key or Stripe's library is missing.
     """

@@ -135,7 +135,7 @@ class ReplicaFactory:
             raise log_file_error(error) from None
 
     def make(self, name: str) -> Replica:
-        """Create a replica. Only its log file is opened until ``claim()`` is called.
+        """Create a replica. Until ``claim()`` is called, it opens only its log file.
 
         :raises StartError: if its log file cannot be opened.
         """

@@ -28,8 +28,9 @@ _NAME: Final = "cartnet-%Y%m%d-%H%M%S.backup"
 class BackupFile:
     """A file that has the name of a scheduled backup.
 
-    :ivar made_at: the date in its name, in Unix seconds. Its modification time comes
-        from the file server's clock, and changes when the file is copied.
+    :ivar made_at: the date in its name, in Unix seconds. The file's modification time
+        is not used, because that comes from the file server's clock, and changes when
+        the file is copied.
     :ivar group_ids: the id of each group in it; None if the file cannot be read.
     """
 

@@ -27,7 +27,9 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
 
 CHECK_SECONDS: Final = 60.0
-"""How often to check whether a backup is due. Failed backups are retried as often."""
+"""How often to check whether a backup is due. A failed backup is retried at the same
+interval.
+"""
 
 RETRY_SECONDS: Final = 1.0
 """The delay before the next check if the inventory group did not respond."""
@@ -103,9 +105,8 @@ class BackupSchedule:
         return BackupLeaderTask(self)
 
     def set_leader(self, task: BackupLeaderTask, *, is_leader: bool) -> None:
-        """Record whether this process leads the inventory group.
-
-        Then check whether a backup is due.
+        """Record whether this process leads the inventory, and check for a due
+        backup.
         """
         if is_leader == (task in self._leaders):
             return

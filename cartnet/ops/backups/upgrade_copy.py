@@ -2,9 +2,9 @@
 
 A replica marks its database with the newest format version when it opens it, and older
 releases refuse the file from then on. The copy is therefore made only while *no*
-database in the folder is marked. Meanwhile, a lock makes every other starting process
-wait. The copy gets its final name only once it is complete, and is never changed or
-deleted.
+database in the folder is marked. While the copy is being made, a lock makes every other
+starting process wait. The copy gets its final name only once it is complete, and is
+never changed or deleted.
 
 The copy consists of the older release's own files, and is not a backup file. Copying
 files is much faster than making a backup, and no release has to write the formats of

@@ -101,7 +101,7 @@ class Log:
         return (last_term, last_index) >= (self.last_term, self.last_index)
 
     def holds(self, index: int, term: int) -> bool:
-        """Return whether this entry is in the log, or may be in its compacted part.
+        """Return whether the log has, or may have compacted, the given entry.
 
         For a compacted index, only the rule that terms never decrease can be checked.
         """

@@ -78,8 +78,9 @@ class Upgrade(
     The leader proposes it once every member supports that version
     (:mod:`cartnet.base.versions`). A duplicate from another leader has no effect.
 
-    :ivar required: whether the group's clients must support the version too. This is
-        set only once the group has that version, and only since version 7.
+    :ivar required: whether the group's clients must support the version too. It is set
+        only after the group itself has moved to that version, and never for versions
+        below 7.
     """
 
     upgrade: int
@@ -266,7 +267,8 @@ class HeartbeatReply(
     """Acknowledges a :class:`Heartbeat`.
 
     :ivar hears: the peers that the sender is connected to. It is empty while the
-        sender's tables are unverified, so that it is not chosen as the next leader.
+        sender's tables are unverified, so that the sender is not chosen as the next
+        leader.
     :ivar digest_index: the latest index with a recorded digest, or 0.
     :ivar digest: the digest of the sender's tables at that index.
     :ivar clock_ms: the sender's clock in Unix milliseconds, or 0 if unset.

@@ -9,14 +9,16 @@ CAUGHT_UP_SECONDS: Final = 2.0
 """How long a preferred replica must keep up with the log before it is made leader."""
 
 DISK_STALL_SECONDS: Final = 2.0
-"""A leader transfers its leadership if one transaction takes longer than this.
+"""A leader transfers its leadership if one disk transaction takes longer than this.
 
 See guarantee L3.
 """
 
 TRANSFER_BACKOFF_SECONDS_MIN: Final = 3.0
 TRANSFER_BACKOFF_SECONDS_MAX: Final = 60.0
-"""The bounds of the exponential backoff between a replica's leadership transfers."""
+"""The longest delay in the exponential backoff between a replica's leadership
+transfers.
+"""
 
 RANK_SECONDS: Final = 0.1
 """The time added to a replica's election timeout for each replica that is preferred to
@@ -45,7 +47,8 @@ class Ticks:
     :ivar election: the minimum election timeout. It is also the length of a follower's
         lease, and the time after which a leader without a quorum steps down (Raft
         dissertation, 6.2).
-    :ivar rank: the time that each rank adds to the election timeout.
+    :ivar rank: the time added to a replica's election timeout for each replica that is
+        preferred to it as the leader.
     """
 
     heartbeat: int

@@ -24,7 +24,10 @@ class Sink(Protocol):
 
     @property
     def writable(self) -> bool:
-        """Whether the subscriber is keeping up. If not, merge events until it does."""
+        """Whether the subscriber is keeping up.
+
+        While it is not, the sender should merge events instead of sending each one.
+        """
 
     def send(self, event: bytes) -> None:
         """Send one event: a JSON object, encoded once for all subscribers."""

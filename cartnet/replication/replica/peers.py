@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 RECONNECT_SECONDS_MIN: Final = 0.02
 RECONNECT_SECONDS_MAX: Final = 0.5
-"""The bounds of the exponential backoff before reconnecting to a peer."""
+"""The longest delay in the exponential backoff before reconnecting to a peer."""
 
 
 def _suggests_crash(failure: Failure) -> bool:
@@ -63,7 +63,8 @@ class PeerEvents(Protocol):
     def on_peer_crashed(self, name: str) -> None:
         """Handle a hint that the process of ``name`` has crashed.
 
-        It closed the connection, and no leader answers at its address.
+        The hint is that the peer closed the connection, and no leader answers at its
+        address.
         """
 
 

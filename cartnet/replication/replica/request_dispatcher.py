@@ -263,7 +263,7 @@ class RequestDispatcher:
             watch.cancel()
 
     def end_watches(self, matches: Callable[[Request], bool], error: ApiError) -> None:
-        """End, with ``error``, each subscription whose request ``matches`` accepts."""
+        """Send ``error`` to end each subscription where ``matches(request)`` holds."""
         for watch in list(self.watches.values()):
             if matches(watch.request):
                 watch.end(error)

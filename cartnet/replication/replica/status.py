@@ -51,10 +51,10 @@ class OffsiteStatus(msgspec.Struct, frozen=True):
 
     :ivar interval_seconds: the time between two uploads.
     :ivar started_at: when the process began to upload, in Unix seconds; 0 if it is not
-        the leader. The status then only says that a bucket is configured.
-    :ivar uploaded_at: the bucket has every write that was acknowledged before this
-        time. None until the process has completed a chain (a full copy of the shop,
-        followed by its changes).
+        the leader, in which case this status says only that a bucket is configured.
+    :ivar uploaded_at: the time up to which the bucket has every acknowledged write.
+        None until the process has completed a chain (a full copy of the shop, followed
+        by its changes).
     :ivar chain: the path in the bucket of the newest chain that it has completed.
     :ivar failure: why an upload is failing, or None.
     :ivar warnings: messages about what the backup lacks, and about other chains in the
@@ -73,9 +73,10 @@ class OffsiteStatus(msgspec.Struct, frozen=True):
 class CertificateStatus(msgspec.Struct, frozen=True):
     """The expiry of one certificate.
 
-    :ivar kind: ``replica``, ``authority``, or the port ``console`` or ``admin``.
-    :ivar expires_at: in Unix seconds.
-    :ivar expiring: it expires soon enough for a warning, or has expired.
+    :ivar kind: whose certificate it is: ``replica``, ``authority`` (the certificate
+        authority), ``console`` or ``admin`` (the ports of those names).
+    :ivar expires_at: when it expires, in Unix seconds.
+    :ivar expiring: whether it expires soon enough for a warning, or has expired.
     """
 
     kind: str
@@ -95,7 +96,7 @@ class DiskStatus(msgspec.Struct, frozen=True):
 class DeliveryFailure(msgspec.Struct, frozen=True):
     """A webhook or mail subscriber whose deliveries are failing.
 
-    :ivar suspended: nothing more is sent to it until staff resume it.
+    :ivar suspended: whether its deliveries have stopped until staff resume them.
     """
 
     name: str
@@ -126,14 +127,14 @@ class Status(msgspec.Struct, frozen=True):
     :ivar waits: for a dead replica that will restart by itself, what it is waiting for.
     :ivar awaited: on a leader, the members that block an upgrade, each with the reason.
     :ivar speaks: the newest format version that this replica's release supports. A
-        release that omits the field supports only the first.
+        release that omits the field supports only the first format version.
     :ivar ahead_seconds: on a leader, how far the log's time is ahead of the members'
         clocks. This happens after most of those clocks were wrong.
-    :ivar removed: the replica is no longer a member, and may be stopped.
+    :ivar removed: whether the replica is no longer a member, and may be stopped.
     :ivar not_ready: why it cannot serve every request although it runs, such as "the
         database is read-only"; None if it can.
-    :ivar backups: the scheduled backups of its process. They and the later fields are
-        reported only to the cluster's own processes.
+    :ivar backups: the scheduled backups of its process. This field and those after it
+        are reported only to the cluster's own processes.
     :ivar offsite: the off-site backup, if this replica's process could upload it.
     :ivar deliveries: the failing deliveries, if this replica's process sends them.
     :ivar stripe_refusals: messages that describe how Stripe has refused this process's

@@ -3,7 +3,8 @@
 An outdated configuration file may list replicas that are now a minority, or no longer
 members. With empty databases they would bootstrap a second group. The marker survives
 the quarantine of its database, and makes the replica join the existing group instead.
-It contains the highest epoch that the replica has seen.
+The marker contains the highest epoch (the number of a restore or recovery) that the
+replica has seen.
 """
 
 from __future__ import annotations

@@ -19,7 +19,9 @@ if TYPE_CHECKING:
 START_EMPTY_SUFFIX: Final = ".start-empty"
 
 QUARANTINE_INFIX: Final = ".set-aside-"
-"""Stands between a database's name and the number of its quarantined copy."""
+"""The text between the original file name and a number, in the name of a database that
+has been quarantined (set aside).
+"""
 
 
 class Traces:

@@ -10,8 +10,9 @@ from cartnet.shop.sessions.users import AccountIdentity
 class ShardAssigned(msgspec.Struct, frozen=True, omit_defaults=True):
     """The shard that a username is assigned to.
 
-    :ivar epoch: The shard's epoch in the shard map. The assignment holds at least until
-        that changes.
+    :ivar epoch: The shard's epoch, a counter in the shard map that grows when a
+        username moves away from the shard. The assignment is valid at least until the
+        epoch changes.
     """
 
     shard: str

@@ -276,7 +276,7 @@ class AccountRoutes:
     async def _forward_for_guest(
         self, context: RequestContext, args: dict[str, Any]
     ) -> object:
-        """Send a call about a guest to all shards, as their shard is not recorded."""
+        """Send a call about a guest to all shards: a guest's shard is not recorded."""
         response: object = None
         for shard in await self._forwarder.shards.all(context.deadline):
             try:

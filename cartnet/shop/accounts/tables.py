@@ -38,7 +38,7 @@ class AccountRow(msgspec.Struct, frozen=True, gc=False):
     indexes=("look_alike_of_user ON look_alikes (username)",),
 )
 class LookAlikeRow(msgspec.Struct, frozen=True, gc=False):
-    """A reservation that stops others from registering a look-alike of a username.
+    """A row that stops others from registering a look-alike of a username.
 
     :ivar skeleton: The form shared by all usernames that look alike. An ASCII name is
         its own skeleton.

@@ -60,7 +60,7 @@ GET_SHOP_ID: Final = Call(
     "get_shop_id",
     NoArguments,
     "anyone",
-    "Get the random id that tells this shop from others. A restore changes it",
+    "Get the random id that identifies this shop. Restoring a backup changes the id",
     ShopId,
     http="GET /shop/id",
     group="inventory",

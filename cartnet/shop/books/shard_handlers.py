@@ -18,8 +18,9 @@ if TYPE_CHECKING:
     from cartnet.shop.api.request_context import RequestContext
 
 _LEGACY_ORDERS_IN_FLIGHT: Final = 8
-"""The number of orders from before bookkeeping began that get their documents
-concurrently. On PostgreSQL, each takes a connection that a checkout might need.
+"""The most old orders (from before bookkeeping began) whose invoices and credit notes
+are stored concurrently. On PostgreSQL, each order takes a connection that a checkout
+might need.
 """
 
 
@@ -44,7 +45,10 @@ class DocumentHandlers:
     async def _store_legacy(
         self, context: RequestContext[calls.StoreLegacyDocumentsArgs]
     ) -> object:
-        """Add older orders to the books, for at most half of the request timeout."""
+        """Store the documents of orders from before bookkeeping began.
+
+        Stop after half of the request timeout.
+        """
         dispatcher, clock = self._dispatcher, self._dispatcher.environment.clock
         stop_at = context.deadline - dispatcher.request_timeout / 2
         orders = await dispatcher.read_linearizable(context, shard_rules.legacy_orders)

@@ -203,7 +203,9 @@ def _earlier_invoice(tables: Tables, invoice_id: str) -> Document:
 
 
 def _like_invoice(tables: Tables, note: Document, invoice_id: str) -> Document:
-    """Complete a credit note from its invoice."""
+    """Copy the seller, language and other shared details of an invoice to its credit
+    note.
+    """
     invoice = _earlier_invoice(tables, invoice_id)
     return replace(
         note,

@@ -16,7 +16,8 @@ class Cart(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar version: The number of changes to the items so far.
     :ivar items: The lines, in the order in which they were added.
     :ivar pending: The id of the pending order that has frozen the cart, or null.
-    :ivar checkout_takes: The newer arguments of ``checkout`` that are accepted now; see
+    :ivar checkout_takes: The names of the arguments that later releases added to the
+        ``checkout`` call, and that the shop already accepts; see
         :class:`cartnet.shop.api.marks.Advertised`.
     """
 

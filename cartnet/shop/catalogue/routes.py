@@ -145,7 +145,7 @@ class CatalogueRoutes:
     async def _load(
         self, context: RequestContext[calls.ItemIdsArgs]
     ) -> Mapping[str, Item | None]:
-        """Return the values of the request's ``ids``, or raise ``unavailable``."""
+        """Return the items for the request's ``ids``, or raise ``unavailable``."""
         await self._require_ready(context)
         found = await self._tracker.load(context.args.ids, context.deadline)
         if any(item not in found for item in context.args.ids):
@@ -196,7 +196,8 @@ class CatalogueRoutes:
     ) -> WatchResult:
         """Start a subscription.
 
-        If it shows hidden items, it ends when the caller loses the right ``catalogue``.
+        If it shows hidden items, it ends when the caller loses the staff right
+        ``catalogue``.
         """
         if not context.args.all:
             return WatchResult(subscribe)

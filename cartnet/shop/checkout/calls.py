@@ -38,7 +38,9 @@ from cartnet.shop.settings.field_types import VatId
 
 BATCH_ORDERS_MAX: Final = 64
 BATCH_LINES_MAX: Final = 256
-"""The most orders, and the most order lines in total, in one batch of allocations."""
+"""The most orders, and the most order lines in total, for which one request allocates
+stock.
+"""
 
 # A batch must fit in one request.
 assert 80 * BATCH_ORDERS_MAX + 12 * BATCH_LINES_MAX < JSON_DELIMITERS_MAX
@@ -87,7 +89,10 @@ ADVERTISED: Final = marked_fields(CheckoutArgs, Advertised)
 
 @cache
 def checkout_arguments(version: int) -> tuple[str, ...]:
-    """Return the advertised arguments of ``checkout``, up to a format version."""
+    """Return the ``checkout`` arguments that a cart lists in ``checkout_takes``.
+
+    These are the newer arguments that format version ``version`` supports.
+    """
     return tuple(name for name, mark in ADVERTISED.items() if mark.since <= version)
 
 

@@ -50,7 +50,9 @@ Further ones are queued.
 
 SETTLEMENT_RETRY_SECONDS_MIN: Final = 0.05
 SETTLEMENT_RETRY_SECONDS_MAX: Final = 1.0
-"""The bounds of the exponential backoff before a failed checkout step is retried."""
+"""The longest delay in the exponential backoff before a failed checkout step is
+retried.
+"""
 
 DECISION_FRESH_SECONDS: Final = 1.0
 """A shard's leader normally checks that the inventory group responds before it begins a
@@ -165,7 +167,9 @@ class Coordinator:
 
     @property
     def has_recent_decision(self) -> bool:
-        """Whether the inventory group has just decided one of our checkouts."""
+        """Whether the inventory group has just accepted or rejected a checkout of this
+        shard.
+        """
         return (
             self._decided_at is not None
             and self._clock.seconds() - self._decided_at < DECISION_FRESH_SECONDS
@@ -214,7 +218,8 @@ class Coordinator:
         return CheckoutSaga(begun, self._terms if supports_terms else None)
 
     def rescan(self) -> None:
-        """Make the next scan search the tables, even if no order has been added.
+        """Make the next scan for unfinished orders search the tables, even if no order
+        has been added.
 
         Call this when an order's hold on stock has been shortened.
         """

@@ -50,7 +50,7 @@ def allocate_command(
 def finish_command(
     begun: CheckoutBegun, decision: Decision, terms: Terms | None
 ) -> FinishCheckout:
-    """Build the shard's command that applies the inventory group's decision."""
+    """Build the shard's command that applies the inventory's decision on an order."""
     payment_seconds = 0 if terms is None else terms.payment_seconds
     return FinishCheckout(begun.order, decision, payment_seconds)
 

@@ -10,8 +10,9 @@ from cartnet.shop.machines.locks import Lock
 class EraseGuestOrder(Command, frozen=True, tag="erase_guest_order"):
     """Anonymise one order of a guest.
 
-    :ivar contact_digest: The digest of the contact in which the leader found the
-        guest's e-mail address.
+    :ivar contact_digest: A hash of the order's contact details, as they were when the
+        leader found the guest's e-mail address in them. If they have changed since, the
+        command has no effect.
     """
 
     since = versions.V8
@@ -22,7 +23,10 @@ class EraseGuestOrder(Command, frozen=True, tag="erase_guest_order"):
 
 
 class RaiseEpoch(Command, frozen=True, tag="raise_epoch"):
-    """Store a shard's new epoch from the shard map, when it returns from being lost."""
+    """Store the shard map's epoch in a shard that returns after being declared lost.
+
+    The shard then refuses sign-ups that were assigned to it in an earlier epoch.
+    """
 
     since = versions.V8
     locks = None

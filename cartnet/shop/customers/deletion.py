@@ -40,7 +40,11 @@ _IS_OPEN: Final = (
     " OR log_index IN (SELECT order_index FROM disputes WHERE status = 'open')"
     " OR log_index IN (SELECT order_index FROM refunds WHERE status <> 'done')"
 )
-"""The SQL condition for the open orders, which still need their customers' details."""
+"""The SQL condition for open orders, which still need their customers' details.
+
+An order is open while it is pending, unpaid, or recent and unshipped, and while it has
+an open dispute or an outstanding refund.
+"""
 
 _IS_CLEARING: Final = (
     "placed_at > ? AND log_index IN"

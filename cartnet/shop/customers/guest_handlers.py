@@ -18,7 +18,10 @@ if TYPE_CHECKING:
 
 
 class GuestHandlers:
-    """Handles the calls that :mod:`cartnet.shop.customers.guest_routes` makes."""
+    """Handles the internal calls for erasing a guest's data from this shard.
+
+    :mod:`cartnet.shop.customers.guest_routes` makes these calls.
+    """
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher

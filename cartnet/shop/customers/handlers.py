@@ -1,4 +1,7 @@
-"""A shard's handlers for giving up the usernames that were taken while it was lost."""
+"""Handlers with which a shard gives up usernames when it returns after being lost.
+
+While a shard is declared lost, its usernames can be registered again on other shards.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,10 @@ NAMES_PER_PAGE_MAX: Final = 200
 
 
 class ReleaseHandlers:
-    """Handles the calls of :mod:`cartnet.shop.customers.returns`."""
+    """Handles the calls that make a once lost shard give up re-registered usernames.
+
+    :mod:`cartnet.shop.customers.returns` makes these calls.
+    """
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher

@@ -1,6 +1,7 @@
 """Invoices and credit notes, as a shard stores them.
 
-``orders/invoicing.py`` decides when a document is written, and ``books`` numbers it.
+``orders/invoicing.py`` decides when a document is written, and the package ``books``
+gives it its number.
 
 Read in this order::
 

@@ -16,14 +16,15 @@ from cartnet.shop.machines.results import NoResult
 Rule: TypeAlias = Callable[[Tables, int, int, Any], CommandResult | None]
 """Applies a command, given the tables, the log index and the time in Unix seconds.
 
-As with ``functools.singledispatch``, the annotation of the parameter ``command``
-selects the commands: one class, or a union. None stands for ``NoResult``.
+The type annotation of a rule's ``command`` parameter says which commands it applies, as
+with ``functools.singledispatch``. It is one class, or a union. A rule may return None
+instead of ``NoResult``.
 """
 
 
 @dataclass(frozen=True)
 class Part:
-    """A feature's share of one kind of state machine.
+    """The tables and rules that one feature adds to one kind of state machine.
 
     :ivar tables: The row types that it stores.
     :ivar rules: A rule for each of its commands.
@@ -42,10 +43,11 @@ def commands_of(rule: Rule) -> tuple[type[Command], ...]:
 
 
 class RuleTable:
-    """Decodes the commands of some parts, and passes each to its rule.
+    """Decodes a state machine's commands, and passes each to its rule.
 
     :ivar rules: The rule of each command.
-    :ivar opening_commands: The commands of the opening rules.
+    :ivar opening_commands: The commands that the inventory applies even before it is
+        initialised.
     """
 
     def __init__(self, parts: list[Part]) -> None:

@@ -1,7 +1,8 @@
 """Webhooks and mail about orders.
 
-The inventory's log records each subscriber's progress, so a new leader continues from
-there. A subscriber that is down delays only its own events.
+A *subscriber* receives order events by webhook or by mail. The inventory's log records
+how far each subscriber has got, so a new leader continues from there. A subscriber that
+is down delays only its own events.
 
 Read in this order::
 
@@ -37,6 +38,6 @@ Read in this order::
     document_job.py      sends those mails
     reset_mail.py        mails password reset links
     mail_check.py        sends a test mail
-    mail_advice.py       explains in plain words why it failed
-    mail_check_handler.py  lets staff send one, within a limit
+    mail_advice.py       explains in plain words why a test mail failed
+    mail_check_handler.py  lets staff send a test mail, within a rate limit
 """

@@ -69,7 +69,7 @@ class ViewOrderArgs(GetOrderArgs, frozen=True):
 
 
 class FindOrders(Arguments, frozen=True):
-    """Search filters.
+    """The filters of a search for orders.
 
     ``refund`` selects the cancelled orders whose whole payment is due to be refunded,
     and ``any_refund`` the orders for which any refund is due. With ``partial``, the
@@ -116,9 +116,9 @@ class ListOffsetsArgs(Arguments, frozen=True):
 class ListEventsArgs(Arguments, frozen=True):
     """Selects a shard's events with the numbers ``after + 1`` to ``through``.
 
-    :ivar numbers: If given, only these events of that range, in this sequence. An older
-        release does not need this field, because its feed lists a shard's events in the
-        order of their numbers.
+    :ivar numbers: If given, only the events with these numbers are returned, in the
+        order listed here. An older release does not need this field, because its feed
+        lists a shard's events in the order of their numbers.
     """
 
     group_id: GroupId
@@ -148,7 +148,8 @@ class MarkOrderArgs(Arguments, frozen=True):
     def __post_init__(self) -> None:
         if self.another_parcel and not (self.delivery == "shipped" and self.tracking):
             raise ValueError(
-                "another_parcel needs tracking, and delivery must be shipped"
+                "with another_parcel, give a tracking number in 'tracking', and set"
+                " 'delivery' to 'shipped'"
             )
 
 
@@ -204,7 +205,7 @@ class IssueInvoiceArgs(Arguments, frozen=True):
 
 def _no_search_yet() -> ApiError:
     return still_upgrading(
-        "this shard", "orders can be searched when that has finished"
+        "this shard", "orders can be searched when the upgrade has finished"
     )
 
 
@@ -241,7 +242,7 @@ VIEW_ORDER: Final = Call(
     "view_order",
     ViewOrderArgs,
     "anyone",
-    "Get an order with the secret of its private link",
+    "Get an order without logging in. `access_key` is the secret in its private link",
     PlacedOrder,
     http="POST /orders/{id=order}/view",
     errors=("not_found",),
@@ -336,8 +337,9 @@ CONFIRM_PAYMENT: Final = Call(
     "confirm_payment",
     ConfirmPaymentArgs,
     "staff",
-    "Record a payment. It places an unpaid order; for a cancelled order, a refund"
-    " becomes due. The response is the order as it was just after the payment",
+    "Record a payment. An order that was waiting for payment becomes placed. If the"
+    " order was cancelled, a refund becomes due. The response is the order as it was"
+    " just after the payment",
     PlacedOrder,
     http="POST /orders/{id=order}/payment",
     errors=("not_found", "conflict"),

@@ -35,10 +35,10 @@ class GetOverviewArgs(Arguments, frozen=True):
 
 
 class SumSalesArgs(Arguments, frozen=True):
-    """Asks a shard for the next part of its sales.
+    """Asks a shard for the next page of its sales figures.
 
     :ivar midnights: The start of each day, followed by the end of the last day.
-    :ivar after: The ``next`` of the previous part, if there is one.
+    :ivar after: The ``next`` field of the previous page, or None for the first page.
     """
 
     midnights: Annotated[tuple[Timestamp, ...], Meta(min_length=2)]

@@ -49,7 +49,7 @@ class LowItem(msgspec.Struct, frozen=True):
 class LowStock(msgspec.Struct, frozen=True):
     """The items that are for sale, and whose stock is ``threshold`` or less.
 
-    :ivar items: The 20 that have the least stock.
+    :ivar items: The 20 such items that have the least stock.
     """
 
     threshold: int
@@ -60,7 +60,7 @@ class LowStock(msgspec.Struct, frozen=True):
 class OrderCounts(msgspec.Struct, frozen=True):
     """The number of orders that need attention. Counting stops at 1,000.
 
-    :ivar refunds_due: The orders for which staff owe at least one refund.
+    :ivar refunds_due: The number of orders for which staff owe at least one refund.
     """
 
     to_pack: int

@@ -40,7 +40,9 @@ if TYPE_CHECKING:
     from cartnet.shop.settings.cache import SettingsCache
 
 LOW_ITEMS_LISTED_MAX: Final = 20
-"""The most items that the overview lists as low on stock. It counts all of them."""
+"""The most items that the overview lists as low on stock. Its count of such items has
+no limit.
+"""
 
 T = TypeVar("T")
 

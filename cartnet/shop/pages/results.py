@@ -1,4 +1,4 @@
-"""API responses for the shop's own pages."""
+"""API responses for the pages that staff write, such as the terms of sale."""
 
 from __future__ import annotations
 
@@ -32,6 +32,6 @@ class ContentPage(PageSummary, frozen=True, omit_defaults=True):
 
 
 class PagePreview(msgspec.Struct, frozen=True):
-    """The HTML of a text that is not saved."""
+    """A preview of a page's Markdown as HTML. Nothing is saved."""
 
     html: str

@@ -21,7 +21,9 @@ PICTURE_SECONDS_MAX: Final = 45
 """A picture is refused if checking or scaling it takes longer than this."""
 
 PICTURE_MEMORY_BYTES_MAX: Final = 1024**3
-"""The address space of a child process that handles pictures, including Python."""
+"""The most virtual memory for a child process that handles pictures, including the
+Python interpreter's own.
+"""
 
 
 class RefusedPicture(Exception):

@@ -37,7 +37,7 @@ def with_copies(
 ) -> tuple[str | None, tuple[str, ...] | None]:
     """Return an item's ``picture`` and ``pictures``, with copies in place of links.
 
-    Two addresses may have the same picture, which is then listed once.
+    If two URLs have the same uploaded copy, that copy is listed only once.
     """
     picture, pictures = item.picture, item.pictures
     return (
@@ -47,7 +47,7 @@ def with_copies(
 
 
 def in_batches(urls: Iterable[str]) -> Iterator[list[str]]:
-    """Split addresses into lists that each fit in one request."""
+    """Split picture URLs into lists that each fit in one request."""
     batch: list[str] = []
     length = 0
     for url in urls:

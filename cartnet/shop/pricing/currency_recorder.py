@@ -51,7 +51,7 @@ class CurrencyRecorder:
     async def record(self) -> None:
         """Record the currency unless the log has it already.
 
-        :raises ApiError: the task must be repeated.
+        :raises ApiError: if the attempt failed, and must be repeated.
         """
         store, clock, timeout = self._store, self._clock, self._timeout
         new = await self._current()

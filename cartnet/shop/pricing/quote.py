@@ -37,7 +37,7 @@ class PricedItem(Protocol):
 
     @property
     def tax(self) -> str | None:
-        """The item's own tax percentage, which overrides its class."""
+        """The item's own tax percentage, which overrides the rate of its tax class."""
 
     @property
     def tax_class(self) -> str | None: ...
@@ -55,7 +55,7 @@ class Prices(NamedTuple):
     :ivar lines: One charge for each line. Together with ``shipping_charges``, they add
         up to ``total``.
     :ivar missing: The reason why the amounts are only an estimate, or None.
-    :ivar place: The country and region whose rates apply, as far as they are known.
+    :ivar place: The country and region whose tax rates apply, as far as they are known.
     """
 
     total: int

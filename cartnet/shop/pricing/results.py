@@ -12,8 +12,9 @@ class Choice(
 ):
     """The customer's choices that affect an order's price.
 
-    They include the country and region, but not the rest of the address. The inventory
-    group stores them, and they are not erased there when the account is deleted.
+    They include the country and region, but not the rest of the address. That is
+    because the inventory group stores these choices, and does not erase them when the
+    customer's account is deleted.
     """
 
     country: str | None = None
@@ -62,9 +63,10 @@ class Breakdown(msgspec.Struct, frozen=True, omit_defaults=True):
 
     The amounts in ``lines`` and ``shipping`` add up to the total.
 
-    :ivar lines: One charge for each of the order's lines, in their order.
-    :ivar seller: Null until the settings are first saved. The shard then takes seller,
-        currency and payment period from its configuration file.
+    :ivar lines: One charge for each of the order's lines, in the same sequence.
+    :ivar seller: The seller's details; null until the shop's settings are first saved.
+        While it is null, the shard takes the seller, currency and payment period from
+        its configuration file.
     :ivar payment_seconds: The time for which stock is held for the unpaid order; 0 if
         the order is placed without waiting for a payment.
     :ivar invoice_at: The step at which the invoice is written: ``payment`` or
@@ -122,7 +124,7 @@ class Quote(msgspec.Struct, frozen=True):
         need not ask for one.
     :ivar requires_shipping: Whether any line has to be shipped or collected.
     :ivar shipping_options: The methods that can deliver this cart to the address, and
-        the pickups.
+        the methods by which the customer collects it.
     :ivar shipping_method: The id of the shipping option that ``total`` includes. By
         default it is the cheapest delivery.
     :ivar shipping: The cost of shipping; null if there is none, or it is not known yet.

@@ -22,7 +22,9 @@ REDIRECT_CHARACTERS_MAX: Final = 1_000
 """The longest source or target of a redirect, when it is percent-encoded."""
 
 REQUESTED_CHARACTERS_MAX: Final = 4_000
-"""The longest address that is looked up. It has room for a percent-encoded handle."""
+"""The longest path for which a redirect is looked up. It has room for an item's handle
+(its name in URLs), percent-encoded.
+"""
 
 ShopPath = Annotated[
     str,
@@ -83,7 +85,7 @@ FIND_REDIRECT: Final = Call(
     "find_redirect",
     FindRedirectArgs,
     "anyone",
-    "Find the `item` or the `target` to which an old address leads",
+    "Find the `item` or the `target` path to which an old URL redirects",
     RedirectTarget,
     http="GET /redirects/find",
     errors=("not_found",),

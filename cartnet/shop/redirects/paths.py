@@ -1,7 +1,10 @@
-"""Compares the addresses of an old shop, and finds the product handle in one.
+"""Compares a previous shop's page addresses, and extracts product handles from them.
 
-An address is a path with an optional query and fragment. No state machine may use this
-module, because Unicode differs between Python versions.
+An address is a path with an optional query and fragment. A handle is a product's name
+in an address, such as ``red-mug`` in ``/products/red-mug``.
+
+No state machine may use this module, because the Unicode tables differ between Python
+versions.
 """
 
 from __future__ import annotations
@@ -77,7 +80,7 @@ def is_same_path(first: str, second: str) -> bool:
 
 
 def matching_digests(address: str) -> list[str]:
-    """Return the digests of the sources that match an address, the best match first.
+    """Return the digests of the redirect sources that match an address, best first.
 
     A source without a query matches any query.
     """

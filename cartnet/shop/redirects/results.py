@@ -41,7 +41,8 @@ class RedirectTarget(msgspec.Struct, frozen=True, omit_defaults=True):
 class RedirectFingerprints(msgspec.Struct, frozen=True):
     """A fingerprint (short hash) of every redirect's source.
 
-    :ivar fingerprints: Null if the caller's copy is already at this revision.
+    :ivar fingerprints: The fingerprints, or null if the caller already has those of the
+        current ``revision``.
     """
 
     revision: int

@@ -51,7 +51,7 @@ class RefundOrderArgs(Arguments, frozen=True):
 
     def __post_init__(self) -> None:
         if not (self.lines or self.shipping or self.amount):
-            raise ValueError("give at least one of lines, shipping and amount")
+            raise ValueError("give at least one of 'lines', 'shipping' and 'amount'")
         if len({line.item for line in self.lines}) != len(self.lines):
             raise ValueError("lines must not repeat an item")
 

@@ -12,8 +12,9 @@ from cartnet.shop.orders.commands import CommandWithNotes
 class RefundOrder(CommandWithNotes, frozen=True, tag="refund_order"):
     """Refund a part of a placed order at the prices paid.
 
-    :ivar shipping: True for all of the shipping cost that is left, or an amount.
-    :ivar amount: Money on top of the lines and the shipping.
+    :ivar shipping: The amount of the shipping cost to refund, or True for all of it
+        that has not been refunded yet.
+    :ivar amount: An extra amount to refund, on top of the lines and the shipping.
     :ivar restock: Whether the lines go back into stock.
     """
 
@@ -37,7 +38,8 @@ class UpdateRefund(Command, frozen=True, tag="update_refund"):
 
     :ivar outcome: ``pending``, ``succeeded`` or ``failed``.
     :ivar refund: The shop's own id for the refund, as Stripe reports it. If the order
-        has no such refund, it was made directly at Stripe or lost in a restore.
+        has no refund with this id, the refund was made directly at Stripe or lost in a
+        restore.
     :ivar reference: Stripe's id of the refund; null if Stripe has not created one.
     :ivar failure: The reason why it failed, or why it could not be sent yet.
     """

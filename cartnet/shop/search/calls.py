@@ -67,7 +67,8 @@ IdsPart = Annotated[
 class FindItemsArgs(Arguments, frozen=True):
     """Selects a page of products.
 
-    :ivar group: Lists only this group, with each variant as a result of its own.
+    :ivar group: Lists only the variants in this product group, each as a separate
+        result.
     :ivar ungrouped: Lists each variant of every group as a result of its own.
     :ivar all: Includes hidden items; it needs the ``catalogue`` staff right.
     :ivar hidden: With ``all``, lists only hidden items.
@@ -94,13 +95,13 @@ class FindItemsArgs(Arguments, frozen=True):
 
     def __post_init__(self) -> None:
         if not self.all and (self.hidden or self.max_stock is not None):
-            raise ValueError("hidden and max_stock can only be used with all")
+            raise ValueError("'hidden' and 'max_stock' require 'all' to be true")
         if self.after is not None:
             cursors.decode(self.after, self.order)
 
     @property
     def order(self) -> cursors.Order:
-        """The order of the results."""
+        """The sort order of the results."""
         if self.sort not in (None, "relevance"):
             return self.sort
         return "relevance" if search_words(self.text or "") else "name"
@@ -129,7 +130,8 @@ FIND_ITEMS: Final = Call(
     "anyone",
     "Search or list products, one page at a time. The variants of a group are one"
     " result, unless `group` or `ungrouped` is given. `category` includes its"
-    " descendants. `forgiving` allows for plurals, punctuation and typing errors",
+    " subcategories. With `forgiving`, the search tolerates plurals, punctuation and"
+    " typing errors",
     FoundItems,
     errors=("too_large",),
     http="GET /search",

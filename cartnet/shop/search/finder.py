@@ -1,7 +1,8 @@
 """Finds a page of products in the index.
 
-A product matches if one of its variants does. No single plan is fast for every search,
-so :meth:`_Finder._page` tries several, cheapest first. All give the same results.
+A product matches if one of its variants does. No single query plan is fast for every
+search, so :meth:`_Finder._page` tries several, cheapest first. All give the same
+results.
 """
 
 from __future__ import annotations
@@ -40,7 +41,9 @@ _TESTED_MAX: Final = 2_000
 """The most products that a search tests one by one before it uses another plan."""
 
 _EXACT_ID, _IN_TITLE, _ELSEWHERE = range(3)
-"""The classes of relevance."""
+"""The classes of relevance, best first: the search text is an item's id, is found in
+its title, or is found elsewhere in its text.
+"""
 
 
 class Hit(msgspec.Struct):
@@ -275,7 +278,7 @@ class _Finder:
     # --- Pages of products -----------------------------------------------------------
 
     def _products(self, limit: int) -> list[Hit]:
-        """Return the next products, going through the classes of relevance in turn."""
+        """Return the next products, from the most relevant class to the least."""
         if self._order != "relevance":
             return self._page(0, "words", "TRUE", limit)
         exact = self._exact[1] if self._exact else 0

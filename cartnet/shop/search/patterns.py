@@ -24,10 +24,11 @@ class Position(Enum):
 
 
 class Pattern(NamedTuple):
-    """Folded letters to find in an item's text.
+    """A word pattern to find in an item's text, ignoring case and accents.
 
-    :ivar parts: Runs of letters and digits, separated by one unknown letter each.
-    :ivar in_title: Whether only the item's names count.
+    :ivar parts: Runs of letters and digits. Any one letter matches between two runs, so
+        the parts ``ch`` and ``ir`` match ``chair``.
+    :ivar in_title: Whether to search only the item's names.
     """
 
     parts: tuple[str, ...]

@@ -31,10 +31,11 @@ class FoundItems(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar next: The value of ``after`` for the next page, or null on the last page.
     :ivar total: The number of results on all pages. Counting stops at 1,000.
     :ivar total_capped: Whether there are more results than ``total``.
-    :ivar searched_for: With ``forgiving``, the words that were searched for instead.
-    :ivar revision: Set if the search had both ``all`` and ``group``. The results
-        include every variant that existed at this revision of the catalogue. It is 0 if
-        the search index is out of date.
+    :ivar searched_for: The similar words that a ``forgiving`` search used, because the
+        given text found nothing.
+    :ivar revision: A revision of the catalogue, given only if the search had both the
+        arguments ``all`` and ``group``. The results include every variant that existed
+        at this revision. It is 0 if the search index is out of date.
     """
 
     items: tuple[Product, ...]
@@ -79,7 +80,7 @@ class StockSummary(msgspec.Struct, frozen=True):
     :ivar units: The sum of all stock that is tracked.
     :ivar sold_out: The number of items for sale that have no stock.
     :ivar low: The number of items for sale whose stock is tracked and is at most the
-        threshold. It includes those that are sold out.
+        low-stock threshold. It includes those that are sold out.
     :ivar lowest: The 20 items for sale with the least stock, even above the threshold.
     """
 
@@ -93,7 +94,7 @@ class StockSummary(msgspec.Struct, frozen=True):
 
 
 class ItemIdPage(msgspec.Struct, frozen=True):
-    """A page of the ids in one part of the catalogue.
+    """A page of the item ids in one part of the catalogue (one sitemap file).
 
     :ivar parts: The number of parts, which is at least 1.
     :ivar next: The value of ``after`` for the part's next page, or null on its last.

@@ -1,6 +1,7 @@
 """Finds a sample of the items for sale that match every word of a search.
 
-A word matches if the item's text contains any of its readings (interpretations).
+A word matches if the item's text contains any *reading* of that word: an interpretation
+of it, such as a corrected spelling.
 
 A sample depends only on the catalogue, so it is the same on every replica and engine.
 In the SQL, ``i`` is an item and ``t`` is that item's text.
@@ -37,7 +38,7 @@ _BRANCHES: Final = 20
 
 
 class Sample(NamedTuple):
-    """An item's id and its folded texts."""
+    """An item's id and its texts, with case and accents removed."""
 
     item: str
     title: str
@@ -45,13 +46,13 @@ class Sample(NamedTuple):
 
 
 def has_match(sql: Sql, words: Sequence[Sequence[Reading]]) -> bool:
-    """Return whether an item for sale has one of the readings of each word."""
+    """Return whether any item for sale matches some interpretation of every word."""
     query = _Query(sql, words)
     return bool(query.rows(f"SELECT 1 {query.matching_items} LIMIT 1"))
 
 
 def take_sample(sql: Sql, words: Sequence[Sequence[Reading]]) -> list[Sample]:
-    """Return some of the items for sale that have one of the readings of each word."""
+    """Return a few items for sale that match some interpretation of every word."""
     query = _Query(sql, words)
 
     def first_of(items: str) -> list[Sample]:

@@ -1,4 +1,4 @@
-"""The index in an SQLite file beside an inventory replica.
+"""The product search index, in an SQLite file beside an inventory replica.
 
 FTS5's own trigram tokenizer cannot find words of one or two characters, which are the
 usual ones in Chinese and Japanese. So this module makes the tokens: every run of one to
@@ -44,8 +44,9 @@ SEARCH_INSTRUCTIONS_MAX: Final = 10_000_000
 """The most SQLite instructions that one search may run before it gets ``too_large``."""
 
 INDEX_SPARE_BYTES_MAX: Final = 512 * 1024 * 1024
-"""The disk space that a bulk build of the search index leaves free for the replicas, or
-half of the free space at its start if that is less.
+"""The disk space that a bulk build of the search index leaves free for the replicas. If
+less than twice this much is free when the build starts, it leaves half of the free
+space.
 """
 
 _WORK_CHECKS: Final = 100
@@ -163,7 +164,10 @@ class SqliteIndex:
         return await _run(self._writer, partial(_transact, job), writes=True)
 
     def remove_draft(self) -> Deferred[Any]:
-        """Try to delete the draft, in the writer's thread because that can be slow."""
+        """Try to delete the draft, which is an unfinished replacement for the index.
+
+        Deleting can be slow, so it is done in the writer's thread.
+        """
         path = draft_path(self._path)
         if self._writer is None or not self._disk.exists(path):
             return succeed(None)

@@ -1,8 +1,9 @@
 """Compares the ``[shop]`` sections of all processes, on each balancer.
 
-The balancers do this because every process can reach them, even one that runs only the
-web server, and whether the shop uses replicas or PostgreSQL. The registry is kept in
-memory, because the processes keep reporting.
+Each process reports the ``[shop]`` section of its configuration file to the balancers,
+because every process can reach them. That includes a process that runs only the web
+server, and holds on PostgreSQL too. The reports are kept only in memory, because the
+processes repeat them every few seconds.
 """
 
 from __future__ import annotations

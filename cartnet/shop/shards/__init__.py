@@ -1,4 +1,6 @@
-"""The shard map, which lists the shop's shards in the directory's log.
+"""The shard map: the list of the shop's shards, with their addresses and states.
+
+It is stored by the directory, the Raft group that the balancers form.
 
 Read in this order::
 

@@ -1,4 +1,6 @@
-"""The commands that change the shard map. PostgreSQL has no map, and runs none."""
+"""The commands that change the shard map. A shop on PostgreSQL has no shard map, and
+never runs them.
+"""
 
 from __future__ import annotations
 
@@ -37,7 +39,7 @@ class AddShard(_MapCommand, frozen=True, tag="add_shard"):
 class SetShardState(_MapCommand, frozen=True, tag="set_shard_state"):
     """Mark a shard as open, closed or lost.
 
-    A lost shard that is opened becomes ``joining`` first.
+    If a lost shard is marked as open, it goes through the state ``joining`` first.
     """
 
     name: str
@@ -49,12 +51,13 @@ class UpdateShard(_MapCommand, frozen=True, tag="update_shard"):
 
     If the shard is ``joining``, this also opens it.
 
-    :ivar expected_state: The state that the leader saw. If it has changed, nothing is
-        recorded.
-    :ivar epoch: The higher of the shard's own epoch and the one that the leader saw in
-        the map. The shard's is higher only if the directory has lost data. If the map
-        now has a still higher epoch, nothing is recorded. This field was added in
-        format version 8.
+    :ivar expected_state: The shard's state as the leader saw it in the shard map. If
+        the state has changed since, nothing is recorded.
+    :ivar epoch: The shard's epoch (see ``ShardRow``): either the value that the shard
+        reported or the value that the leader saw in the map, whichever is higher. The
+        shard's value is higher only if the directory has lost data. If the map now has
+        a still higher epoch, nothing is recorded. This field was added in format
+        version 8.
     """
 
     name: str

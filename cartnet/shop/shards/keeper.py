@@ -1,4 +1,4 @@
-"""The task of the directory's leader that opens shards and keeps their rows current."""
+"""A task on the balancers' leader that opens new shards and updates the shard map."""
 
 from __future__ import annotations
 
@@ -44,8 +44,9 @@ class MapKeeper:
     It adds the configured shards, opens joining ones, and records addresses and ids.
 
     :ivar clients: This replica's client for each group, by name.
-    :param release_names: Takes a returning shard and its epoch, and makes it give up
-        the usernames that were taken while it was lost.
+    :param release_names: Called with a shard that returns after being declared lost,
+        and with its epoch. It makes the shard give up the usernames that were
+        registered on other shards meanwhile.
     """
 
     def __init__(
@@ -80,8 +81,9 @@ class MapKeeper:
         """Add the configured shards that the map lacks, and return the map.
 
         :param repairs: The shard that the operator is adding or declaring lost.
-        :raises ApiError: ``unavailable`` if the first map would omit a shard with data,
-            unless the operator is repairing such a shard.
+        :raises ApiError: ``unavailable`` if the map is still empty and the
+            configuration omits a shard that has data, unless ``repairs`` names such a
+            shard.
         """
         rows = await self._read(deadline)
         if not rows and versions.SHARD_MAP.is_available(self._dispatcher.store.version):

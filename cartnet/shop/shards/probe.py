@@ -21,7 +21,7 @@ limited to a third of the request's remaining time.
 """
 
 SILENT_SECONDS: Final = 3.0
-"""The time for which a shard that did not respond is tried last."""
+"""After a shard fails to respond, the other shards are tried first for this long."""
 
 
 class ShardProbe:

@@ -1,4 +1,4 @@
-"""A shard's handler for the one call about withdrawals that needs its clock."""
+"""A shard's handler for ``list_withdrawal_tasks``, which needs the shard's clock."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 class WithdrawalHandlers:
-    """Lists the tasks that are due."""
+    """Lists the withdrawal tasks that are due, such as mailing an acknowledgement."""
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher

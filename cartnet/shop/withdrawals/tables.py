@@ -18,15 +18,18 @@ from cartnet.replication.objects.layout import stored
     ),
 )
 class WithdrawalRow(msgspec.Struct, frozen=True, gc=False):
-    """A statement of withdrawal.
+    """A customer's statement that they withdraw from a purchase.
 
-    :ivar withdrawal: Its id. After a timeout, a second shard may store a copy.
+    :ivar withdrawal: Its id. If the first shard times out, a second shard may store the
+        same withdrawal under this id.
     :ivar mailbox: A hash of ``email`` that ignores variations such as case or a +tag.
     :ivar mail_at: The time on the replicated clock from which the acknowledgement may
-        be sent; null if it is held back for good.
+        be mailed to the customer; null if a rate limit keeps it from ever being sent.
     :ivar mail_problem: The reason why the acknowledgement has not been sent.
-    :ivar order_id: The order that the customer named, and later the one that was found.
-    :ivar access_key: The customer's proof of that order, until it has been checked.
+    :ivar order_id: At first, the order that the customer named. Later, the order that
+        the shop matched to the withdrawal.
+    :ivar access_key: The secret of the order's private link, if the customer gave it.
+        It is kept only until it has been checked.
     :ivar verified: 1 if the order has that access key, or the same e-mail address.
     """
 
@@ -58,7 +61,7 @@ class WithdrawalRow(msgspec.Struct, frozen=True, gc=False):
 class WithdrawalTaskRow(msgspec.Struct, frozen=True, gc=False):
     """Something that is left to do for a withdrawal.
 
-    Both times are on the replicated clock.
+    ``first_due_at`` and ``due_at`` are times on the replicated clock.
 
     :ivar task: A :data:`~cartnet.shop.withdrawals.results.TaskName`.
     :ivar due_at: The time of the next attempt.

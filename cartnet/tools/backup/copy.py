@@ -63,7 +63,7 @@ class _PictureCheck:
             yield name, data
 
     def warning(self) -> str:
-        """Return a line to append to the summary, or an empty string."""
+        """Return a warning line about missing pictures, or an empty string."""
         missing = {
             name: item for name, item in self._users.items() if name not in self._copied
         }

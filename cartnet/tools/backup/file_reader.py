@@ -1,8 +1,8 @@
 """Reads a group's tables from its replicas' database files.
 
-The replicas may still be running. The files of a majority are copied one after another.
-The most up-to-date Raft log among the copies holds every write that was acknowledged
-before copying began.
+The replicas may still be running. The files of a majority of them are copied one after
+another. The most up-to-date Raft log among the copies holds every write that was
+acknowledged before copying began.
 """
 
 from __future__ import annotations

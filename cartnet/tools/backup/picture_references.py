@@ -20,7 +20,10 @@ EXAMPLES_MAX: Final = 10
 
 
 def pictures_in_use(inventory: GroupCopy) -> dict[str, str]:
-    """Map each uploaded picture in use to its first use, such as an item or logo."""
+    """Map the name of each uploaded picture in use to one place that shows it.
+
+    The place is ``logo``, ``home page`` or ``item ID``.
+    """
     tables, after = inventory.objects, ""
     users: dict[str, str] = {}
     tables.flush()
@@ -50,7 +53,7 @@ def describe_missing_from_backup(
 
 
 def describe_users(users: Mapping[str, str]) -> str:
-    """Return the end of a warning, which counts pictures and lists the first few."""
+    """Return the end of a warning about missing pictures: a count, and examples."""
     examples = [f"{name} ({users[name]})" for name in list(users)[:EXAMPLES_MAX]]
     more = ", ..." if len(users) > EXAMPLES_MAX else ""
     return f"that are in use, {len(users):,} in all: {', '.join(examples)}{more}"

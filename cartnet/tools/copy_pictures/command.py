@@ -29,7 +29,7 @@ async def run(
     *,
     allow_private: bool,
 ) -> Counts:
-    """Copy the linked pictures of the shop whose web server is at ``url``.
+    """Copy items' pictures from other servers into the shop that runs at ``url``.
 
     :param show: shows the current step on a terminal.
     :param warn: writes a line to standard error.
@@ -78,8 +78,9 @@ def describe_result(counts: Counts) -> str:
     if not counts.failed:
         return f"copied {_pictures(counts.copied)}"
     return (
-        f"{describe_progress(counts)}; their items still link to them, so keep those"
-        " servers running, and run this again or upload the pictures yourself"
+        f"{describe_progress(counts)}; items still load the failed pictures from other"
+        " servers, so keep those servers running, and run this command again or upload"
+        " the pictures yourself"
     )
 
 

@@ -21,7 +21,7 @@ _UPGRADE: Final = {
 
 
 def check_headers(info: ConnectionInfo, host: str, *, is_https: bool) -> Finding:
-    """Check that cartnet learns the browser's host, scheme and address."""
+    """Check that cartnet learns a request's host name, scheme and client IP address."""
     is_host_kept = info.host.lower().removesuffix(":443" if is_https else ":80") == host
     lacks_scheme = is_https and not info.is_secure
     if is_host_kept and not lacks_scheme and not info.is_proxied:
@@ -50,7 +50,10 @@ def check_headers(info: ConnectionInfo, host: str, *, is_https: bool) -> Finding
         )
     if faults:
         return failed("headers", " ".join(faults))
-    return ok("headers", "The proxy passes on the host, the scheme and the address.")
+    return ok(
+        "headers",
+        "The proxy passes on the host, the scheme and the customer's address.",
+    )
 
 
 def check_websocket(server: WebServer, origin: str) -> Finding:
@@ -66,13 +69,14 @@ def check_websocket(server: WebServer, origin: str) -> Finding:
         if status == HTTPStatus.FORBIDDEN:
             return failed(
                 "websockets",
-                f"WebSockets are refused ({outcome}). Correct the headers first, and"
-                " check that the proxy does not block /ws.",
+                f"WebSockets are refused ({outcome}). First fix any problem that the"
+                " 'headers' check reports. Then check that the proxy does not block"
+                " /ws.",
             )
     return failed(
         "websockets",
-        f"They do not get through ({outcome}), so pages are slow to update. Make the"
-        " proxy use HTTP/1.1, and pass on the headers Upgrade and Connection.",
+        f"WebSockets do not get through ({outcome}), so pages are slow to update."
+        " Make the proxy use HTTP/1.1, and pass on the headers Upgrade and Connection.",
     )
 
 

@@ -24,10 +24,12 @@ times this size allows n items.
 class CatalogueLimits:
     """The limits of a run in which the catalogue becomes large and imports run.
 
-    :ivar small_items: the most items of a small catalogue.
+    :ivar small_items: the most items that a catalogue can have and still count as
+        small.
     :ivar by_length: whether ``small_items`` is enforced through the limit on bytes, and
         not through the limit on the number of items.
-    :ivar step_rows: the rows that one log entry merges or discards.
+    :ivar step_rows: the number of an import's rows that one log entry merges or
+        discards.
     :ivar step_seconds: the shortest pause between two such entries.
     :ivar idle_seconds: the time after which an abandoned job is cancelled.
     :ivar cached_items: the most items of a large catalogue that a balancer caches.

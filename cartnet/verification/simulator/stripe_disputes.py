@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
 
 INQUIRY_PROBABILITY: Final = 0.15
-"""The probability that a bank asks about a payment as soon as it is made."""
+"""The probability that a bank opens an inquiry as soon as a payment is made."""
 
 CHARGEBACK_PROBABILITY: Final = 0.2
 """The probability of a chargeback after a payment, and again just before a refund."""

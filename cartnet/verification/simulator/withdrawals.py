@@ -1,4 +1,8 @@
-"""Simulates withdrawals from purchases with an unreliable mail server, to check W1."""
+"""Simulates customers who withdraw from purchases while the mail server is unreliable.
+
+It checks guarantee W1: every accepted withdrawal is acknowledged by mail, or its mail
+is listed as undelivered.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +39,7 @@ BOUNCING: Final = "nobody@example.org"
 
 
 class SimulatedWithdrawals:
-    """Submits withdrawals once the owner offers the form, and receives their mails.
+    """Submits withdrawals once the withdrawal form is on, and acts as the mail server.
 
     :ivar accepted: the email address of each withdrawal that the shop has accepted, by
         id.

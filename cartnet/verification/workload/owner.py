@@ -37,11 +37,15 @@ PAYMENT_METHODS: Final[tuple[dict[str, Any], ...]] = (
 )
 
 PAYMENT_MINUTES: Final = 1
-"""The time to pay through a provider. It is the shortest that the settings allow."""
+"""The time that a customer has to pay through a payment provider. It is the shortest
+that the settings allow.
+"""
 
 
 class Owner(WorkloadClient):
-    """Creates discount codes with few uses, then keeps changing what affects prices.
+    """A simulated shop owner, who keeps changing the settings that affect prices.
+
+    It first creates discount codes that can be used only a few times.
 
     :ivar stopping: set this to stop after the current operation.
     """

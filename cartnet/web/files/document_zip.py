@@ -44,9 +44,9 @@ T = TypeVar("T")
 class ZipDownload:
     """Streams the ZIP file, and holds one PDF file in memory at a time.
 
-    Like the journal, it leaves out test documents. Any other document that has no PDF
-    file is listed in ``MISSING.txt``, so that a single such document cannot make the
-    whole download fail.
+    Like the accounting journal, it leaves out the documents of test orders. Any other
+    document that has no PDF file is listed in ``MISSING.txt``, so that a single such
+    document cannot make the whole download fail.
     """
 
     def __init__(
@@ -110,7 +110,8 @@ class ZipDownload:
     async def _read(self, request: HttpRequest, entry: LedgerEntry) -> Document:
         """Return the document of a ledger entry.
 
-        :raises PdfFailed: Its shard does not have it under that number.
+        :raises PdfFailed: The shard lacks the document, or the document does not have
+            the ledger entry's number.
         """
         args = {"order": entry.order, "document": entry.id}
         try:
@@ -122,7 +123,7 @@ class ZipDownload:
         if document.number is None or document.date is None:
             raise PdfFailed("it is still being numbered, so download the ZIP again")
         if document.number != entry.number:
-            raise PdfFailed(f"since a restore, it has the number {document.number}")
+            raise PdfFailed(f"after a restore, it was renumbered as {document.number}")
         return document
 
     async def _call(

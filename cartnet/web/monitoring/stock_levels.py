@@ -22,7 +22,9 @@ SUMMARY_SECONDS: Final = HISTORY_SAMPLE_SECONDS / 2
 
 
 class StockLevels:
-    """Reads stock levels from the cache, or polls for them in a large catalogue."""
+    """Reads stock levels from the catalogue cache, or polls for them if the catalogue
+    is large.
+    """
 
     def __init__(
         self, catalogue: CatalogueCache, inventory: Client, clock: IReactorTime

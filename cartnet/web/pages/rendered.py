@@ -1,4 +1,4 @@
-"""Keeps rendered pages, and serves those that are current without reading anything."""
+"""Caches rendered pages, so that an up-to-date page is served without API calls."""
 
 from __future__ import annotations
 
@@ -48,11 +48,12 @@ class PageInputs(NamedTuple):
 
 @dataclass
 class RenderedPage:
-    """The latest rendering of an address. It is reused while its inputs are the same.
+    """The page last rendered for a URL. It is reused while its inputs are the same.
 
     :ivar route: the path pattern, for the metrics.
     :ivar calls: the names of the calls that it needs, for the rate limits.
-    :ivar generation: the number of the last generation in which it was current.
+    :ivar generation: the number of the last cache generation
+        (:class:`~cartnet.web.pages.lease.Generation`) in which the page was up to date.
     """
 
     inputs: PageInputs
@@ -94,7 +95,7 @@ class RenderedPage:
 
 
 def address_of(request: HttpRequest, base_url: str) -> bytes:
-    """Return the key of a request's page, without the parameters that pages ignore."""
+    """Return a request's cache key, which omits query parameters that pages ignore."""
     address = b"%s %s" % (base_url.encode(), request.path)
     _, _, query = request.uri.partition(b"?")
     return address + _canonical_query(query) if query else address

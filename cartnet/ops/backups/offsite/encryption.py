@@ -65,9 +65,10 @@ class Cipher:
         return header + aes.encrypt(_NONCE, packed, header + name.encode())
 
     def decrypt(self, name: str, stored: bytes | None) -> bytes:
-        """Return the data in an object. None stands for a missing object.
+        """Return the data in an object. ``stored`` is None if the object is missing.
 
-        :raises UnreadableObject: naming the object and the cause.
+        :raises UnreadableObject: if the object is missing or cannot be decrypted. The
+            message names the object and the cause.
         """
         if stored is None:
             raise UnreadableObject(f"The object {name} is missing.")

@@ -24,10 +24,11 @@ if TYPE_CHECKING:
     from cartnet.ops.backups.offsite.encryption import Cipher
 
 OVERLAP_SECONDS_MAX: Final = 300
-"""If a backup chain was still written to for longer than this after a newer one was
-complete, two copies of the shop are assumed to have run at once. Both the hosts' clocks
-and the bucket's must show the overlap, because a host's clock may be wrong, and copying
-a bucket changes its timestamps.
+"""The longest that a backup chain may still be written to after a newer chain is
+complete. A longer overlap is taken to mean that two copies of the shop ran at once.
+
+The overlap must show both in the hosts' timestamps and in the bucket's, because a
+host's clock may be wrong, and copying a bucket changes its timestamps.
 """
 
 T = TypeVar("T")
@@ -42,7 +43,7 @@ def format_time(time: int) -> str:
 class StoredChain:
     """A chain in a bucket: a full backup, and the rounds of log entries after it.
 
-    :ivar path: its ``SHOP/CHAIN``.
+    :ivar path: its path in the bucket, in the form ``SHOP/CHAIN``.
     :ivar rounds: the number of its last round, or 0.
     :ivar contents: its table of contents; None if the chain is unfinished or has a
         ``problem``.
@@ -170,8 +171,8 @@ class BucketReader:
         if not chains:
             where = f"{self.bucket.url}/{path}".rstrip("/")
             raise ToolError(
-                f"{where} has no complete backup. Check the address, and [backup]"
-                " endpoint."
+                f"{where} has no complete backup. Check the address, and the setting"
+                " [backup] endpoint."
             )
         # Leave out the shops whose backups all begin after the requested time.
         if until is not None:

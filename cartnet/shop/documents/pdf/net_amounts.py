@@ -1,9 +1,9 @@
 """Divides the stored net amount of each tax rate among a document's lines.
 
-EN 16931 needs line amounts without tax, but a document's lines include tax. Calculating
-the tax again from net lines would often change the total by a cent. The stored net
-amount and tax of each rate are therefore kept, and the net amount is shared out among
-the lines with that rate.
+The e-invoice standard EN 16931 needs line amounts without tax, but a document's lines
+include tax. Calculating the tax again from net lines would often change the total by a
+cent. The stored net amount and tax of each rate are therefore kept, and the net amount
+is shared out among the lines with that rate.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 class Charge(NamedTuple):
-    """An amount without tax that belongs to no line. An allowance is negative."""
+    """An amount without tax that belongs to no line. A deduction is negative."""
 
     reason: str
     rate: str | None
@@ -32,10 +32,12 @@ class Charge(NamedTuple):
 
 
 class NetAmounts(NamedTuple):
-    """A document's amounts. At each rate, lines and charges add up to its ``net``.
+    """The amounts of an invoice or credit note, without tax.
 
-    :ivar lines: Their ``total`` and ``discount`` exclude tax. Those that are not
-        products have an empty ``item``.
+    The lines and charges at each tax rate add up to that rate's ``net`` in ``taxes``.
+
+    :ivar lines: The document's lines, whose ``total`` and ``discount`` exclude tax.
+        Lines that are not products have an empty ``item``.
     :ivar taxes: The totals of every rate that is used, even if they are zero.
     """
 

@@ -1,8 +1,8 @@
 """A reference model of import jobs, in which a commit changes every item at once.
 
-The model does not merge rows in the background, as the production code does. But a new
-job is rejected until that merge has ended, so the model reads the end of the merge from
-the production tables.
+The production code merges a committed job's rows into the catalogue in the background,
+and rejects new jobs meanwhile. The model has no such merge, so it reads the production
+tables to learn when the merge has ended.
 """
 
 from __future__ import annotations
@@ -76,7 +76,7 @@ class ImportModel:
         return table
 
     def step(self, cursor: Any, now: int) -> None:
-        """Apply an entry of background work."""
+        """Apply a background log entry, which may expire a job or end its merge."""
         job = self.latest
         if job is None:
             return
