@@ -1,4 +1,4 @@
-"""The fields of an order's contact.
+"""The fields of an order's contact details, such as the recipient's name.
 
 To add a field, append it to :class:`Contact` with the newest format version, and give
 it a validated type in :class:`cartnet.shop.checkout.calls.ContactArgs`. The setting

@@ -192,7 +192,8 @@ class Timing:
     """The ``[timing]`` section. Durations are in seconds.
 
     :ivar heartbeat: the interval between a leader's heartbeats.
-    :ivar election_timeout: the silence after which a follower may start an election.
+    :ivar election_timeout: how long a follower must hear nothing from its leader before
+        it may start an election.
     :ivar request_timeout: the longest that a call waits for its result.
     :ivar log_kept: the number of applied entries that compaction leaves in the log.
     """

@@ -68,6 +68,6 @@ def parse_postgres_groups(sections: Mapping[str, Section]) -> tuple[Group, ...]:
 
 
 def _shard_names(sections: Mapping[str, Section]) -> list[str]:
-    """Return the shards' names by number. Every shop has at least one shard."""
+    """Return the shards' names, sorted by number. There is always at least one."""
     matches = filter(None, map(_SHARD_SECTION.fullmatch, sections))
     return sorted((match[1] for match in matches), key=shard_order) or ["s1"]

@@ -1,4 +1,4 @@
-"""Checks that the configured ports are distinct, and safe from other machines."""
+"""Checks that configured ports are distinct, and that exposed ports are protected."""
 
 from __future__ import annotations
 

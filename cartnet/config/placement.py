@@ -80,7 +80,7 @@ class ProcessPlan:
     added_shards: dict[str, Group] = field(default_factory=dict)
 
     def group_of(self, replica_name: str) -> Group:
-        """Return a replica's group, as configured or as added.
+        """Return a replica's group, from the configuration or from ``added_shards``.
 
         :raises KeyError: if there is no such replica.
         """

@@ -9,7 +9,7 @@ Read in this order::
     dialect.py          translates the state machines' SQL from SQLite's dialect
     server_state.py     detects that the database may have lost commits
     schema.py           creates and migrates one schema for each group
-    backlog.py          numbers order changes after their commit
+    backlog.py          gives sequence numbers to committed changes of orders
     objects.py          reads and writes the objects of one transaction
     locks.py            locks the rows that a command may change, in a fixed order
     restores.py         skips ids that a restored database may have handed out before

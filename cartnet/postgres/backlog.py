@@ -1,11 +1,11 @@
 """The backlog: committed order changes that the shared counters do not include yet.
 
-A transaction that updated a shared counter would hold its row until the commit, so
-checkouts would commit one at a time. Instead, a checkout or other order change inserts
-a row into the table ``backlog``. A later transaction *drains* that table: it deletes
-the rows, gives their events the next feed offsets, gives their items a revision, and
-counts their uses of unlimited discount codes. A crash between the two transactions only
-delays the drain.
+A transaction that updated a shared counter would lock the counter's row until the
+commit, so checkouts would commit one at a time. Instead, a checkout or other order
+change inserts a row into the table ``backlog``. A later transaction *drains* that
+table: it deletes the rows, gives their events the next feed offsets, gives their items
+a revision, and counts their uses of unlimited discount codes. A crash between the two
+transactions only delays the drain.
 
 Older releases do not know the backlog, so it is used only once the database rejects
 their writes.
@@ -92,7 +92,10 @@ class Entry:
                 del changes[DiscountRow]
 
     def insert(self, cursor: Cursor, group_id: str | None, index: int) -> None:
-        """Queue the row's insertion, unless it is empty. This must be the last step."""
+        """Queue this backlog row's insertion, unless it has no items and no event.
+
+        Call this last in the command's transaction.
+        """
         if self.items:
             cursor.execute(SHARE_REVISION)
         if self.items or self.event is not None:
@@ -109,8 +112,9 @@ class Entry:
 _FEED_POSITION: Final = "row_number() OVER (ORDER BY log_index, group_id)"
 """An event's position among those that are drained together.
 
-A command draws its log index after it has locked its order, so an order's events keep
-their sequence. An event that commits later belongs to a later drain.
+A command gets its log index only after locking the order that it changes, so sorting by
+log index keeps each order's events in sequence. An event that commits later belongs to
+a later drain.
 """
 
 _DRAIN: Final = f"""

@@ -65,7 +65,8 @@ class ProcessHealth:
     :ivar read_expiries: reads the expiry dates of this process's certificate files.
     :ivar shop_section: compares this process's ``[shop]`` section with the others'.
     :ivar cluster: this process's view of all replicas.
-    :ivar deliveries: the failing deliveries, while this process sends them.
+    :ivar deliveries: the webhook and mail deliveries that are failing. Only the process
+        that sends webhooks and mails has any.
     """
 
     environment: Environment
@@ -145,7 +146,8 @@ class ProcessHealth:
     def own_status(self) -> Status:
         """Return this process's health, as the status of a pseudo-replica ``console``.
 
-        The process may have no live replica to report it.
+        Replicas normally report their process's health, but a process may have no live
+        replica.
         """
         assert self.cluster is not None
         status = self.add_to_status(Status("console", "", "", "alive"))

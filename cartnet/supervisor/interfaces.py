@@ -77,7 +77,10 @@ class HostedReplica(Protocol):
         """
 
     def status(self) -> Status:
-        """Return the status. Its state is ``dead`` only during a delayed start."""
+        """Return the replica's status.
+
+        Its ``state`` is ``dead`` only while the start is delayed (see ``waits``).
+        """
 
     def transfer(self, target: str) -> None:
         """Begin a leadership transfer, or raise ``ApiError`` if it cannot begin."""
@@ -97,7 +100,8 @@ class Supervisor(Protocol):
     def host(self, group: Group, names: Sequence[str]) -> None:
         """Take charge of the members ``names`` of ``group``, without starting them.
 
-        They replace the group's members that were hosted before, which must be dead.
+        They replace any members of that group that this supervisor already hosts. Those
+        earlier members must be dead.
         """
 
     def status(self, name: str) -> Status | None:

@@ -1,4 +1,7 @@
-"""Starts this host's replicas of shards that are in the map but not configured."""
+"""Starts this host's replicas of shards that were added at run time.
+
+Such shards are in the shard map, but not in the configuration file.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Warns while processes have different ``[shop]`` sections, and so different terms."""
+"""Warns while the ``[shop]`` section of the configuration differs between processes.
+
+A customer's terms of sale would then depend on which process serves the request.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The client through which commands call the shop, logged in as ``operator``.
+"""The client through which command-line tools call the shop as ``operator``.
 
 It logs in, retries transient errors and fails over to the next address. It runs over
 the line protocol (:mod:`cartnet.tools.line_client`) or, with ``--url``, over HTTP
@@ -103,7 +103,10 @@ class OperatorClient:
         self._is_interrupted = False
 
     def interrupt(self) -> None:
-        """Make the job stop at its next check or retry. Any thread may call this."""
+        """Stop the job that uses this client. Any thread may call this.
+
+        The job stops at its next retry or call of :meth:`check_interrupt`.
+        """
         self._is_interrupted = True
 
     def check_interrupt(self) -> None:
@@ -293,7 +296,8 @@ def run_as_operator(
 def operator_password(given: Path | None, configuration: Configuration) -> str:
     """Return the password of the ``operator`` account.
 
-    It comes from the file ``given``, else the configuration, else the generated file.
+    It is read from the file ``given``, if there is one. Otherwise it comes from the
+    configuration or, failing that, from the password file that the shop generated.
     """
     if given is None and configuration.operator_password is not None:
         return configuration.operator_password

@@ -1,4 +1,4 @@
-"""Checks that a disputed amount is not also refunded or due for refund (P7)."""
+"""Checks invariant P7: a disputed amount is not also refunded or due for refund."""
 
 from __future__ import annotations
 

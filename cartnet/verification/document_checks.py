@@ -61,7 +61,10 @@ def _check_references(shard: ReplayedGroup, section: ReportSection) -> None:
 
 
 def order_problems(cursor: Any, index: int) -> Iterator[str]:
-    """Yield the ways in which an order in the books disagrees with its documents."""
+    """Yield the ways in which an order disagrees with its invoices and credit notes.
+
+    The order must be in the books, which means that its ``invoice_at`` is set.
+    """
 
     def decoded(sql: str) -> list[Any]:
         return [json.loads(text) for (text,) in cursor.execute(sql, (index,))]

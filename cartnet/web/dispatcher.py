@@ -92,7 +92,7 @@ class ConsoleDispatcher:
         request_timeout: float,
         logger: Logger,
     ) -> None:
-        """:param history: reads the stored history of a given number of past seconds.
+        """:param history: given N, reads the last N seconds of monitoring history.
         :param request_timeout: the deadline of each request, in seconds.
         :param logger: the process's logger, which also receives the audit lines.
         """

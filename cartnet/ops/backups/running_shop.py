@@ -89,7 +89,7 @@ async def copy_groups(
     warn: Progress,
     prepare: Callable[[str], Awaitable[None]] | None = None,
 ) -> None:
-    """Write every group that may hold data.
+    """Copy every group that may hold data into the backup.
 
     :param warn: called when the copy has to wait for a group.
     :param prepare: called with a group's name just before the group is copied.

@@ -1,8 +1,9 @@
 """Makes the replica with the lexically smallest address the preferred leader.
 
-A replica's rank is its position in that order. A higher rank lengthens its election
-timeout, and a leader transfers leadership to a voter of lower rank. This is only a
-policy: it does not change the voting rules, so it cannot affect safety.
+A replica's rank is its position when the voters are sorted by address. A higher rank
+lengthens its election timeout, and a leader transfers leadership to a voter of lower
+rank. This is only a policy: it does not change the voting rules, so it cannot affect
+safety.
 
 A replica whose database has not been checked for damage since its start ranks after all
 replicas that have been checked.

@@ -4,7 +4,7 @@ Every database file has a random id. A replica with an empty file may have forgo
 votes and acknowledgements, so it must not vote. The exception is bootstrap: if every
 member's file is new, nothing can have been forgotten. Each member then stores the ids
 of all these *admitted* files (``founders`` in messages and on disk). A member that
-missed the decision copies them from another.
+missed the decision copies these ids from another member.
 
 A file can be lost during bootstrap, so that one member has seen the old id and another
 the new one. Each member therefore announces the ids that it has seen, and a replica
@@ -34,7 +34,8 @@ as the log shows the replacement, and its id is never admitted again.
 After a membership change, the configuration file may list any subset of the members. A
 replica that knows of such a change can only join. It never bootstraps, and announces no
 file ids, so that nobody can bootstrap with it. A veto
-(:mod:`cartnet.replication.replica.bootstrap_guard`) works in the same way.
+(:mod:`cartnet.replication.replica.bootstrap_guard`) also makes a replica announce no
+ids and never bootstrap.
 """
 
 from __future__ import annotations
@@ -67,7 +68,8 @@ class Bootstrap:
     :ivar founders: the registered database ids by replica name; empty before bootstrap.
     :ivar incarnations: the latest known incarnation of each admitted peer.
     :ivar voters: the voters of the latest cluster configuration.
-    :ivar epoch: the restore or recovery that ``founders`` belongs to; 0 for none.
+    :ivar epoch: identifies the restore or recovery that produced the files in
+        ``founders``; 0 if there has been none.
     :ivar veto: while this is set, the replica can join its group but not bootstrap it.
     :ivar held_reason: the reason why the leader accepts no data although the group has
         formed, or None.
@@ -139,8 +141,8 @@ class Bootstrap:
     def record_disconnect(self, member: str) -> None:
         """Record that the outbound connection to a member was lost.
 
-        Its identity is kept until the next handshake, because its messages may still
-        arrive on the inbound connection.
+        The member's identity is kept until the next handshake, because its messages may
+        still arrive on the inbound connection.
         """
         self._disconnected.add(member)
 
@@ -244,7 +246,7 @@ class Bootstrap:
 
     @property
     def seen_files(self) -> dict[str, str]:
-        """The peers' database ids to announce while the group forms; later empty."""
+        """The peers' database ids to announce. Empty once the group has formed."""
         if self._founders_persisted or not self._may_bootstrap:
             return {}
         return {

@@ -168,8 +168,9 @@ class Listener:
         return connection
 
     def _make_room(self) -> bool:
-        """Make room for a connection, so that untrusted clients cannot lock members
-        out.
+        """Abort the oldest untrusted connection if there is no room for a new one.
+
+        Otherwise, untrusted clients could lock the group's members out.
 
         :return: whether there is room.
         """
@@ -297,7 +298,7 @@ class Listener:
             connection.abort()
 
     def _on_healed(self) -> None:
-        """Notify every connection that the isolation has ended."""
+        """Notify every connection that the replica's injected isolation has ended."""
         for connection in list(self._connections):
             connection.on_healed()
 

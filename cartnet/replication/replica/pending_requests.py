@@ -116,7 +116,8 @@ class PendingProposals:
     def fail_as_unknown(self, last_index: int) -> None:
         """Fail the proposals up to ``last_index`` as having an unknown outcome.
 
-        This is needed after a snapshot, which does not contain their results.
+        This is needed after a snapshot is installed, because a snapshot does not
+        contain the results of the commands that it covers.
         """
         for index in [index for index in self._in_log if index <= last_index]:
             proposed = [*self._overwritten.pop(index, ()), self._in_log.pop(index)]
@@ -216,7 +217,7 @@ class PendingReads:
         )
 
     def add(self, query: Callable[[Tables], Any]) -> tuple[int, Deferred[Any]]:
-        """Queue a query. Return its confirmation ticket and its Deferred.
+        """Queue a query. Return a ticket for :meth:`on_confirmed`, and its Deferred.
 
         :raises ApiError: ``overloaded``.
         """

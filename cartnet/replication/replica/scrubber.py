@@ -4,8 +4,8 @@ A scrub recomputes the tables' digest and compares it with the stored one. The l
 also appends marker entries, at which the members compare their digests. Damage is not
 repaired in place: the file is quarantined, and the replica is rebuilt from its peers.
 
-A replica with a large file starts *unchecked*. It takes part at once, but leaves the
-leadership to others until its first scrub is done.
+A replica with a large file starts *unchecked*. It takes part in Raft at once, but
+leaves the leadership to others until its first scrub is done.
 """
 
 from __future__ import annotations
@@ -44,8 +44,8 @@ SCRUB_INTERVAL_SECONDS: Final = 60.0
 """The shortest interval between two scrubs of a replica's tables."""
 
 FIRST_SCRUB_DELAY_SECONDS: Final = 2.0
-"""The delay of the first scrub after an unverified start, which lets the election and
-the log replay finish first.
+"""The delay of the first scrub if the database was not checked at startup. The delay
+lets the election and the log replay finish first.
 """
 
 FIRST_SCRUB_STAGGER_SECONDS: Final = 10.0
@@ -93,7 +93,10 @@ def is_unexplained(reason: Failure) -> bool:
 def diagnose(
     reason: Failure, examined: Deferred[ScrubResult], report: Callable[[Failure], None]
 ) -> None:
-    """Check the database after a failure, and report its damage or else ``reason``."""
+    """Check whether database damage explains the failure ``reason``.
+
+    Report the damage if there is any, and otherwise the original failure.
+    """
 
     def on_compared(comparison: ScrubResult) -> None:
         difference = comparison.difference

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 class LocalFiles:
-    """Inspects files and keeps markers on the real file system."""
+    """Inspects files and keeps marker files on the real file system."""
 
     def free_bytes(self, folder: Path) -> int:
         return shutil.disk_usage(folder).free

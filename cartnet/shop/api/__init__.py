@@ -1,4 +1,4 @@
-"""The building blocks of the features' calls and handlers.
+"""Shared code with which the shop's features define and handle their API calls.
 
 Read in this order::
 
@@ -16,10 +16,10 @@ Read in this order::
     leader_tasks.py     background tasks of a group's leader
     audit.py            writes calls to the audit log
     session_cache.py    caches the user of a session, for audit and rate limits
-    idle_sessions.py    keeps the sessions alive that are in use
+    idle_sessions.py    keeps active sessions from expiring as idle
     throttle.py         delays repeated logins and registrations
     feeds.py            the base classes of feeds and their subscriptions
-    poller.py           merges wake-ups into few polls
+    poller.py           runs a poll on demand, merging bursts of requests for it
     session_watch.py    ends a watch when its session ends
     shared_read.py      shares one read among concurrent callers
 """

@@ -128,8 +128,8 @@ class InRouter:
 class Feature:
     """Everything that one feature adds to the shop.
 
-    :ivar directory: Its part of the balancers' state machine. ``shard`` and
-        ``inventory`` are its parts of the other two.
+    :ivar directory: The feature's part of the balancers' state machine. ``shard`` and
+        ``inventory`` are its parts of the shards' and the inventory's state machines.
     :ivar in_directory: Creates its handlers in a balancer's replica, as ``in_shard``
         and ``in_inventory`` do in the other groups. Handlers register themselves.
     :ivar in_router: Creates its routes at a balancer or web server.

@@ -38,7 +38,7 @@ from cartnet.shop.books.results import (
 from cartnet.shop.documents.results import Document
 
 DOCUMENTS_PER_PAGE_DEFAULT: Final = 100
-"""The default number of documents in one page of the journal."""
+"""The default number of invoices and credit notes per page of ``list_documents``."""
 
 PREFIX_CHARACTERS_MAX: Final = 20
 """The longest prefix of a series of invoice numbers."""
@@ -159,8 +159,8 @@ LIST_DOCUMENTS: Final = Call(
     "list_documents",
     ListDocumentsArgs,
     "staff",
-    "List the numbered documents from the day `since` to the day `until`, newest"
-    " first. Pass `next` as `before` to get the next page",
+    "List the numbered invoices and credit notes dated from `since` to `until`,"
+    " newest first. Pass `next` as `before` to get the next page",
     LedgerPage,
     http="GET /documents",
     right="payments",
@@ -174,8 +174,8 @@ GET_TAX_REPORT: Final = Call(
     "get_tax_report",
     PeriodArgs,
     "staff",
-    "Sum the documents from the day `since` to the day `until`, by currency, place"
-    " and tax rate",
+    "Sum the invoices and credit notes dated from `since` to `until`, by currency,"
+    " country, region and tax rate",
     TaxReport,
     http="GET /tax-report",
     right="payments",

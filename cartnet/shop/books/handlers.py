@@ -26,7 +26,8 @@ if TYPE_CHECKING:
 class LedgerHandlers:
     """Handles the call that numbers documents.
 
-    The handler works out their date, because ``apply`` must not depend on time zones.
+    The handler works out the date of these invoices and credit notes, because the state
+    machine's ``apply`` must not depend on time zones.
 
     :param shop: The ``[shop]`` section of the configuration, which applies until the
         shop's settings are first saved.

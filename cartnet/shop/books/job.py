@@ -52,7 +52,9 @@ T = TypeVar("T")
 
 
 class BooksJob(ShardJob):
-    """Numbers new documents, adds older orders to the books, and checks the ledger.
+    """Numbers new invoices and credit notes, and checks the ledger that lists them.
+
+    It also has the shards store these documents for orders that predate bookkeeping.
 
     :param store: The store of the inventory group, whose leader runs this job.
     """

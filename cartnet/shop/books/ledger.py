@@ -1,7 +1,7 @@
-"""Numbers documents and repairs the ledger, in the inventory's state machine.
+"""Numbers invoices and credit notes, and repairs the ledger that lists them.
 
-A number and its ledger row are written by one log entry, so a series has no gaps
-(guarantee B1).
+This runs in the inventory's state machine. A number and its ledger row are written by
+one log entry, so a series of numbers has no gaps (guarantee B1).
 """
 
 from __future__ import annotations

@@ -53,7 +53,7 @@ def _select(
     *,
     oldest_first: bool,
 ) -> list[LedgerRow]:
-    """Return the next rows of a period. The cursor is the previous page's last row."""
+    """Return a page of a period's ledger rows, after the row that ``cursor`` names."""
     low = (days.to_column(period.since) if period.since else 0, 0)
     high = (days.to_column(period.until) if period.until else _DAY_MAX, INDEX_MAX)
     if cursor is not None:
@@ -126,7 +126,7 @@ def _sort_key(row: TaxReportRow) -> tuple[str, int, str, str, int]:
 
 
 def _missing_numbers(tables: Tables) -> Iterator[str]:
-    """Yield the issued numbers that the ledger lacks. Only data loss causes these."""
+    """Yield the document numbers that were issued, but that the ledger has lost."""
     with_gaps = (
         "entries <= last_count - first_count AND series <> ?"
         " ORDER BY started_at, series"

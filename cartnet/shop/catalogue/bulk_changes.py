@@ -1,4 +1,4 @@
-"""Changes, adds and removes several items in one log entry: all of them, or none."""
+"""Changes, adds and removes several catalogue items atomically, in one log entry."""
 
 from __future__ import annotations
 
@@ -52,9 +52,10 @@ def apply(tables: Tables, index: int, command: ChangeItems) -> CommandRejected |
 
 
 def _values_by_id(command: ChangeItems) -> dict[str, dict[str, Any]]:
-    """Return the fields for each item that stays or is added.
+    """Return the field values to set on each item that the command changes or adds.
 
-    A later value replaces an earlier one, but changes of quantity add up.
+    If the command sets an item's field twice, the later value wins. Values of
+    ``quantity_change`` are added together instead.
     """
     values: dict[str, dict[str, Any]] = {item: {} for item in command.add}
     for change in command.items:

@@ -71,7 +71,8 @@ class CatalogueCache:
         self._inventory = inventory
         self._capacity = capacity or CACHED_ITEMS_MAX
         self._absent: OrderedDict[str, None] = OrderedDict()
-        # The revisions of fetched values that the feed has not reached yet.
+        # The revision of each item that was fetched at a newer revision than the feed
+        # has reached.
         self._ahead: dict[str, int] = {}
         self._watch: WatchHandle | None = None
         self._stale_events = 0
@@ -193,8 +194,8 @@ class CatalogueCache:
     def listen(self, listener: Listener) -> Callable[[], object]:
         """Call ``listener`` after each change. Return a function to remove it.
 
-        The listener gets the ids of the new values, none of which has been evicted yet.
-        It gets None if any item may have changed.
+        The listener gets the ids of the updated items, and runs before any of them is
+        evicted. It gets None if any item may have changed.
         """
         self._listeners[listener] = None
         return lambda: self._listeners.pop(listener, None)
@@ -257,7 +258,7 @@ class CatalogueCache:
             self._reset(event)
 
     def _difference(self, full: InventoryEvent) -> InventoryEvent:
-        """Convert a full event into the changes that it makes to a complete cache."""
+        """Reduce a whole-catalogue event to its differences from a complete cache."""
         ids = {item.id for item in full.items}
         changed = [item for item in full.items if item != self.items.get(item.id)]
         removed = [item for item in self.items if item not in ids]

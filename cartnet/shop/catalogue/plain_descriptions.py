@@ -1,4 +1,4 @@
-"""Derives the plain description of an item from its formatted one.
+"""Derives an item's plain-text description from its Markdown description.
 
 The leader does this before it proposes a change, because replicas with different
 versions of the Markdown parser must still store the same text.
@@ -21,7 +21,7 @@ C = TypeVar("C", bound="Command")
 
 
 async def with_plain_descriptions(command: C, environment: Environment) -> C:
-    """Return a command in which every formatted description has its plain text."""
+    """Return ``command`` with a plain-text version of each Markdown description."""
     changes = getattr(command, "items", (command,))
     if not any(map(_lacks_plain_text, changes)):
         return command

@@ -1,8 +1,9 @@
 """The size of the catalogue, and its limits.
 
 A small catalogue fits in one response, so clients can hold all of it. Releases before
-0.6.0 support no other kind. The size is therefore only stored once the shop refuses
-processes of those releases; until then it is counted and cached.
+0.6.0 support only small catalogues, and do not update a stored size. So the size is
+stored only once those releases can no longer join the shop. Until then it is computed
+from the items and cached.
 """
 
 from __future__ import annotations
@@ -129,7 +130,10 @@ def is_small(tables: Tables) -> bool:
 
 
 def may_be_large(tables: Tables) -> bool:
-    """Return whether the shop refuses the old releases that need a small catalogue."""
+    """Return whether the catalogue may grow too large to fit in one response.
+
+    It may once the shop refuses the old releases that need it in one response.
+    """
     return versions.LARGE_CATALOGUES.is_available(minimum_version(tables))
 
 
@@ -209,7 +213,7 @@ def counted(
 
 
 def after_job(tables: Tables, job: ImportJobRow) -> CatalogueSize:
-    """Return the size that the catalogue would have if a job were committed now."""
+    """Return the catalogue's size as it would be after committing an import job."""
     if job.replaces:
         return CatalogueSize(job.staged, job.length)
     items, length = current(tables)
@@ -221,7 +225,7 @@ def after_job(tables: Tables, job: ImportJobRow) -> CatalogueSize:
 def _recount_in_job(
     tables: Tables, catalogue: CatalogueRow, old: ItemRow | None, new: ItemRow
 ) -> None:
-    """Keep a job's totals exact when staff change an item that it has staged."""
+    """Correct an import job's size totals after an edit to one of its staged items."""
     job = None if catalogue.batch is None else tables.get(ImportJobRow, catalogue.batch)
     if job is None or job.state != "staging":
         return

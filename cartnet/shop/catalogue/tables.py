@@ -14,7 +14,8 @@ _ROWS_CACHED_MAX: Final = 2_000
 MERGED_REVISION: Final = 0
 """The revision of an item that was last changed by an import job.
 
-The job's commit is recorded as a :class:`ReloadRow` instead, so feeds skip the merge.
+With this revision, the catalogue feed does not report each imported item. The job's
+commit is recorded in a :class:`ReloadRow` instead, which makes subscribers reload.
 """
 
 ImportState = Literal["staging", "merging", "done", "cancelled"]
@@ -55,9 +56,10 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     :ivar track_stock: 0 for goods that never run out. Their stock stays at the maximum.
     :ivar options: The variant's value for each named option, as a JSON object.
     :ivar pictures: All its pictures as a JSON list, or null if it only has ``picture``.
-    :ivar title: The title of its product. Unlike the group, it need not be unique.
+    :ivar title: The title of its product. Unlike ``item_group``, it need not be unique.
     :ivar gtin: The number under its barcode (EAN or UPC).
-    :ivar net_content: The amount from which its unit price follows, such as ``0.75 l``.
+    :ivar net_content: The amount in one package, such as ``0.75 l``. It is used to
+        compute the price per litre or other unit.
     :ivar handle: The name that its product had in URLs on the shop's old platform.
     """
 
@@ -127,10 +129,10 @@ class CatalogueRow(msgspec.Struct, frozen=True, gc=False):
     :ivar length: An upper bound on the encoded size of all items, in bytes.
     :ivar number: The number of the latest job. ``batch`` and ``replaces`` describe the
         same job.
-    :ivar merged_until: The id of the last item that the job's merge has passed, or null
-        if no job is merging.
-    :ivar discard_until: The number of the last cancelled job, while rows of cancelled
-        jobs remain.
+    :ivar merged_until: The last item id that has been processed while the job's items
+        are merged into the catalogue, or null if no merge is running.
+    :ivar discard_until: The number of the last cancelled job. It is set only while
+        cancelled jobs still have rows to delete.
     """
 
     id: int
@@ -156,7 +158,8 @@ class ImportJobRow(msgspec.Struct, frozen=True, gc=False):
     """An import job, with totals that predict its effect on the catalogue.
 
     :ivar replaces: 1 if it removes the items that it does not list.
-    :ivar active_at: The time of its last progress while staging.
+    :ivar active_at: The time at which the upload (staging) of its items last made
+        progress.
     :ivar total: The number of items that the client has announced.
     :ivar length: The encoded size that its items will have.
     :ivar matched: The number of its items that are in the catalogue already.
@@ -197,8 +200,9 @@ class ImportedItemRow(msgspec.Struct, frozen=True, gc=False):
     """One item of the import job with the given ``number``.
 
     :ivar change: The item's fields as JSON. It is null if the item has been written
-        since the commit, so that its stored row is up to date.
-    :ivar handle: The handle that ``change`` sets, so that it is found during the merge.
+        since the job was committed, in which case its :class:`ItemRow` is up to date.
+    :ivar handle: The :attr:`ItemRow.handle` that ``change`` sets. It lets a lookup by
+        handle find the item before it is merged into the catalogue.
     """
 
     number: int

@@ -8,8 +8,8 @@ from cartnet.replication.objects.layout import stored
 
 
 # Rows are looked up by user and key. The primary key is the log index, so the oldest
-# rows are found without an index on time. Rows are also numbered per user, so a user's
-# surplus key is found without counting.
+# rows are found without an index on time. Rows are also numbered per user, so the key
+# to drop when a user has too many is found without counting rows.
 @stored(
     "remembered_keys",
     "username",
@@ -20,7 +20,8 @@ from cartnet.replication.objects.layout import stored
 class IdempotencyKeyRow(msgspec.Struct, frozen=True, gc=False):
     """The stored outcome of a call that had an idempotency key.
 
-    :ivar arguments: Canonical JSON, so that equal arguments compare equal as strings.
+    :ivar arguments: The call's arguments as canonical JSON, so that equal arguments
+        compare equal as strings.
     :ivar order_index: For a checkout, the log index of its ``begin_checkout``.
     :ivar refusal: The rejection as JSON, including its message, or null.
     """

@@ -1,4 +1,4 @@
-"""The subscribers' and mails' part of the inventory's state machine."""
+"""The part of the inventory's state machine for order event subscribers and mails."""
 
 from __future__ import annotations
 

@@ -149,5 +149,5 @@ def isolate_bidi(text: str) -> str:
 
 
 def break_links(text: str) -> str:
-    """Insert spaces into user input, so that mail clients make no link of it."""
+    """Insert spaces into user input, so that mail clients do not make it a link."""
     return _LINK_JOINT.sub(r"\g<0> ", text)

@@ -25,15 +25,16 @@ PING_SECONDS_MAX: Final = 10.0
 """The timeout for one request of ``[alerts] ping``."""
 
 _IGNORED: Final = (b"OK (not found)", b"OK (rate limited)")
-"""The bodies with which healthchecks.io ignores a ping, although the status is 200."""
+"""Response bodies that mean healthchecks.io ignored a ping, despite status 200."""
 
 _BODY_BYTES_MAX: Final = 64
 
 
 class Ping:
-    """Sends GET requests, and logs when they begin to fail and when they work again.
+    """Pings a heartbeat monitor by GET, and logs when pings start or stop failing.
 
-    Whoever knows the URL can hide an outage, so it is never logged.
+    The URL is never logged, because anyone who knows it could send pings to hide an
+    outage.
     """
 
     def __init__(

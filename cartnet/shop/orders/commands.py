@@ -29,7 +29,7 @@ class CommandWithNotes(KeyedCommand, frozen=True):
 
 
 class MarkOrder(CommandWithNotes, frozen=True, tag="mark_order"):
-    """Set an order's delivery status. A null ``tracking`` keeps the current number.
+    """Set an order's delivery status. A null ``tracking`` leaves tracking as it is.
 
     :ivar another_parcel: Whether ``tracking`` is added to the earlier tracking numbers;
         since format version 8.
@@ -55,12 +55,16 @@ class MarkOrder(CommandWithNotes, frozen=True, tag="mark_order"):
 
 
 class CorrectOrder(KeyedCommand, frozen=True, tag="correct_order"):
-    """Replace an order's contact with one that the leader has corrected.
+    """Replace an order's contact details with a corrected version.
+
+    The Raft leader builds that version by applying the caller's changes to the stored
+    contact.
 
     :ivar arguments: A hash of the call's arguments, which keeps personal data out of
         the idempotency keys.
     :ivar replaces: The digest of the contact that the leader read.
-    :ivar access_key: A new secret for the private link, in case the order needs one.
+    :ivar access_key: A new secret for the private link, used only if the e-mail address
+        changes.
     """
 
     since = versions.V8
@@ -78,7 +82,7 @@ class CorrectOrder(KeyedCommand, frozen=True, tag="correct_order"):
 
 
 class NoteOrder(KeyedCommand, frozen=True, tag="note_order"):
-    """Add a note that only staff see to an order."""
+    """Add a staff-only note to an order."""
 
     since = versions.V8
     call = "note_order"
@@ -115,7 +119,10 @@ class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
 
 
 class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
-    """Record a payment, which places an unpaid order or makes a refund due.
+    """Record that an order has been paid.
+
+    An order that was waiting for payment gets the status ``placed``. If the order
+    is already cancelled, a refund becomes due, unless this was a test payment.
 
     :ivar provider: ``stripe`` if Stripe took the payment; since format version 7.
     :ivar livemode: False if Stripe took it in test mode; since format version 8.
@@ -173,7 +180,8 @@ class ConfirmRefund(CommandWithNotes, frozen=True, tag="confirm_refund"):
 class IssueInvoice(KeyedCommand, frozen=True, tag="issue_invoice"):
     """Write an order's invoice now.
 
-    :ivar replace: Whether to credit an existing invoice, and write another.
+    :ivar replace: Whether to cancel an existing invoice with a credit note, and write a
+        new invoice.
     """
 
     since = versions.V8
@@ -187,7 +195,9 @@ class IssueInvoice(KeyedCommand, frozen=True, tag="issue_invoice"):
 
 
 class StoreLegacyDocuments(Command, frozen=True, tag="store_legacy_documents"):
-    """Add an older order to the books, with the documents that browsers showed for it.
+    """Store the invoice and credit notes of an order that predates stored documents.
+
+    They match the documents that browsers used to generate from the order.
 
     :ivar country: Together with ``region``, the shop's location. Orders that customers
         collect are taxed there.

@@ -1,7 +1,8 @@
-"""Corrections of an order's contact, and the staff's notes.
+"""Corrects an order's contact details, and adds staff notes to an order.
 
-A correction's event holds neither the old values nor the new ones, so erasing the
-order's contact erases them all. Documents that have been written stay as they are.
+The order event for a correction holds neither the old details nor the new ones, so no
+copy remains in the events when the order's contact is erased. A correction does not
+change existing invoices or credit notes.
 """
 
 from __future__ import annotations
@@ -72,7 +73,7 @@ def correct(
 def add_note(
     tables: Tables, now: int, order: OrderRow, command: NoteOrder
 ) -> CommandRejected | None:
-    """Add a note that only staff see to an order's history."""
+    """Add a staff-only note to an order's history."""
     history = events.history(tables, order)
     if sum([event.what == NOTED for event in history]) >= STAFF_NOTES_MAX:
         return NOTED_TOO_OFTEN

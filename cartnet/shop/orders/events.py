@@ -105,7 +105,7 @@ def cache(tables: Tables, order_index: int, events: list[OrderEventRow]) -> None
 def history(
     tables: Tables, order: OrderRow, through: int | None = None
 ) -> list[OrderEventRow]:
-    """Return an order's events after its first, up to the event number ``through``."""
+    """Return an order's events up to the number ``through``, except its first event."""
     if order.changes == 0:
         return []
     events = tables.notes.get((OrderEventRow, order.log_index))

@@ -29,7 +29,7 @@ EVENTS_AT_ONCE_MAX: Final = 100
 
 
 class FeedEvent(msgspec.Struct, frozen=True):
-    """An event in the order feed. Its order is kept as the raw JSON from the shard."""
+    """An event in the order feed. The field ``order`` is raw JSON from the shard."""
 
     cursor: str
     order: msgspec.Raw
@@ -166,7 +166,8 @@ class OrderFeed:
                 "unavailable", "the shard does not have these events yet: try again"
             )
         await self._ids.confirm_lost(group_id, deadline)
-        # That shard has been wiped or declared lost, so its events have no order.
+        # That shard has been wiped or declared lost, so its events get null in place of
+        # the order's data.
         return [msgspec.Raw(b"null")] * len(numbers)
 
     # --- Following -------------------------------------------------------------------

@@ -65,7 +65,9 @@ REPLACED_TOO_OFTEN: Final = stored_rejection(
 def write_due(
     tables: Tables, index: int, now: int, order: OrderRow, result: CommandResult
 ) -> CommandResult:
-    """Write the documents that a command has made due, and add them to its result.
+    """Write any invoice or credit note that an order needs after a command.
+
+    Return the command's result with those documents added.
 
     :param order: The order's row, from before or after the command.
     """
@@ -141,7 +143,7 @@ def store_legacy(
 ) -> None:
     """Store the invoice and credit notes of an order that predates stored documents.
 
-    Until now, browsers generated these documents from the order.
+    In older releases, browsers generated these documents from the order.
     """
     if order.invoice_at is not None or order.placed_at is None:
         return
@@ -300,7 +302,8 @@ def _uncredited(
 ) -> Credit:
     """Return the part of an order's refunds that no credit note covers yet.
 
-    Cancelling counts as a refund of all that is left, whether or not it was paid.
+    Cancelling an order counts as refunding its whole remaining amount, even if the
+    order was never paid.
     """
     rows = history.rows_of(tables, order)
     refunded = [history.credit_of(row) for row in rows]

@@ -1,4 +1,4 @@
-"""API calls and their arguments for the shop's own pages."""
+"""API calls and their arguments for pages that staff write, such as the terms."""
 
 from __future__ import annotations
 

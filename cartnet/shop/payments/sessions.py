@@ -1,7 +1,8 @@
-"""Opens and closes an order's Stripe sessions in a shard's state machine.
+"""Opens and closes an order's Stripe Checkout sessions in a shard's state machine.
 
 While a session is open, the customer may be paying. The order's stock is therefore held
-beyond its deadline, until the session is closed or ``SESSION_GRACE_SECONDS`` are over.
+beyond the payment deadline, until the session is closed or ``SESSION_GRACE_SECONDS``
+are over.
 """
 
 from __future__ import annotations
@@ -49,13 +50,16 @@ def is_clearing(tables: Tables, order: OrderRow) -> bool:
 
 
 def is_clearing_after(changes: Sequence[Change]) -> bool:
-    """Return whether an order's payment was clearing after the given changes."""
+    """Return whether an order's payment was clearing after the given changes.
+
+    A payment is clearing while it is being processed and can no longer be stopped.
+    """
     kinds = [each.what for each in changes if each.what in _PAYMENT_EVENTS]
     return kinds[-1:] == ["clearing"] and "paid" not in kinds
 
 
 def grace_seconds(tables: Tables, order: OrderRow) -> int:
-    """Return by how much an unpaid order's hold outlasts its payment deadline."""
+    """Return how long an unpaid order's stock is held after its payment deadline."""
     if order.breakdown is None:  # Such an order has no payment method.
         return 0
     session = tables.get(PaymentSessionRow, order.log_index)
@@ -65,7 +69,7 @@ def grace_seconds(tables: Tables, order: OrderRow) -> int:
 def open_session(
     tables: Tables, now: int, order: OrderRow, command: OpenPaymentSession
 ) -> PaymentSessionRow | CommandRejected:
-    """Record a session, and return the order's one open session.
+    """Record a Stripe session, and return the order's one open session.
 
     If another is open already, that one is returned, and the new one must not be used.
     """
@@ -95,7 +99,7 @@ def open_session(
 def close_session(
     tables: Tables, order: OrderRow, command: ClosePaymentSession
 ) -> None:
-    """Close a session, so that an unpaid order expires at its deadline again."""
+    """Close a Stripe session, so that it no longer delays an unpaid order's expiry."""
     session = tables.get(PaymentSessionRow, order.log_index)
     if (
         session is None

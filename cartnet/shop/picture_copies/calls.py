@@ -1,4 +1,4 @@
-"""API calls and their arguments for copied pictures."""
+"""API calls and their arguments for replacing picture URLs with uploaded copies."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The copied pictures' part of the inventory's state machine."""
+"""The part of the inventory's state machine that records copies of linked pictures."""
 
 from __future__ import annotations
 

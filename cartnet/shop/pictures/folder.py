@@ -1,4 +1,8 @@
-"""One copy of the picture store on disk: a file for each picture, as ``ab/NAME``."""
+"""One copy of the picture store on disk: one file for each picture.
+
+The files are spread over subfolders, called buckets. A picture's bucket is the first
+two characters of its name.
+"""
 
 from __future__ import annotations
 
@@ -34,7 +38,7 @@ def folder_beside(database: Path) -> Path:
 
 
 class PictureFolder:
-    """Reads and writes the files. Every method blocks, and may raise OSError."""
+    """Reads and writes picture files. Every method blocks, and may raise OSError."""
 
     def __init__(self, path: Path) -> None:
         self.path = path

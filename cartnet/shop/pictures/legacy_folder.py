@@ -1,4 +1,4 @@
-"""The folder in which releases up to 0.5.0 kept a console's pictures."""
+"""The folder in which releases up to 0.5.0 kept a web server's uploaded pictures."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ class LegacyFolder:
         self._is_configured = is_configured
 
     def is_in_use(self) -> bool:
-        """Return whether consoles of an earlier release may serve from the folder."""
+        """Return whether an older release might be serving pictures from the folder."""
         return self._is_configured or os.path.isdir(self.path)
 
     def modified_at(self) -> int | None:

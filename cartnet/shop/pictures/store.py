@@ -34,7 +34,7 @@ class PictureStore(Protocol):
         """Return whether the picture exists, without reading it."""
 
     async def get(self, name: str) -> bytes | None:
-        """Return a picture that matches its hash, or None if there is none."""
+        """Return a picture, or None if no stored copy matches the hash in its name."""
 
     async def lacking(self, names: Sequence[str]) -> list[str]:
         """Return the pictures that are missing, or have too few copies.

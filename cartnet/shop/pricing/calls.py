@@ -30,10 +30,10 @@ class QuoteArgs(Arguments, frozen=True):
 
 
 class PriceLinesArgs(Arguments, frozen=True):
-    """Asks the inventory group to price a cart of the given ``version``.
+    """Asks the inventory group to price a cart's lines.
 
-    ``shipping``, ``shipping_free_from`` and ``tax`` come from the shard's configuration
-    file.
+    ``version`` is the cart's version. ``shipping``, ``shipping_free_from`` and ``tax``
+    come from the shard's configuration file.
     """
 
     version: Index

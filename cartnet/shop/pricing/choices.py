@@ -1,4 +1,4 @@
-"""Turns the arguments of a quote or a checkout into the customer's choices."""
+"""Extracts the choices that affect the price from a quote or checkout call."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 def choice_from(args: QuoteArgs, payment_method: str | None = None) -> Choice:
-    """Return the choices in their standard form.
+    """Return the customer's choices, with the place and discount code normalised.
 
     :raises ApiError: ``bad_request`` if the country or region does not exist.
     """

@@ -1,8 +1,8 @@
-"""Handlers for quotes, which take the same path as a checkout.
+"""Handlers for quotes, which price a cart in the same way as a checkout does.
 
-The shard sends the cart's lines and the shipping and tax settings from its
-configuration file, and the inventory group prices the cart. A quote and a checkout
-therefore agree even if the hosts' files differ.
+The shard sends the cart's lines to the inventory group, which prices them. It also
+sends the shipping and tax settings from its own configuration file. A quote and a
+checkout therefore agree even if the hosts' configuration files differ.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 
 def explain_old_release(error: ApiError) -> ApiError:
-    """Replace an older release's "unknown call" error with one that explains it."""
+    """Replace an older release's "unknown call" error with "still being upgraded"."""
     # A valid request only gets this error from a release that does not know the call.
     if error.code == "bad_request" and "field" not in error.details:
         return calls.no_quotes_yet()
@@ -73,7 +73,7 @@ class QuoteHandlers:
 
 
 class PricingHandlers:
-    """Prices a shard's carts in the inventory group."""
+    """The inventory group's handlers, which price the carts that shards send."""
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 def record(tables: Tables, command: RecordCurrency) -> None:
-    """Record a currency as the latest one."""
+    """Record the command's currency as the one that the shop now uses."""
     code, decimals = command.code, command.decimals
     known = tables.get(CurrencyRow, 1)
     if known is None:

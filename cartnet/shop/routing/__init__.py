@@ -1,4 +1,6 @@
-"""The building blocks of the features' routes, which run at a balancer or web server.
+"""Shared code for routing API calls at a balancer or web server.
+
+A route handles one call, usually by forwarding it to the Raft group that has the data.
 
 Read in this order::
 

@@ -1,10 +1,10 @@
-"""Writes a whole catalogue to an empty SQLite index.
+"""Writes a whole catalogue to an empty search index in SQLite.
 
 The resulting rows are the same as those that ``updates.py`` would write.
 
-Inserting into an index at random places rewrites a page of the file for each row. So
-items are only appended here, and the other tables and the indexes are derived from them
-at the end, in sorted order. The tables ``bulk_*`` exist only until then.
+Inserting into a B-tree at random places rewrites a page of the file for each row. So
+items are only appended here, and the other tables and the SQL indexes are derived from
+them at the end, in sorted order. The tables ``bulk_*`` exist only until then.
 """
 
 from __future__ import annotations
@@ -72,7 +72,8 @@ def append(
 ) -> dict[int, Text]:
     """Store items that the index does not have yet, and update ``state``'s totals.
 
-    :return: their texts, which the caller must pass to ``Sql.index_texts``.
+    :return: the items' searchable texts, which the caller must pass to
+        ``Sql.index_texts``.
     """
     known = dict(
         sql.rows(

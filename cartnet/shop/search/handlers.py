@@ -47,7 +47,8 @@ T = TypeVar("T")
 class SearchHandlers(Listener):
     """Finds items in the index, and reads their current values from the catalogue.
 
-    Only the cluster's processes can call them; a balancer checks the caller's rights.
+    Only the cluster's processes can call these handlers; a balancer checks the caller's
+    rights.
 
     :ivar indexer: Maintains the index.
     """
@@ -75,7 +76,7 @@ class SearchHandlers(Listener):
     async def _query(
         self, context: RequestContext, job: Callable[[Sql], T]
     ) -> tuple[T, bool]:
-        """Return a job's result, and whether the index was up to date."""
+        """Return the result of the query ``job``, and whether the index was current."""
 
         async def run() -> tuple[T, bool]:
             # Staff expect to see what they have just saved, so they wait for the index
@@ -95,7 +96,7 @@ class SearchHandlers(Listener):
     async def _items(
         self, context: RequestContext, ids: list[str], *, hidden: bool = False
     ) -> dict[str, Item]:
-        """Read items from the catalogue, which alone decides who may see them.
+        """Read items from the catalogue, as the index may not yet know one is hidden.
 
         :param hidden: Whether to include hidden items.
         """
@@ -117,7 +118,10 @@ class SearchHandlers(Listener):
     async def _search(
         self, context: RequestContext[calls.FindItemsArgs]
     ) -> tuple[finder.Hits, bool, str | None]:
-        """Return the hits, whether the index was up to date, and any rewritten text."""
+        """Return the hits, whether the index was up to date, and the corrected query.
+
+        The corrected query is None unless a ``forgiving`` search changed the text.
+        """
         args = context.args
         if not args.forgiving:
             return *await self._query(context, partial(finder.find, args=args)), None

@@ -1,4 +1,4 @@
-"""Derives readable colours for the light and the dark theme from the shop's accent.
+"""Derives readable light and dark theme colours from the shop's accent colour.
 
 Each colour is the accent itself if that has enough contrast. Otherwise it is the
 nearest darker shade in the light theme, and the nearest lighter one in the dark theme.

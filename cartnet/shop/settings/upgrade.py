@@ -1,9 +1,9 @@
-"""Keeps the settings that are marked with ``Since`` safe during a rolling upgrade.
+"""Protects newer settings (those marked with ``Since``) during a rolling upgrade.
 
 An older process ignores such a setting when it reads the settings, and drops it when it
 saves them. Both are harmless while the setting has its default. Before any other value
 is saved, the older processes are therefore shut out. A setting that has its default is
-left out of all data that they might compare or send back.
+left out of all data that older processes might compare or send back.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ def to_json_values(settings: Settings) -> dict[str, Any]:
 
 
 def version_for(changes: Mapping[str, Any]) -> int:
-    """Return the format version that every process needs before changes are saved."""
+    """Return the format version that all processes need for saving ``changes``."""
     names = omit_newer_defaults(changes).keys() & NEWER_SETTINGS.keys()
     return max(
         (NEWER_SETTINGS[name] for name in names), default=versions.SAVED_SETTINGS.since

@@ -7,14 +7,15 @@ from typing import Literal
 import msgspec
 
 TaskName = Literal["acknowledge", "notify", "match", "erase"]
-"""The tasks for a withdrawal.
+"""The background tasks that follow a customer's withdrawal from a purchase.
 
-They mail the customer, mail the shop's owner, find the order, and erase the statement.
+``acknowledge`` mails the customer, ``notify`` mails the shop's owner, ``match`` finds
+the order concerned, and ``erase`` deletes the stored withdrawal.
 """
 
 
 class WithdrawalReceipt(msgspec.Struct, frozen=True):
-    """Confirms that a statement is stored. It says nothing about its validity."""
+    """Confirms that a customer's withdrawal is stored, but not that it is valid."""
 
     id: str
     received_at: int
@@ -27,9 +28,11 @@ class Withdrawal(WithdrawalReceipt, frozen=True, omit_defaults=True):
     :ivar acknowledgement: The state of the mail to the customer: ``waiting``, ``sent``
         or ``failed``. A failed one is not tried again.
     :ivar mail_problem: The reason why that mail has not been sent.
-    :ivar order: The id of the order that it seems to be about, and ``number`` its
-        number. Both are settled shortly after the statement is received.
-    :ivar verified: Whether it came with that order's ``access_key`` or e-mail address.
+    :ivar order: The id of the order that the withdrawal seems to be about. ``number``
+        is that order's number. Both are filled in shortly after the statement is
+        received.
+    :ivar verified: Whether the customer gave that order's ``access_key`` or e-mail
+        address.
     :ivar internal_note: The note that staff made when they resolved it.
     """
 
@@ -61,7 +64,7 @@ class Withdrawals(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Task(msgspec.Struct, frozen=True):
-    """A task that is due.
+    """A withdrawal's background task that is due to run.
 
     :ivar waited: The seconds since it was first due.
     """
@@ -73,7 +76,7 @@ class Task(msgspec.Struct, frozen=True):
 
 
 class Tasks(msgspec.Struct, frozen=True):
-    """The tasks of a shard that have been due for longest."""
+    """A shard's withdrawal tasks that have been due for longest."""
 
     tasks: tuple[Task, ...]
 
@@ -93,9 +96,9 @@ class Matches(msgspec.Struct, frozen=True):
 
 
 class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The outcome of one attempt at a task.
+    """The outcome of one attempt at a withdrawal's background task.
 
-    :ivar problem: The reason why it failed, without anybody's address.
+    :ivar problem: The reason why the attempt failed. It contains no e-mail address.
     :ivar retry_in: The seconds until the next attempt; null if there is none.
     :ivar match: The order that the task ``match`` has found.
     """

@@ -1,4 +1,7 @@
-"""Applies the commands for withdrawals in a shard's state machine."""
+"""Applies the commands for withdrawals in a shard's state machine.
+
+A withdrawal is a customer's statement that they withdraw from a purchase.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +34,9 @@ delayed.
 """
 
 ACKNOWLEDGEMENT_DELAY_SECONDS_MAX: Final = 2 * _DAY_SECONDS
-"""An acknowledgement that would be delayed for longer is listed as undelivered."""
+"""The longest delay of the mail that acknowledges a withdrawal. A mail that would have
+to wait longer is listed as undelivered.
+"""
 
 RESOLVED_KEPT_SECONDS: Final = (3 * 365 + 1) * _DAY_SECONDS
 """A resolved withdrawal is erased after this long, which is three years."""
@@ -45,7 +50,10 @@ _BUSY_SENDER: Final = "its sender made too many statements in an hour"
 def store(
     tables: Tables, index: int, now: int, command: StoreWithdrawal
 ) -> WithdrawalReceipt:
-    """Store a statement of withdrawal with its tasks. The command is never rejected."""
+    """Store a withdrawal, and schedule its tasks, such as mailing the customer.
+
+    The command is never rejected.
+    """
     row = tables.get(WithdrawalRow, command.withdrawal)
     if row is not None:
         return WithdrawalReceipt(row.withdrawal, row.received_at)
@@ -98,7 +106,10 @@ def _add_task(tables: Tables, row: WithdrawalRow, task: TaskName, due_at: int) -
 def resolve(
     tables: Tables, index: int, now: int, command: ResolveWithdrawal
 ) -> Withdrawal | CommandRejected:
-    """Resolve a statement, and schedule its erasure. Its mails are still sent."""
+    """Mark a withdrawal as resolved by staff, and schedule its erasure.
+
+    Any mails about it that are still waiting are sent all the same.
+    """
     row = tables.get(WithdrawalRow, command.withdrawal)
     if row is None:
         return UNKNOWN
@@ -117,7 +128,7 @@ def resolve(
 def finish_task(
     tables: Tables, index: int, now: int, command: FinishWithdrawalTask
 ) -> None:
-    """Store the outcome of an attempt, and end or postpone its task."""
+    """Record an attempt at a withdrawal's task, then end or reschedule the task."""
     task = tables.get(WithdrawalTaskRow, (command.withdrawal, command.task))
     row = tables.get(WithdrawalRow, command.withdrawal)
     if task is None or row is None:
@@ -153,7 +164,7 @@ def _with_match(row: WithdrawalRow, outcome: Outcome) -> WithdrawalRow:
 
 
 def erase(tables: Tables, row: WithdrawalRow) -> None:
-    """Delete a statement and its tasks."""
+    """Delete a withdrawal and its background tasks."""
     for task in tables.select(WithdrawalTaskRow, "withdrawal = ?", row.withdrawal):
         tables.remove(task)
     tables.remove(row)

@@ -1,4 +1,4 @@
-"""Decides when a problem has lasted long enough for a mail, and when it has ended."""
+"""Decides when a problem has lasted long enough to mail an alert, and when it ends."""
 
 from __future__ import annotations
 
@@ -38,9 +38,10 @@ class _Streak:
 
 
 class AlertTracker:
-    """The alerts of one leader, beginning with those that its predecessor stored.
+    """Tracks alerts on a leader, starting from those the previous leader stored.
 
-    A new leader counts its checks from zero, which can only delay a mail.
+    A new leader restarts the count of health checks for each problem at zero. At worst,
+    that delays an alert mail.
     """
 
     def __init__(self, stored: Iterable[AlertRow]) -> None:

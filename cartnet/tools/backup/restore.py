@@ -58,8 +58,8 @@ Passwords are not in this backup: every customer has to ask for a new one, API c
 need new tokens, and a new operator password is generated at the first start."""
 
 OLD_ACCESS_NOTE: Final = """
-API tokens, passwords and staff permissions are as in the backup: revoke again any that
-were revoked after it was made."""
+API tokens, passwords and staff permissions are as in the backup. If you revoked any
+after the backup was made, revoke them again."""
 
 CLOCK_BEHIND_NOTE: Final = """
 Warning: the backup is dated later than this host's clock. If this clock is wrong, set

@@ -1,7 +1,8 @@
 """Finds the pictures that items link to, and copies a few of them at a time.
 
-The shop records each copy together with the change to its items, so the command keeps
-no state of its own, and can be interrupted at any moment.
+The shop records each copied picture in the same write that updates the items that link
+to it. So ``cartnet copy-pictures`` keeps no state of its own, and can be interrupted at
+any moment.
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ class Counts:
     """The progress of a run.
 
     :ivar items: the number of items that have been read.
-    :ivar links: the number of different addresses, or None until all items are read.
+    :ivar links: the number of distinct picture URLs, or None until all items are read.
     """
 
     items: int = 0
@@ -48,8 +49,9 @@ class Counts:
 class Copier:
     """One run of ``cartnet copy-pictures``.
 
-    :param download: returns the picture at an address, or raises ``NotCopied``.
-    :param on_failure: is called with an address, the ids of its items and the cause.
+    :param download: returns the picture at a URL, or raises ``NotCopied``.
+    :param on_failure: called with a URL that could not be copied, the ids of the items
+        that link to it, and the cause.
     """
 
     def __init__(

@@ -1,8 +1,9 @@
 """Keeps downloads away from this machine and from private networks.
 
-Whoever supplies a product list chooses its addresses, and a downloaded picture becomes
-public. The check is made on the IP address of each connection, so neither a redirect
-nor a name that resolves differently the second time gets past it.
+Whoever supplies a product list chooses its picture URLs. Downloaded pictures become
+public, so a URL on a private network could leak an internal file. The check is made on
+the IP address of each connection, so neither a redirect nor a name that resolves
+differently the second time gets past it.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ _ALSO_PRIVATE: Final = (
 
 
 class PrivateAddress(Exception):
-    """A connection was not attempted. The argument is its IP address."""
+    """A connection to a non-public IP address was blocked. The argument is that IP."""
 
 
 def is_public(host: str) -> bool:

@@ -49,7 +49,8 @@ _SEARCH_GAVE_UP: Final = "histories too complex for the linearizability search"
 def evaluate(observations: Observations) -> CheckReport:
     """Run all checks on the observations and return the report."""
     report = CheckReport(titles=TITLES, unchecked_text="this run could not check it")
-    # Check the final orders first: the linearizability search needs their steps.
+    # Check the orders read at the end of the run first, because that yields extra steps
+    # for the linearizability search.
     extra_steps = end_state.check_orders(observations)
     end_state.check_stock(observations)
     end_state.check_usernames(observations)

@@ -1,4 +1,4 @@
-"""Measures how long each group left all waiting customers without a response."""
+"""Measures outages: periods in which a Raft group answered no waiting customer."""
 
 from __future__ import annotations
 
@@ -47,7 +47,8 @@ class Outages:
     """The longest outage of each group during a run.
 
     A group is out while some operation waits for it and it responds to none. Idle time
-    does not count. An outage can extend past the time when customers are stopped.
+    does not count. An outage can extend past the time when the run tells its simulated
+    customers to stop.
 
     :ivar longest: the duration and start time of the longest outage, for each group
         that responded at least once.

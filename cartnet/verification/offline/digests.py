@@ -114,7 +114,7 @@ def _digest_at(
     section: ReportSection,
     digests: Digests,
 ) -> None:
-    """Catch a lagging replica up to ``index``, record its digest, and roll back.
+    """Compute a lagging replica's digest at ``index``, leaving its file unchanged.
 
     Another replica must already have applied all entries up to ``index``.
     """

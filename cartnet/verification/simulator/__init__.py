@@ -15,12 +15,12 @@ Read in this order::
     release_adapter.py   builds the replicas and clients of release 0.6.0
     early_release_adapter.py  builds those of releases 0.1.0 to 0.5.0
     stripe.py            a Stripe account with outages and unreliable webhooks
-    stripe_disputes.py   the banks that dispute its payments
-    stripe_connection.py  a process's access to it
-    withdrawals.py       a customer who withdraws, and an unreliable mail server
+    stripe_disputes.py   the banks that dispute Stripe payments
+    stripe_connection.py  one process's connection to the simulated Stripe
+    withdrawals.py       withdrawals from purchases, and an unreliable mail server
     offsite/             an unreliable bucket, its uploaders and their checks
     cluster.py           real replicas, one per simulated host
-    catalogue_limits.py  limits that make a few items a large catalogue
+    catalogue_limits.py  lowers limits, so that a few items count as a large catalogue
     options.py           the options of a run, drawn from its seed
     faults/              fault injection
     checks/              invariants and reference models
@@ -30,5 +30,5 @@ Read in this order::
 The customers and the checks on their responses are in
 :mod:`cartnet.verification.workload`. The simulator passes its own
 :class:`~cartnet.base.environment.Environment` to the production classes, which never
-import it.
+import the simulator.
 """

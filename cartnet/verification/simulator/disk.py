@@ -59,7 +59,8 @@ class DiskSpeed:
 class SimulatedDisk:
     """One host's ``Disk``. Its files survive the host's processes.
 
-    Code that adds a hook must remove that hook, and no other.
+    Faults are injected through hooks, the callbacks in ``before``, ``after`` and
+    ``after_sync``. Code that adds a hook must remove that hook, and no other.
 
     :ivar files: the database files, by path.
     :ivar indexes: the search indexes, by path. Hooks and checkers do not see them, and
@@ -308,7 +309,8 @@ class SimulatedFile:
         self.interrupted = False
         self._is_read_job = False
         self.disk = disk
-        # The images that a power cut may leave, oldest first. Empty if all is synced.
+        # The versions of the database that a power cut may leave, oldest first. Empty
+        # if all is synced.
         self._crash_images: list[bytes] = []
         self._connect(image)
 

@@ -220,8 +220,8 @@ class SimulatedTransport:
     def _on_user_timeout(self) -> None:
         before, self._unacknowledged = self._unacknowledged, None
         if self._acknowledgement_state() == before:
-            # The peer finds out when it next writes. Data held by the cut still arrives
-            # after healing, which is harsher than real TCP.
+            # The peer finds out when it next writes. Data held up by a cut link still
+            # arrives once the link heals, which is harsher than real TCP.
             self._lose(ConnectionLost)
         elif not self.disconnected:
             self._wait_for_acknowledgement()

@@ -23,7 +23,8 @@ THINK_TIME_FACTOR: Final = 4
 TRACKING_NUMBERS: Final = ("T0", "T1", "T2", "T3")
 """The tracking numbers that the clerk gives to parcels.
 
-The merchant uses some of them too, so an order may already have the chosen one.
+The workload's merchant client uses some of them too, so an order may already have the
+number that the clerk picks.
 """
 
 

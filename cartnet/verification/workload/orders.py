@@ -49,8 +49,8 @@ def is_by_card(order: dict[str, Any]) -> bool:
 def check(history: OperationHistory, tally: Tally) -> None:
     """Check each order list against earlier checkouts and earlier lists.
 
-    A stale list may lack recent orders, but it must be sorted and agree on those it
-    has.
+    A list from a stale read may lack recent orders. It must still be sorted, and the
+    orders in it must match earlier responses.
 
     :raises GuaranteeViolation: a list lacks an order, misreports one, or is not sorted.
     """

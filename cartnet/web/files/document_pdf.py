@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from cartnet.web.http.requests import CallDispatcher
 
 JSON_ROUTE: Final = next(each for each in ROUTES if each.call.name == GET_DOCUMENT.name)
-"""The route of ``get_document``, whose parameters and permissions the download uses."""
+"""The route of ``get_document``. PDF downloads share its parameters and permissions."""
 
 DOCUMENT_PDF: Final = f"{PREFIX}{JSON_ROUTE.path}.pdf"
 

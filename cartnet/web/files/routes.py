@@ -46,7 +46,7 @@ class FileRoute:
     :ivar response_type: the response struct, or None for a CSV file.
     :ivar content_types: the accepted media types of the body. Empty if there is no
         body.
-    :ivar size: the body's size limit, as text for the document.
+    :ivar size: the body's size limit, as text for the OpenAPI document.
     """
 
     method: str
@@ -109,11 +109,13 @@ FILE_ROUTES: Final = (
             },
             "heading_categories": {
                 **_FLAG,
-                "description": "use each heading as the category of the rows below it",
+                "description": "use each heading between the rows as the category of"
+                " the items below it",
             },
             "heading_names": {
                 **_FLAG,
-                "description": "put each heading before the names in the rows below it",
+                "description": "use each heading between the rows as a prefix for the"
+                " item names below it",
             },
             "columns": {
                 "type": "string",
@@ -141,8 +143,8 @@ FILE_ROUTES: Final = (
             },
             "keep_repeats": {
                 **_FLAG,
-                "description": "if several rows share a SKU, make their ids from their"
-                " names",
+                "description": "if several rows share a SKU, derive each row's item id"
+                " from its name",
             },
             "merge_repeats": {
                 **_FLAG,
@@ -232,8 +234,8 @@ FILE_ROUTES: Final = (
     *(
         FileRoute(method, SAMPLE, f"{verb}_sample", summary, SampleStatus)
         for method, verb, summary in (
-            ("get", "count", "Count the sample catalogue's items in the shop"),
-            ("post", "load", "Add the sample catalogue's missing items"),
+            ("get", "count", "Count the sample items that the shop has"),
+            ("post", "load", "Add the sample items that the shop does not have yet"),
             ("delete", "remove", "Remove the sample catalogue's items"),
         )
     ),

@@ -38,8 +38,8 @@ the connection.
 """
 
 HTTP_HEAD_BYTES_MAX: Final = 16 * 1024
-"""The total size of an HTTP request's headers. A larger one is a ``bad_request`` and
-closes the connection.
+"""The largest total size of an HTTP request's headers. Exceeding it is a
+``bad_request`` and closes the connection.
 """
 
 HTTP_HEADERS_MAX: Final = 100
@@ -150,7 +150,8 @@ class HttpRequest(server.Request):
 
     @override
     def gotLength(self, length: int | None) -> None:
-        # The body is either small, or an upload that moves to a file once permitted.
+        # The body is either small, or an upload that is moved to a temporary file once
+        # the upload has been permitted.
         self.content = BytesIO()
         method, target = self.channel.request_line
         path = _ABSOLUTE.sub(b"", target.partition(b"?")[0], count=1)

@@ -51,7 +51,7 @@ _encode = msgspec.json.Encoder().encode
 
 
 class ClusterObserver:
-    """Maintains the current cluster report and the timeline.
+    """Maintains the current cluster report and the timeline of cluster events.
 
     Each poll queries the replicas independently. A slow replica keeps its previous
     status in the report, and is not queried again until it has responded.
@@ -131,8 +131,9 @@ class ClusterObserver:
     def record_action(
         self, kind: EventKind, group: str, replica: str | None, text: str, by: str
     ) -> None:
-        """Add an admin action by the user named in ``by`` to the timeline, and poll
-        now.
+        """Add an admin action to the timeline, and poll the replicas at once.
+
+        :param by: the name of the user who took the action.
         """
         self._timeline.record_action(kind, group, replica, text, by)
         self._polled_at = float("-inf")

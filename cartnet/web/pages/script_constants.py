@@ -1,6 +1,6 @@
 """The limits and lists that the scripts in ``web_console/js`` share with the server.
 
-The server turns them into a JavaScript module, which is not a file in the checkout::
+The server generates a JavaScript module from them. It has no file in the repository::
 
     import { STOCK_MAX } from "../../generated/constants.js";
 

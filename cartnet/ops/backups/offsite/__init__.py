@@ -1,10 +1,11 @@
-"""Continuous, encrypted backups in a bucket.
+"""Continuous, encrypted off-site backups in a bucket (on S3 or in a folder).
 
-One uploader, a child process of the inventory's leader, writes a *chain*: a *base*,
-which is a backup of all groups, and then every few seconds a *round* with the groups'
-new log entries. If a chain cannot be continued, for example after an election or a gap
-in a log, a new chain is started. No object is ever changed and no chain has two
-writers, so nothing needs a lock.
+One uploader, a child process of the inventory's leader, writes a *chain* of objects. A
+chain starts with a *base*, which is a full backup of all Raft groups. Every few
+seconds, the uploader adds a *round*, which holds the groups' new log entries. If a
+chain cannot be continued, for example after an election or a gap in a log, a new chain
+is started. No object is ever changed and no chain has two writers, so nothing needs a
+lock.
 
 Read in this order::
 
@@ -13,7 +14,7 @@ Read in this order::
     s3.py          its implementation for S3
     encryption.py  compresses and encrypts an object
     log_reader.py  turns the groups' new log entries into rounds
-    source.py      the shop, as the uploader reads it
+    source.py      reads the shop's data for the uploader
     chain.py       writes one chain
     uploader.py    starts chains, and keeps the newest one going
     pruning.py     deletes old chains

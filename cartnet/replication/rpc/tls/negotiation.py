@@ -44,7 +44,7 @@ _HINTS: Final = {
     "alert bad certificate": "the other side rejects our certificate",
     "alert unsupported certificate": "the other side rejects our certificate",
 }
-"""Explanations of OpenSSL's error messages, by how the message ends."""
+"""Explanations of OpenSSL's error messages, keyed by each message's last words."""
 
 
 class CertificateRejected(SSL.Error):

@@ -1,4 +1,4 @@
-"""The texts of a document, in the current language.
+"""The texts printed on an invoice or a credit note, in the current language.
 
 Browsers print the same texts with ``web_console/js/lib/invoice.js``.
 """
@@ -158,7 +158,7 @@ def _translate_country(address: str, fields: PostalAddress | None) -> str:
 
 
 def _with_name(name: str | None, address: str | None) -> str:
-    """Join a name and an address, unless the address has the name on a line."""
+    """Join a name and an address, unless the name is already a line of the address."""
     lines = address.split("\n") if address else []
     return "\n".join([name, *lines] if name and name not in lines else lines)
 

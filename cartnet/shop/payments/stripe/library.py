@@ -1,4 +1,4 @@
-"""Implements the shop's view of Stripe with Stripe's own library, an optional extra.
+"""Implements ``StripeApi`` with Stripe's Python library, an optional dependency.
 
 The library blocks, so its requests run in threads of their own.
 """
@@ -103,8 +103,8 @@ class StripeLibrary:
     async def _check_key(self, *, for_dashboard: bool) -> None:
         """Test the API key by reading Stripe's events.
 
-        The permissions that the shop rarely needs are tested too, each until it has
-        worked once.
+        Also test the key's permission to read disputes and, with ``for_dashboard``,
+        payments. These two tests are skipped once the permission is known to work.
         """
         api = self._api
         reads: dict[str, Callable[[], object]] = {
@@ -285,7 +285,8 @@ class StripeLibrary:
     def _diagnose(self, permission: str, error: stripe.StripeError) -> str:
         """Describe an error for staff, and remember it if the owner has to act.
 
-        Stripe's messages about a key quote a part of it, so they go only to the log.
+        Stripe's own error messages about an API key quote part of the key, so they go
+        only to the log.
         """
         match error.http_status:
             case HTTPStatus.UNAUTHORIZED:

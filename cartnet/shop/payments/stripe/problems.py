@@ -18,7 +18,7 @@ REJECTED_WEBHOOK: Final = (
     "The signature of the latest webhook request could not be verified, so payments and"
     " refunds may show up to ten minutes late. If Stripe's dashboard lists failed"
     " deliveries, copy the endpoint's signing secret to [stripe] webhook_secret on"
-    " every host, check their clocks, and restart."
+    " every host, check the hosts' clocks, and restart."
 )
 
 
@@ -30,9 +30,10 @@ def missing_permission(permission: str) -> str:
 
 
 class Problems:
-    """The current problems, as sentences for the owner. Each is logged when it begins.
+    """The current Stripe configuration problems, worded for the shop's owner.
 
-    A problem lasts until the same kind of request succeeds.
+    A problem is logged when it begins. It lasts until a request of the kind that failed
+    succeeds.
     """
 
     def __init__(self, logger: Logger) -> None:

@@ -23,8 +23,9 @@ class LogModel:
         clock skew.
     :ivar version: the group's format version, which the caller keeps up to date.
     :ivar outcome: the production code's outcome for the entry that is applied next,
-        which the caller supplies. A model takes from it only what it does not predict:
-        prices under saved settings, refunds, and changes to a payment deadline.
+        which the caller supplies. A model copies from this outcome only the values that
+        the model does not predict: prices under saved settings, refunds, and changes to
+        a payment deadline.
     """
 
     def __init__(self) -> None:

@@ -49,9 +49,10 @@ def check_confirmations(
 ) -> None:
     """Check that the shop has a record of each payment that was confirmed to it.
 
-    The payment must be on its order, or be listed as owed back. Older releases refuse a
-    payment that does not fit its order, and do not record it. The check therefore
-    begins when the settings are first saved, since no older release runs after that.
+    The payment must be recorded on its order, or be listed as due for a refund. Older
+    releases refuse a payment that does not fit its order, and do not record it. The
+    check therefore begins when the settings are first saved, since no older release
+    runs after that.
     """
     known = _accounted_payments(shards, inventory_cursor)
     is_upgraded = False

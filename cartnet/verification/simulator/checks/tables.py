@@ -140,7 +140,7 @@ def _check_items(model: InventoryModel, cursor: Any, index: int, tally: Tally) -
 def _check_sale(
     model: InventoryModel, sale: dict[str, Any], index: int, tally: Tally
 ) -> None:
-    """Check a new sale's settings, the parts of its total, and its discount code."""
+    """Check a new sale's charges, its discount code and the shop settings it used."""
     breakdown, details = sale["breakdown"], ("at ", index, ": ", sale)
     charges = [*breakdown["lines"], *breakdown.get("shipping", ())]
     tally.require(
@@ -217,7 +217,7 @@ def check_allocations(model: InventoryModel, cursor: Any, tally: Tally) -> None:
 
 
 def _check_carts(model: ShardModel, cursor: Any, index: int, tally: Tally) -> None:
-    """Check each cart's version, lines, line order and pending order."""
+    """Check each cart's version, sequence of lines, and pending order."""
     lines: dict[str, list[tuple[str, int]]] = defaultdict(list)
     for user, item, quantity in cursor.execute(
         "SELECT username, item, quantity FROM cart_lines ORDER BY added_index"
@@ -327,7 +327,7 @@ def check_orders(model: ShardModel, cursor: Any, tally: Tally) -> None:
 
 
 def check_events(model: ShardModel, cursor: Any, tally: Tally) -> None:
-    """Check that the order events match the model's, in order."""
+    """Check that the order events match the model's, in the same sequence."""
     found = cursor.execute(
         "SELECT number, order_index, at, what, by, note, status, delivery, tracking"
         " FROM order_events ORDER BY number"

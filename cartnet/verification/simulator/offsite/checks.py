@@ -1,4 +1,4 @@
-"""Checks the bucket after each change, and each report of an uploader."""
+"""Checks the off-site backup's bucket after each change, and the uploaders' reports."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ class BucketChecker:
         self._complete: dict[str, None] = {}
 
     def acknowledged(self) -> Indexes:
-        """Return the last index of each group that a client may have heard of."""
+        """Return each group's last log index whose write may have been acknowledged."""
         return {name: log.applied_index for name, log in self._logs.items()}
 
     # --- The uploaders ---------------------------------------------------------------
