@@ -13,7 +13,7 @@ Read in this order::
     worker_process.py  runs functions in such a child, one call at a time
     escapes.py         makes untrusted text safe for messages and logs
     arithmetic.py      percentages, and rounding and splitting of amounts
-    counters.py        counts things that come and go
+    counters.py        a helper for counting open connections and the like
     currencies.py      the decimals of each currency, and amount formatting
     timezones.py       checks the names of time zones
     translations.py    reads and checks the .po files

@@ -382,9 +382,9 @@ this many indexes, so that none is reused.
 """
 
 ENTRIES_PER_SECOND_MAX: Final = 100_000
-"""An upper bound on how fast a Raft log grows. This rate times the Unix time is a log
-index that no earlier log can have reached. That index has 15 digits until the year
-2286.
+"""An upper bound on how fast a Raft log grows. Multiplying this rate by the current
+Unix time gives a log index that no earlier log can have reached. That index has 15
+digits until the year 2286.
 """
 
 ORDER_NUMBERS_SKIPPED_MIN: Final = 1_000

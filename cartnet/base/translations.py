@@ -33,7 +33,7 @@ _own_files: dict[str, Path] = {}
 
 
 class Translation(NamedTuple):
-    """A message's plural forms, or its only form.
+    """The translation of one message: a single text, or one text per plural form.
 
     :ivar plural_rule: the C expression that chooses a form for the count ``n``. Two
         files of one language may have different rules.
@@ -94,7 +94,10 @@ def translated_languages() -> list[str]:
 
 
 def closest_translation(tag: str) -> str:
-    """Return the longest translated tag that ``tag`` starts with, or else ``""``."""
+    """Return the most specific language tag that has a translation for ``tag``.
+
+    For ``de-CH``, this is ``de-CH`` or else ``de``. It is ``""`` if there is none.
+    """
     found = [each for each in translated_languages() if _is_within(tag, each)]
     return max(found, key=len, default="")
 

@@ -30,11 +30,12 @@ class TookTooLong(Exception):
 
 
 class WorkerProcess:
-    """The parent's side of a child process.
+    """Starts a child process on demand, and sends it one call at a time.
 
     :param module: The module whose ``serve`` function runs in the child. That function
         must call :func:`serve_calls`.
-    :param purpose: Completes "the process that ...", in error messages.
+    :param purpose: A phrase that describes the child's work. Error messages put it
+        after the words "the process that".
     """
 
     def __init__(self, module: str, purpose: str, environment: Environment) -> None:

@@ -29,7 +29,9 @@ WEBHOOK_SECRET_BYTES_MIN: Final = 24
 PREFIX: Final = "webhook:"
 CUSTOMERS: Final = "mail to customers"
 OWNER: Final = "mail to the owner"
-"""The two mail subscribers' names, which are stored in the replicated log."""
+"""``CUSTOMERS`` and ``OWNER`` name the order feed's two subscribers that send mail.
+These names are stored in the replicated log.
+"""
 
 MailTls = Literal["starttls", "tls", "none"]
 
@@ -93,7 +95,8 @@ class Webhook:
 class Mail:
     """The ``[mail]`` section: the SMTP server and the shop's addresses.
 
-    :ivar port: the server's port. In a file, the default depends on ``tls``.
+    :ivar port: the server's port. If the configuration file omits it, the default
+        depends on ``tls``.
     :ivar sender: the address that mail is sent from.
     :ivar owner: the address that is notified of each new order, or None.
     """

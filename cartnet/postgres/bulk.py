@@ -98,7 +98,7 @@ class BulkDatabase:
         return ServerState(*row).suggests_loss()
 
     def now(self) -> int:
-        """Return PostgreSQL's time, which all processes use, in Unix seconds."""
+        """Return PostgreSQL's time in Unix seconds. All processes use this clock."""
         now = "SELECT extract(epoch FROM clock_timestamp())::bigint"
         return _fetch_int(self._connection, now)
 

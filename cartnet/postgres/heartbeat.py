@@ -36,7 +36,11 @@ async def commit_heartbeat(
     *,
     lossless_failover: bool,
 ) -> None:
-    """Commit a heartbeat write. After a restore, also skip ids that may be in use."""
+    """Commit a heartbeat write.
+
+    If the database may have lost recent writes, as after a restore, also skip the ids
+    that those writes may have used.
+    """
     check = partial(restores.check, topology, lossless_failover=lossless_failover)
     skipped = await Transaction(BEGIN_WRITE).run(connection, check)
     if skipped:
@@ -52,8 +56,8 @@ class DatabaseHeartbeat:
     """Writes to PostgreSQL regularly, and sets the pool's ``not_ready_reason``.
 
     A read would not reveal that the server is read-only or is waiting for a standby.
-    The reason is public at ``/readyz``, so PostgreSQL's own error message goes only to
-    the log.
+    ``not_ready_reason`` is shown publicly at ``/readyz``, so PostgreSQL's own error
+    message goes only to the log.
     """
 
     def __init__(

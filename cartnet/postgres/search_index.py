@@ -244,7 +244,8 @@ class _Sql:
     def candidates(self, *wanted: Sequence[Text]) -> tuple[str, dict[str, Any]]:
         """Return the SQL and parameters that select the texts with the wanted words.
 
-        Categories are left out, because PostgreSQL's planner uses their index itself.
+        The SQL does not filter by category, because PostgreSQL's planner uses the index
+        on categories without that help.
         """
         names: dict[str, str] = {}
 

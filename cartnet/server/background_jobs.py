@@ -45,7 +45,7 @@ def make_reset_mailer(
     environment: Environment,
     logger: Logger,
 ) -> MailLink | None:
-    """Return the sender of password reset mails, or None if it is not configured."""
+    """Return a callable that mails password reset links, or None if not configured."""
     if configuration.mail is None or not configuration.can_mail_links:
         return None
     # Imported here because they are slow to import.

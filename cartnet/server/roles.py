@@ -258,7 +258,7 @@ def _run_while_open(
     groups: DatabaseGroups | None,
     reactor: Any,
 ) -> None:
-    """Start a task as soon as the groups can be called, and stop it at the shutdown."""
+    """Start a task once the groups accept calls, and stop it when the process stops."""
 
     def start_when_open() -> None:
         opened = succeed(None) if groups is None else groups.open()

@@ -31,7 +31,7 @@ class BackupReport(msgspec.Struct, frozen=True):
     :ivar last_good_at: when the newest good backup was made, in Unix seconds. It and
         the next three fields are None if there is none.
     :ivar last_good_by: a replica on the host that has the file, or ``console``.
-    :ivar overdue: the first good backup or the next one is late.
+    :ivar overdue: whether a good backup should have been made by now, but has not.
     :ivar failures: why the last attempt failed, for each host where it did.
     :ivar warnings: messages about files that are not good backups of this shop.
     """

@@ -82,7 +82,9 @@ def _read(path: Path) -> Catalog:
     except (ValueError, UnknownLocaleError):
         locale = None
     if locale is None or path.suffix != ".po":
-        raise ToolError(f"{path}: name the file after a language: it.po, pt-BR.po")
+        raise ToolError(
+            f"{path}: name the file after a language, such as it.po or pt-BR.po"
+        )
     if not path.exists():
         comment = f"# The texts of a cartnet shop in {locale.english_name}."
         return Catalog(locale, header_comment=comment, project="cartnet", fuzzy=False)

@@ -1,4 +1,7 @@
-"""Checks the ledger's numbers, and compares it with the documents (B1, B2 and B4).
+"""Checks the ledger's invoice numbers, and compares the ledger with the documents.
+
+Documents are the invoices and credit notes that the shards store. These checks cover
+guarantees B1, B2 and B4.
 
 After a restore or a recovery, the ledger and the shards may differ until the shop runs
 again. If the shop can repair a difference without using a number twice, the report
@@ -25,7 +28,8 @@ class _Entry(NamedTuple):
     """The fields that a document shares with its ledger row.
 
     :ivar date: the date as YYYYMMDD; None until the document is numbered.
-    :ivar amounts: the rate, net amount and tax of each part; negative in a credit note.
+    :ivar amounts: each tax rate with its net amount and tax. The amounts are negative
+        in a credit note.
     """
 
     id: str
@@ -44,7 +48,7 @@ class _Entry(NamedTuple):
 def check(
     shards: Sequence[ReplayedGroup], inventory: ReplayedGroup, report: CheckReport
 ) -> None:
-    """Check each series, and compare each shard's documents with its ledger rows."""
+    """Check each number series, and compare each shard's documents with the ledger."""
     with report["B1"].reading(f"{inventory.name}: its ledger"):
         _check_all_series(inventory, report["B1"])
     for shard in shards:

@@ -138,7 +138,7 @@ class Watch:
             self._on_end(error)
 
     def fail_over(self) -> None:
-        """Resubscribe at another replica, as this replica is silent or unsuitable."""
+        """Leave a silent or unsuitable replica, and subscribe at another one."""
         if self._link is not None:
             self._cancel()
             self._on_source_lost()

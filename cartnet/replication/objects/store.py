@@ -23,7 +23,7 @@ T = TypeVar("T")
 
 
 class ClientProcess(msgspec.Struct, frozen=True):
-    """A process of the cluster that is connected to a member.
+    """A process of the cluster that is connected to one of a group's members.
 
     :ivar name: The name that it gave in its handshake, such as ``console``.
     :ivar speaks: The newest format version that its release supports.
@@ -37,8 +37,8 @@ class ClientProcess(msgspec.Struct, frozen=True):
 class Versions(msgspec.Struct, frozen=True):
     """The format versions of a group and of its clients, as one member knows them.
 
-    :ivar minimum: The version that every client must support; 0 if no such requirement
-        is known.
+    :ivar minimum: The format version that every client must support; 0 if no such
+        requirement is known.
     :ivar older_clients: The connected processes that run an older release.
     """
 
@@ -83,14 +83,15 @@ class Store(Protocol):
     def require_version(self, version: int) -> Deferred[None]:
         """Permanently reject all processes that do not support a format version.
 
-        The group must have that version already. Repeating the call has no effect.
-        Fails like :meth:`propose`.
+        The group must already have reached that version. Repeating the call has no
+        effect. Fails like :meth:`propose`.
         """
 
     def confirm_new(self) -> Deferred[None]:
         """Fire once it is known that this group is new, and has not just lost its data.
 
-        That may take until the operator intervenes. Only the leader may call this.
+        The Deferred may not fire until the operator intervenes. Only the leader may
+        call this.
         """
 
     def now(self) -> int:

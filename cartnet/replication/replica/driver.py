@@ -104,7 +104,10 @@ class DriverCallbacks(Protocol):
         """
 
     def on_dispute_changed(self, dispute: Dispute | None) -> None:
-        """Handle the start or end of a state digest mismatch with no majority."""
+        """Handle the start of a dispute, or its end if ``dispute`` is None.
+
+        In a dispute, the replicas' state digests differ and no majority agrees.
+        """
 
     def not_leader_error(self) -> ApiError:
         """Return the ``not_leader`` error that redirects a client to the leader."""
@@ -276,9 +279,9 @@ class Driver:
     async def read_log(self, after: int | None, epoch: int) -> LogPart:
         """Return some of the committed entries after an index, as a linearizable read.
 
-        :param after: None stands for the end of the log.
-        :raises ApiError: ``not_found`` if they are compacted or the log is shorter, and
-            the errors of :meth:`read`.
+        :param after: the index after which to start, or None for the end of the log.
+        :raises ApiError: ``not_found`` if the entries have been compacted away or the
+            log ends before ``after``. It also raises the errors of :meth:`read`.
         """
         group = await self.read(group_id)
         raft, end = self.raft, self.raft.applied_index
@@ -473,7 +476,10 @@ class Driver:
     def _on_snapshot_installed(
         self, last_index: int, founders: dict[str, str], version: int
     ) -> None:
-        """Handle an installed snapshot. The proposals in it have no known result."""
+        """Handle an installed snapshot.
+
+        The results of any pending proposals that the snapshot covers are unknown.
+        """
         self._proposals.fail_as_unknown(last_index)
         self._callbacks.on_version(version)
         self._callbacks.on_snapshot_installed(last_index, founders)

@@ -2,8 +2,8 @@
 
 The peers are the group's members, plus any non-member that makes contact. That may be a
 removed replica, one that is not added yet, or a leader that was added while this
-replica was down. A non-member gets the log and replies like a member, until an attempt
-to connect to it fails.
+replica was down. A non-member is sent log entries and replies just as a member is,
+until an attempt to connect to it fails.
 """
 
 from __future__ import annotations
@@ -57,9 +57,10 @@ class PeerSet:
         )
 
     def has_name_conflict(self, identity: Identity) -> bool:
-        """Return whether a peer of this name, with another database, is connected.
+        """Return whether a connected peer has the same name as ``identity``.
 
-        Only names in the configuration file are checked.
+        It is a conflict only if the two have different database files. Only names in
+        the configuration file are checked.
         """
         file = self.peers.file_of(identity.replica)
         is_other = file not in (None, identity.file)

@@ -39,7 +39,7 @@ class _OutgoingSnapshot:
 
 @dataclass
 class _IncomingSnapshot:
-    """A snapshot that is being received. ``part`` is the next one expected."""
+    """A snapshot that is being received. ``part`` is the next part's number."""
 
     leader: str
     term: int

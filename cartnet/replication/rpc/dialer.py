@@ -41,7 +41,8 @@ class OutboundConnection(Protocol):
     """An outbound connection that runs the handshake and then exchanges lines.
 
     :ivar peer: the remote identity, set once it is authenticated.
-    :ivar eager: its lines are few and urgent, so the transport should not batch them.
+    :ivar eager: whether this connection's lines are few and urgent, so the transport
+        should not batch them.
     """
 
     peer: Identity

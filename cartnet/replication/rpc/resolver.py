@@ -48,9 +48,9 @@ def look_up(host: str) -> Sequence[str]:
 class _Lookup:
     """A lookup in progress.
 
-    :ivar waiting: the Deferreds to fire at the result or the timeout, whichever is
-        first.
-    :ivar timeout: the timer, which is active until then.
+    :ivar waiting: the Deferreds to fire as soon as the lookup finishes or times out.
+    :ivar timeout: the timer for the timeout. It is active until the lookup finishes or
+        times out.
     """
 
     waiting: list[Deferred[Sequence[str]]]
@@ -122,7 +122,9 @@ def find_local_hosts(
     wait: Callable[[Sequence[str]], None],
     look_up: LookUp = look_up,
 ) -> dict[str, str]:
-    """Find which of ``hosts`` name this machine. Blocks, so call it before the reactor.
+    """Find which of ``hosts`` name this machine.
+
+    This function blocks, so call it before the reactor starts.
 
     At boot, the machine's name may become resolvable only after this process starts.
     This therefore waits indefinitely while no host is local and some are unresolved.

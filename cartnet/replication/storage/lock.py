@@ -1,4 +1,7 @@
-"""A lock file that allows one process per database, and is freed when it exits."""
+"""A lock file that reserves a database for one process.
+
+The lock is released automatically when the process exits.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """The interface to a replica's database: open, write, read, close and crash.
 
 One connection writes and one reads, each in its own thread. Except in
-:meth:`Storage.claim`, they go through the injected
+:meth:`Storage.claim`, the connections go through the injected
 :class:`~cartnet.base.environment.Disk`, so the same class runs in the simulator.
 """
 
@@ -97,14 +97,15 @@ class RecoveredState:
     :ivar tail: the most recent entries that fit in the cache, oldest first.
     :ivar commit_index: an index known to be committed; at least ``applied_index``.
     :ivar file_id: the random database id, chosen when the database was created.
-    :ivar starts: the number of starts on this database, including this one.
+    :ivar starts: how often a replica has started with this database, including now.
     :ivar incarnations: the last known incarnation of each other member.
     :ivar founders: the registered database ids by replica; empty before the bootstrap.
     :ivar group_id: the group's original id; None until its first command is applied.
     :ivar version: the format version of the state tables.
     :ivar configurations: the applied cluster configuration, if any, and later ones.
     :ivar epoch: the epoch of the last restore or recovery, or 0.
-    :ivar marker_epoch: the epoch in the join marker, or None if there is no marker.
+    :ivar marker_epoch: the epoch in the join marker (the file which records that the
+        replica has joined its group), or None if there is no marker.
     """
 
     hard_state: HardState
@@ -154,8 +155,8 @@ class Storage:
     may open the file.
 
     :ivar flushed_index: the last index whose effects are in the tables.
-    :ivar is_unverified: whether the tables have not been scrubbed since they were
-        opened.
+    :ivar is_unverified: True until the tables have been checked for damage (scrubbed)
+        for the first time since the database was opened.
     :ivar traces: the files beside the database that show that it once had data.
     """
 
@@ -238,7 +239,8 @@ class Storage:
         """Store one batch of Raft's output atomically, and apply committed entries.
 
         Writes commit in the order in which they are requested. If one fails, all later
-        ones fail too, and the database keeps the state from before it.
+        ones fail too, and the database keeps the state that it had before the failed
+        write.
         """
         if self._is_closing:
             return self._fail_closed()
@@ -304,7 +306,8 @@ class Storage:
     def write_join_marker(self, epoch: int) -> Deferred[None]:
         """Write the join marker, unless it already records this epoch or a later one.
 
-        The marker is written before any write that is requested after this call.
+        The marker is a file which records that the replica has joined its group. It is
+        written before any write that is requested after this call.
         """
         if self._marker_epoch is not None and self._marker_epoch >= epoch:
             return succeed(None)
@@ -346,7 +349,8 @@ class Storage:
     ) -> tuple[AppliedEntry, ...]:
         """Apply entries in the reactor thread until one misses the cache.
 
-        The rest need a :meth:`write`. Nothing is applied while a write uses the cache.
+        The remaining entries must be applied through :meth:`write`. Nothing is applied
+        while a write uses the cache.
 
         :param written_index: the last index that has been passed to :meth:`write`. The
             next write with entries must include all applied entries after it.
@@ -405,7 +409,7 @@ class Storage:
 
     @property
     def may_read_ahead(self) -> bool:
-        """Whether :meth:`read_ahead` has work left and the cache is free."""
+        """Whether :meth:`read_ahead` has work left and no write is using the cache."""
         return self._read_ahead is not None and not self._cache_writes
 
     def read_ahead(self) -> Deferred[None]:
@@ -518,7 +522,7 @@ class Storage:
         return self._run_scan(partial(digest.scrub, check=check), Fence())
 
     def _raise_if_stopped(self) -> None:
-        """Cancel a long job by raising, if the storage has failed or is closing."""
+        """Raise an error to end a long job if the storage has failed or is closing."""
         self._fence.check()
         if self._is_closing:
             raise StorageClosedError

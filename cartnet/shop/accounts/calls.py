@@ -114,8 +114,8 @@ class LoginArgs(CredentialsArgs, frozen=True):
     """The arguments of ``login``.
 
     Only balancers may set ``retry_after``. They do so if the client's address has had
-    too many failed logins. For that many seconds, a login is refused unless it presents
-    an earlier session token of the account.
+    too many failed logins. For the next ``retry_after`` seconds, a login is refused
+    unless it presents an earlier session token of the account.
     """
 
     retry_after: Annotated[Trusted[Total], Omittable(versions.V8)] | None = None
@@ -230,7 +230,7 @@ CREATE_ACCOUNT: Final = Call(
     CreateAccountArgs,
     "anyone",
     "Create an account. With `keep_orders` and a guest's session, the guest's"
-    " orders move to it",
+    " orders move to the new account",
     Account,
     http="POST /accounts 201",
     errors=("username_taken", "rate_limited", "conflict"),
@@ -253,7 +253,7 @@ LOGIN: Final = Call(
     "login",
     LoginArgs,
     "anyone",
-    "Log in. It returns the session token, which HTTP also sets as a cookie",
+    "Log in. Returns the session token. Over HTTP, the token is also set as a cookie",
     Session,
     http="POST /session",
     errors=("unauthenticated", "rate_limited"),
@@ -352,7 +352,7 @@ DELETE_ACCOUNT: Final = Call(
     DeleteAccountArgs,
     "user",
     "Delete an account and anonymise its orders. It fails with `conflict` while"
-    " orders are in progress",
+    " any of the account's orders is in progress",
     http="DELETE /account",
     errors=("not_found", "conflict", "rate_limited"),
     right="customers",

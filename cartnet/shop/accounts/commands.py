@@ -11,7 +11,8 @@ from cartnet.shop.machines.locks import Lock
 class AssignShard(Command, frozen=True, tag="assign_shard"):
     """Assign ``username`` to ``shard``, unless it already has a shard.
 
-    If the shard is not open when the command is applied, an open one takes its place.
+    If the shard is not open when the command is applied, the username is assigned to an
+    open shard instead.
 
     :ivar preferred: Whether the user has orders on that shard; since format version 7.
     """

@@ -242,7 +242,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     async def _require_retry_by_creator(
         self, context: RequestContext[calls.CreateAccountArgs], exists: AccountExists
     ) -> None:
-        """Reject a registration of a taken name, unless its creator is retrying."""
+        """Reject a sign-up for a taken username, unless it retries the original one."""
         if not exists.same_key:
             raise ApiError("username_taken", "This username is taken: choose another.")
         # The idempotency key matches, so check that the password does too. It is not

@@ -83,7 +83,7 @@ def address_form(country: str) -> AddressForm:
     :raises ApiError: ``not_found`` if there is no such country.
     """
     if country.upper() not in country_codes():
-        raise ApiError("not_found", "There is no such country.")
+        raise ApiError("not_found", "There is no such country. Use a code such as DE.")
     return _load(country.upper()).form
 
 
@@ -94,7 +94,8 @@ def normalise_place(
 
     The region is None if it is blank, or if the country's addresses have none.
 
-    :param prefix: The text that precedes the two fields' names in errors.
+    :param prefix: The text to put before the field names ``country`` and ``region`` in
+        error messages.
     :raises ApiError: ``bad_request`` with the detail ``field``.
     """
     found = _find(country, f"{prefix}country")

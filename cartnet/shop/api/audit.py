@@ -166,7 +166,8 @@ def _masked(args: Arguments, logged: Container[str]) -> dict[str, Any]:
 def _shown(value: object) -> object:
     """Return an argument's value as the audit log shows it.
 
-    In a nested object, each field is shown or masked according to its own marks.
+    In a nested object, each field is masked unless it is an integer or is marked
+    ``SafeToLog``.
     """
     if isinstance(value, tuple):
         return tuple(map(_shown, value))

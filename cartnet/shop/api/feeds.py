@@ -158,6 +158,7 @@ class StoreFeed(Feed[S]):
 
 
 STALE_EVENTS_MAX = 2
-"""The number of consecutive events marked stale after which a cache that follows a feed
-subscribes to another inventory replica, because the current one may be partitioned.
+"""A cache that follows a feed switches to another inventory replica after this many
+consecutive events that are marked stale. Such events suggest that its current replica
+is cut off from the leader.
 """

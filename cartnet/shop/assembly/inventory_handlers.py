@@ -178,9 +178,9 @@ class InventoryHandlers:
     async def _await_upgrade(self) -> None:
         """Let a new group reach the newest format version before its first command.
 
-        The version in force at the first command later distinguishes new shops from
-        upgraded ones. If all members run this release, the wait is at most one Raft
-        tick.
+        The format version at the time of that command is used later to tell a new shop
+        from one that was upgraded. If all members run this release, the wait is at most
+        one Raft tick.
         """
         store, clock = self._dispatcher.store, self._clock
         deadline = clock.seconds() + self._dispatcher.request_timeout

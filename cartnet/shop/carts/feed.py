@@ -39,7 +39,7 @@ _encode = msgspec.json.Encoder().encode
 
 _KEEP_ALIVE: Final = b"{}"
 _KEEP_ALIVE_STALE: Final = b'{"stale":true}'
-"""The keep-alive events. One is marked stale, for when this replica knows no leader."""
+"""The keep-alive event that is sent while this replica knows no leader."""
 
 
 class _CartSubscription(FeedSubscription):

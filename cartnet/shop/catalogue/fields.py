@@ -115,7 +115,10 @@ def _updated_details(change: ItemChange, before: ItemRow) -> dict[str, Any]:
 
 
 def _updated(text: str | None, before: str | None) -> str | None:
-    """Return a field's new text. None keeps it, and an empty string clears it."""
+    """Return a field's new value: ``before`` if ``text`` is None, or else ``text``.
+
+    An empty ``text`` clears the field.
+    """
     return before if text is None else text or None
 
 
@@ -144,8 +147,9 @@ def _updated_options(
 ) -> tuple[str | None, str | None]:
     """Return the columns ``option`` and ``options``.
 
-    Clients that only know ``option`` get the values of the named options there. If
-    such a client changes it, the named options no longer apply.
+    ``options`` holds the named options, such as size and colour. ``option`` repeats
+    their values as one text, for clients that know only that field. If such a client
+    changes ``option``, the named options no longer apply.
     """
     if change.options is None:
         label = _updated(change.option, before.option)

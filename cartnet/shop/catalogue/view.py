@@ -1,8 +1,9 @@
 """Reads items as they are now, including the changes of a committed import job.
 
 A job takes effect with one log entry, and is merged into the table of items afterwards.
-Until the merge has passed an item, its value is its stored row overlaid with its import
-row. So the tables of items and descriptions must only be read through this module.
+Until the merge reaches an item, the item's current value is its stored row with the
+job's changes applied on top. So the tables of items and descriptions must only be read
+through this module.
 """
 
 from __future__ import annotations
@@ -52,7 +53,8 @@ _EDITED_AT: Final = "items edited at"
 _SHOWN_AT: Final = "items shown at"
 """The cache key for the latest revision that may have changed what pages show.
 
-Later revisions have changed only stock that is not low, which pages do not show.
+Pages show a stock level only when it is low. Later revisions have changed nothing but
+higher stock levels.
 """
 
 ORDINARY_SALES: Final = "SELECT 0 AS ordinary_sales"
@@ -83,7 +85,7 @@ def get(tables: Tables, item: str) -> ItemRow | None:
 
 
 def get_many(tables: Tables, ids: Sequence[str]) -> list[ItemRow]:
-    """Return the items with the given ids that are in the catalogue, in that order."""
+    """Return the items in the order of ``ids``, skipping unknown and removed ones."""
     tables.load(ItemRow, ids)
     _load_import_rows(tables, ids)
     return [row for item in ids if (row := get(tables, item)) and not row.removed]
@@ -214,7 +216,8 @@ def reloaded_at(tables: Tables) -> int:
 def changed_since(tables: Tables, after: int, limit: int) -> list[ItemRow] | None:
     """Return the items changed after a revision, including the removed ones.
 
-    Return None if there are more than ``limit``, or if there has been a reload since.
+    Return None if there are more than ``limit``, or if a change since that revision
+    requires subscribers to reload the whole catalogue.
     """
     if after < reloaded_at(tables):
         return None
@@ -227,7 +230,7 @@ def changed_since(tables: Tables, after: int, limit: int) -> list[ItemRow] | Non
 
 
 def has_only_stock_changed(tables: Tables, after: int) -> bool:
-    """Return whether only stock is known to have changed after a revision."""
+    """Return whether it is certain that only stock has changed since a revision."""
     edited_at: int | None = tables.notes.get(_EDITED_AT)
     return edited_at is not None and max(edited_at, reloaded_at(tables)) <= after
 
@@ -239,10 +242,11 @@ def shown_at(tables: Tables) -> int:
 
 
 def ordinary_sales(tables: Tables) -> int:
-    """Return a count of the revisions that changed no page. Only PostgreSQL keeps one.
+    """Return the number of catalogue revisions that changed nothing on any page.
 
-    PostgreSQL needs this count because :func:`shown_at` relies on ``Tables.notes``,
-    which it discards after each transaction.
+    Only a shop on PostgreSQL keeps this count. It cannot use :func:`shown_at`, because
+    that relies on ``Tables.notes``, which are discarded after each PostgreSQL
+    transaction.
     """
     if isinstance(tables, CacheView):
         # Running SQL here would move the read to a thread, where ``Tables.notes`` is

@@ -29,13 +29,13 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
         stored with the idempotency key.
     :ivar found_by: The contact details, normalised for searching. The leader computes
         this, because Unicode normalisation differs between Python versions.
-    :ivar access_key: The random secret in the order's private link; since format
-        version 7, like the fields that follow it.
+    :ivar access_key: The random secret in the order's private link. This field and
+        those after it need format version 7 or later.
     :ivar seller: The seller's details, if the shop has an address. Like the currency,
         they come from the configuration file, and are ignored once the settings have
         been saved.
-    :ivar unpaid_max: The most unpaid units of an item that the customer may have; since
-        format version 8.
+    :ivar unpaid_max: The most units of one item that the customer may have in unpaid
+        orders; since format version 8.
     """
 
     call = "checkout"
@@ -203,7 +203,7 @@ class AllocateStock(Command, frozen=True, tag="take"):
 
 
 class AllocateBatch(Command, frozen=True, tag="take_batch"):
-    """Decide several checkouts in order, as if each had a log entry of its own."""
+    """Allocate stock to several checkouts in turn, as if each had its own log entry."""
 
     since = versions.V7
     locks = None  # On PostgreSQL, each checkout has a transaction of its own.
@@ -214,8 +214,8 @@ class AllocateBatch(Command, frozen=True, tag="take_batch"):
 class Restock(Command, frozen=True, tag="take_back"):
     """Put an order's lines back into stock. Repeating the command has no effect.
 
-    :ivar refund: The id of a refund, if only its ``lines`` go back; since format
-        version 7.
+    :ivar refund: The id of a refund, if only the refunded ``lines`` are restocked
+        instead of the whole order; since format version 7.
     """
 
     since = versions.V4

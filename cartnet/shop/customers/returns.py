@@ -1,5 +1,8 @@
 """Makes a returning shard give up the usernames that were taken while it was lost.
 
+When a shard is declared lost, its usernames can be registered again on other shards. If
+the shard then comes back, its old accounts with those names must be erased.
+
 This runs on the directory's leader while the shard is in the state ``joining``. In that
 state the shard serves no customers, and no more of its usernames can move to other
 shards. The directory stores only hashes of most names, so the shard lists its accounts

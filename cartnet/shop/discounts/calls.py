@@ -30,7 +30,7 @@ _STORED_CHARACTERS_MAX: Final = 18 * DISCOUNT_CODE_CHARACTERS_MAX
 """The longest stored form of a discount code.
 
 Normalisation can expand one character into as many as 18, including spaces (Unicode
-Standard Annex 15). Release 0.6.0 stored the result without checking it.
+Standard Annex 15). Release 0.6.0 stored the normalised code without checking it.
 """
 
 DiscountCode = Annotated[
@@ -88,7 +88,9 @@ class PutDiscountArgs(Arguments, frozen=True):
     def __post_init__(self) -> None:
         _check_stored_form(self.code)
         if [bool(self.percent), bool(self.amount), self.free_shipping].count(True) != 1:
-            raise ValueError("give exactly one of percent, amount and free_shipping")
+            raise ValueError(
+                "a discount code needs exactly one of percent, amount and free_shipping"
+            )
         if self.percent is not None and parse_percent(self.percent) == 0:
             raise ValueError("percent must be more than 0")
         if self.ends_at is not None and self.ends_at <= (self.starts_at or 0):

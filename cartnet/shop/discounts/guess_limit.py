@@ -20,22 +20,22 @@ if TYPE_CHECKING:
 
 CODE_GUESSES_PER_MINUTE_MAX: Final = 10
 """The most unknown discount codes that one session or client address may try in a
-minute, at each server. Further codes are ``rate_limited``.
+minute, at each server. Further attempts fail with the error ``rate_limited``.
 """
 
 ACCEPTED_CODES_MAX: Final = 10_000
-"""The most accepted discount codes that a server remembers, over all sessions. The
-least recently used are evicted first.
+"""The most accepted discount codes that a server remembers, over all sessions, so that
+using one again does not count as a guess. The least recently used are evicted first.
 """
 
 
 class GuessLimit:
-    """Counts unknown codes for each session and client address.
+    """Rate-limits guesses of discount codes, per session and per client address.
 
-    Codes that are still being checked count too, so that sending many at once does not
-    get around the limit. Once a code has been accepted in a session, using it again
-    there does not count as a guess. Other customers at the same address therefore
-    cannot block that session's checkout.
+    Each code that does not exist counts as a guess. Codes that are still being checked
+    count too, so that sending many at once does not get around the limit. Once a code
+    has been accepted in a session, using it again there does not count as a guess.
+    Other customers at the same address therefore cannot block that session's checkout.
     """
 
     def __init__(self, clock: IReactorTime) -> None:

@@ -11,7 +11,8 @@ from cartnet.replication.objects.layout import stored
 class DiscountRow(msgspec.Struct, frozen=True, gc=False):
     """A discount code. A removed code keeps its row while any order uses it.
 
-    :ivar used: The number of stock allocations that have this code.
+    :ivar used: The number of orders that use this code, counted by their stock
+        allocations.
     """
 
     code: str

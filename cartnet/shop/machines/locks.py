@@ -20,7 +20,7 @@ class Lock(IntEnum):
     """
 
     BOOKS = auto()
-    """Lock the ledger, its series and all existing documents.
+    """Lock the ledger, its number series, and all existing invoices and credit notes.
 
     This does not block checkouts. It is first in the lock order, because a command that
     holds it may then wait for the lock of an order.
@@ -61,7 +61,7 @@ class Lock(IntEnum):
     """Lock the item named in the command's ``item``."""
 
     ALL_ITEMS = auto()
-    """Lock every item, as long as processes of older releases may be selling items.
+    """Lock every item, but only while processes of older releases may be selling items.
 
     The locks on single items are the only ones that those releases respect.
     """
@@ -75,7 +75,7 @@ class Lock(IntEnum):
     """Lock the row that records the shop's currency."""
 
     WITHDRAWALS = auto()
-    """Lock all statements of withdrawal, and their tasks."""
+    """Lock all customers' statements of withdrawal, and the tasks that process them."""
 
     REDIRECTS = auto()
     """Lock all redirects."""

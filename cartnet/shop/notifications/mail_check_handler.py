@@ -26,13 +26,13 @@ TEST_MAILS_PER_HOUR_MAX: Final = 10
 
 
 class MailCheckHandler(Listener):
-    """Starts test mails, and remembers the latest ones by their idempotency keys.
+    """Sends test mails, and remembers the latest ones by their idempotency keys.
 
     Sending a mail can take longer than the request timeout, so the caller repeats its
     request until the result is known. Nothing is stored: after a change of leader, the
     repeated request sends another mail.
 
-    :param checker: None if the shop has no mail server.
+    :param checker: Sends the mails; None if the shop has no mail server.
     """
 
     def __init__(self, dispatcher: Dispatcher, checker: MailChecker | None) -> None:

@@ -19,10 +19,11 @@ if TYPE_CHECKING:
 
 
 def record(tables: Tables, command: RecordMailFailure) -> NoResult:
-    """Record an undelivered mail, and move its subscriber past the mail's event.
+    """Record an undelivered mail, and advance its subscriber in the order feed.
 
-    Both happen in one log entry, so a new leader finds the mail either among the unsent
-    events or among the undelivered mails, and never sends it from both.
+    The subscriber moves past the event that caused the mail. Both changes happen in one
+    log entry, so a new leader finds the mail either among the unsent events or among
+    the undelivered mails, and never sends it from both.
     """
     subscriber = tables.get(SubscriberRow, command.name)
     if subscriber is not None:
@@ -33,7 +34,7 @@ def record(tables: Tables, command: RecordMailFailure) -> NoResult:
 
 
 def forget(tables: Tables, command: RemoveMailFailure) -> NoResult:
-    """Remove the record of a mail."""
+    """Remove the record of an undelivered mail."""
     mail = tables.get(UndeliveredMailRow, (command.name, command.place))
     if mail is not None:
         tables.remove(mail)
@@ -44,7 +45,7 @@ def retry(tables: Tables, command: RetryMail) -> NoResult:
     """Make undelivered mails due for an immediate retry.
 
     A mail that has failed permanently may be out of date, so it is retried only if the
-    command names its order.
+    command names the order that the mail is about.
     """
     for mail in of_order(tables, command.order):
         if command.order is not None or not mail.failed:
@@ -68,7 +69,7 @@ def newest(tables: Tables, order: str | None, limit: int) -> list[UndeliveredMai
 
 
 def deferred(tables: Tables, name: str) -> list[UndeliveredMailRow]:
-    """Return the mails of one subscriber that will be retried, oldest first."""
+    """Return a subscriber's mails that are waiting for a retry, oldest first."""
     condition = "name = ? AND failed = 0 ORDER BY place"
     return tables.select(UndeliveredMailRow, condition, name)
 

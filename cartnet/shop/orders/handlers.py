@@ -144,7 +144,7 @@ class OrderHandlers:
     async def _correct_order(
         self, context: RequestContext[calls.CorrectOrderArgs]
     ) -> object:
-        """Correct an order's contact. Retry if another correction changes it first."""
+        """Correct an order's contact details, retrying if they change concurrently."""
         while True:
             command = await self._build_correction(context)
             try:
@@ -197,7 +197,7 @@ class OrderHandlers:
     async def _list_events(
         self, context: RequestContext[calls.ListEventsArgs]
     ) -> object:
-        """Return the orders of the requested events, as many as fit in a page."""
+        """Return the order that each requested event concerns, up to a full page."""
         args = context.args
 
         def query(tables: Tables) -> dict[str, Any]:

@@ -79,7 +79,9 @@ def list_page(tables: Tables, username: str, limit: int, before: str | None) -> 
         index = parse_log_index(before)
         if index is None or before.rpartition("-")[0] != group.group_id(tables):
             raise ApiError(
-                "not_found", "The parameter 'before' names an unknown order."
+                "not_found",
+                "The parameter 'before' names an unknown order. Use the value of 'next'"
+                " from the previous page.",
             )
         below = index
     tables.cursor.execute(
@@ -137,8 +139,9 @@ def pending(tables: Tables) -> tuple[CheckoutBegun, ...]:
 def due_for_restock(tables: Tables, now: int) -> tuple[RestockBegun, ...]:
     """Return one batch of the orders whose stock is due to be released.
 
-    These are cancelled orders, refunds, and unpaid orders past their payment deadline.
-    The unpaid ones must be cancelled before they are restocked.
+    These are cancelled orders, orders with refunded lines to restock, and unpaid orders
+    past their payment deadline. The unpaid ones must be cancelled before they are
+    restocked.
     """
     ended = tables.select(
         HoldRow,
@@ -179,7 +182,7 @@ def by_id(tables: Tables, order: str) -> OrderRow | None:
 
 
 def order_at_event(tables: Tables, event: OrderEventRow) -> Order:
-    """Return an order as it was just after an event, with today's contact details."""
+    """Return an order as it was just after an event, with current contact details."""
     order = replace(
         _existing_row(tables, event.order_index),
         status=event.status,
@@ -192,10 +195,10 @@ def order_at_event(tables: Tables, event: OrderEventRow) -> Order:
 def orders_at_events(
     tables: Tables, after: int, through: int, numbers: Sequence[int] | None = None
 ) -> Iterator[Order]:
-    """Yield the order of each event in a range, as it was just after that event.
+    """For each event in a range, yield the affected order as it was just afterwards.
 
-    :param numbers: If given, the events to use instead of the range. The result stops
-        at the first one that is missing.
+    :param numbers: If given, the numbers of the events to use instead of the range. The
+        result stops at the first event that is missing.
     """
     if numbers is None:
         events = order_events.between(tables, after, through)

@@ -49,7 +49,8 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar found_by: The contact details, normalised for searching.
     :ivar status: ``unpaid`` or ``cancelled``; null for a pending or placed order.
     :ivar delivery: ``packed``, ``shipped`` or ``returned``; null means ``open``.
-    :ivar changes: The number of events after the one that placed it.
+    :ivar changes: The number of the order's events, not counting the event that placed
+        it.
     :ivar access_key: The secret in its private link. It is not hashed, because later
         mails contain the link.
     :ivar decimals: The number of decimals of its amounts; null before format version 7.
@@ -57,10 +58,10 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar choice: While it is pending, the customer's choices as JSON, or null.
     :ivar breakdown: The parts of its total as JSON, or null.
     :ivar refunds: The number of its rows in the table of refunds.
-    :ivar country: Together with ``region``, what is left of ``contact`` once the order
-        is anonymised; null before that.
-    :ivar invoice_at: ``payment`` or ``shipment``: the step that writes its invoice. It
-        is null while the order is outside the books, and so writes no documents.
+    :ivar country: The recipient's country once the order is anonymised; null before
+        that. It and ``region`` are the only parts of ``contact`` that are kept.
+    :ivar invoice_at: ``payment`` or ``shipment``: the step at which its invoice is
+        issued. While this is null, the order gets no invoices or credit notes.
     :ivar documents: The number of its rows in the table of documents.
     """
 
@@ -121,8 +122,8 @@ class OrderEventRow(msgspec.Struct, frozen=True, gc=False):
 
     :ivar number: The event's sequence number in its shard. PostgreSQL leaves gaps.
     :ivar by: The user who made the change; null for the checkout and for an expiry.
-    :ivar another_parcel: 1 if ``tracking`` adds to the earlier numbers. Otherwise it
-        replaces the last of them.
+    :ivar another_parcel: 1 if ``tracking`` is the tracking number of an additional
+        parcel. Otherwise it replaces the order's latest tracking number.
     """
 
     number: int
@@ -162,10 +163,11 @@ class PaymentRow(msgspec.Struct, frozen=True, gc=False):
 
     :ivar reference: The payment provider's reference.
     :ivar event: The number of the order event that recorded the payment.
-    :ivar due: 1 while staff owe the whole amount for a cancelled order.
+    :ivar due: 1 if the order is cancelled and staff still have to refund the whole
+        payment.
     :ivar provider: ``stripe`` if refunds go through Stripe, or else null.
-    :ivar livemode: 0 if Stripe took it in test mode, and 1 in live mode. It is null for
-        other providers, and before format version 8.
+    :ivar livemode: 0 if Stripe took the payment in test mode, and 1 in live mode. It is
+        null for other providers, and before format version 8.
     """
 
     log_index: int

@@ -1,4 +1,4 @@
-"""The pages' part of the inventory's state machine."""
+"""The part of the inventory's state machine that stores pages, such as the terms."""
 
 from __future__ import annotations
 

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def render_markdown(text: str) -> str:
-    """Return a text's HTML. The first call imports the parser, which is large."""
+    """Convert Markdown to HTML. The first call imports the parser, which is large."""
     from cartnet.shop.pages.markdown import render
 
     return render(text)

@@ -5,13 +5,13 @@ Read in this order::
     tables.py     payment sessions and unmatched payments
     commands.py   the commands that change them
     sessions.py   opens and closes payment sessions in a shard's state machine
-    clearing.py   records there that a payment takes days, or has failed
+    clearing.py   records in a shard that a payment is still clearing, or has failed
     unmatched.py  records unmatched payments in the inventory's state machine
     machine.py    lists the tables, and passes each command to its rule
-    results.py    their results and responses
+    results.py    the commands' results, and the API's responses
     calls.py      the API calls
     handlers.py   the groups' handlers for the internal calls
-    records.py    makes those calls from any process
+    records.py    makes the internal calls from any process
     routes.py     a balancer's routes for the public calls
     stripe/       talks to Stripe
 """

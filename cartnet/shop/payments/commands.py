@@ -32,7 +32,7 @@ class ClosePaymentSession(Command, frozen=True, tag="close_payment_session"):
 
 
 class UpdateClearing(Command, frozen=True, tag="update_clearing"):
-    """Record that a session's payment takes days to clear, or that it has failed."""
+    """Record that a Stripe payment will take days to clear, or has failed to clear."""
 
     since = versions.V8
     locks = (Lock.ORDER,)

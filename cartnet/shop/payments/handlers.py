@@ -1,4 +1,4 @@
-"""The groups' handlers for the internal calls about payments."""
+"""The shards' and the inventory's handlers for the internal calls about payments."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Finds the copies of linked pictures, and points items at them."""
+"""Replaces items' links to pictures on other sites with the shop's own copies."""
 
 from __future__ import annotations
 

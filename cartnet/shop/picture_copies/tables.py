@@ -9,7 +9,7 @@ from cartnet.replication.objects.layout import stored
 
 @stored("picture_copies", "url")
 class PictureCopyRow(msgspec.Struct, frozen=True, gc=False):
-    """The name of the uploaded picture that was downloaded from an address."""
+    """Maps the URL of an external picture to the name of the shop's own copy."""
 
     url: str
     picture: str

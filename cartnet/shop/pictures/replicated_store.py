@@ -117,7 +117,8 @@ class ReplicatedStore:
     async def names_in(self, bucket: str) -> set[str]:
         """Return the names of a bucket's pictures, from all members that respond.
 
-        This fails if too few members respond for the list to be complete.
+        A bucket is the group of pictures whose names start with the same two hex
+        digits. The call fails if too few members respond for the list to be complete.
         """
         found, errors = await _ask(
             self.members, lambda member: self.list_at(member, bucket)
@@ -163,13 +164,13 @@ class ReplicatedStore:
     # --- One member ------------------------------------------------------------------
 
     async def find_at(self, member: str, names: Sequence[str]) -> list[str]:
-        """Return those of the pictures that a member has."""
+        """Return the names in ``names`` for which a member has the picture."""
         args = {"names": names}
         found = await self._call(member, "find_pictures", args, Names, FIND_SECONDS_MAX)
         return found.names
 
     async def list_at(self, member: str, bucket: str) -> list[str]:
-        """Return the names of a member's pictures in one bucket."""
+        """Return the names of a member's pictures in one bucket (name prefix)."""
         names: list[str] = []
         args = {"bucket": bucket}
         while True:
@@ -180,7 +181,7 @@ class ReplicatedStore:
             args["after"] = page[-1]
 
     async def digests_at(self, member: str) -> dict[str, str]:
-        """Return a hash of the names in each of a member's buckets."""
+        """Return a hash of a member's picture names for each bucket (name prefix)."""
         return (await self._call(member, "get_picture_digests", {}, Digests)).digests
 
     async def read_from(self, member: str, name: str) -> bytes | None:

@@ -13,7 +13,7 @@ Read in this order::
     handlers.py           handles quotes in a shard and in the inventory
     routes.py             routes cart calls and quotes at a balancer
     cart_prices.py        adds names, prices and the total to a cart
-    cart_pricer.py        does so from a balancer's caches
+    cart_pricer.py        prices carts from a balancer's caches
     tables.py             the recorded currency
     commands.py           the command that records it
     rules.py              applies that command in the state machine

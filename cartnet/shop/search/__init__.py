@@ -7,7 +7,7 @@ Read in this order::
 
     calls.py         the API calls and their arguments
     results.py       their responses
-    text.py          folding, sort keys and category paths
+    text.py          normalises text, and builds sort keys and category paths
     cursors.py       positions in a list of results
     schema.py        the index's tables, and the interfaces of its engines
     updates.py       writes items to the index
@@ -19,8 +19,8 @@ Read in this order::
     patterns.py      patterns for words with an unknown letter
     samples.py       finds a few items that match such patterns
     listings.py      reads the categories, the stock summary and the sitemap's ids
-    sqlite_index.py  the engine for replicas: a file beside each one
-    builder.py       builds a new file in bulk, while the catalogue changes
+    sqlite_index.py  the SQLite engine, with one index file per replica
+    builder.py       builds a new index file in bulk, while the catalogue changes
     indexer.py       follows the catalogue, and rebuilds a damaged index
     handlers.py      handles the calls on any replica of the inventory
     routes.py        forwards the calls from a balancer

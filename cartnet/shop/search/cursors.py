@@ -20,9 +20,11 @@ _Text = Annotated[str, Meta(pattern=r"\A[^\x00]*\Z")]
 class Cursor(msgspec.Struct, frozen=True, array_like=True):
     """The position of one result.
 
-    :ivar rank: The result's class of relevance, best first; 0 in other orders.
+    :ivar rank: The result's relevance class, where lower is better; 0 if the list is
+        not sorted by relevance.
     :ivar value: The product's price, or the sort key of its name.
-    :ivar key: The product's unique key, which orders those that have the same value.
+    :ivar key: The product's unique key, which breaks ties between products with the
+        same ``value``.
     :ivar variant: The sort key and the id of the variant, if variants are listed.
     """
 
@@ -40,7 +42,7 @@ class Cursor(msgspec.Struct, frozen=True, array_like=True):
 def decode(text: str, order: Order) -> Cursor:
     """Decode a cursor that a client has sent.
 
-    :raises ValueError: if it is not a position in a list that has this order.
+    :raises ValueError: if ``text`` is not a valid cursor for the sort order ``order``.
     """
     problem = "after must be the value of 'next' from a page with the same sort order"
     try:

@@ -14,8 +14,9 @@ _STOP_WORDS: Final = {
     "es": "a al con de del e el en la las los o para por un una unas unos y",
     "fr": "a au aux avec d dans de des du en et l la le les ou pour sur un une",
 }
-"""Folded articles, prepositions and conjunctions. Words such as "without" are not among
-them, because they change what is meant.
+"""Each language's articles, prepositions and conjunctions, folded (in lower case and
+without accents). Words such as "without" are not among them, because they change what
+is meant.
 """
 
 NEGATIONS: Final = frozenset(
@@ -56,7 +57,11 @@ _SNOWBALL_CODES: Final = {"nb": "no", "nn": "no"}
 
 
 class Language:
-    """The rules of one language, for folded words. An instance is not thread-safe."""
+    """The stop words and inflection rules of one language.
+
+    Words must be folded (in lower case and without accents). An instance is not
+    thread-safe.
+    """
 
     def __init__(self, tag: str) -> None:
         code = tag.partition("-")[0]

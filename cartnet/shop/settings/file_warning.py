@@ -21,7 +21,9 @@ STRIPE_KEYS_MISSING: Final = (
 
 
 class FileWarning:
-    """Gives each warning once, however many replicas the process has.
+    """Logs warnings about conflicts between the configuration file and the settings.
+
+    Each warning is logged once, however many replicas the process has.
 
     :param source: The name of the configuration file.
     :param has_stripe: Whether Stripe's keys are configured.
@@ -34,7 +36,7 @@ class FileWarning:
         self._has_warned_of_stripe = False
 
     def follow(self, cache: SettingsCache, logger: Logger) -> None:
-        """Compare the file with the settings whenever the cache gets new ones."""
+        """Compare the configuration file with the cached settings when they change."""
         cache.listen(partial(self._compare, cache, logger))
 
     def _compare(self, cache: SettingsCache, logger: Logger) -> None:
@@ -56,7 +58,7 @@ class FileWarning:
 def overridden_keys(from_file: Settings, saved: Settings) -> list[str]:
     """Return the settings for which the saved value overrides the configuration file.
 
-    A setting is left out if the file has its default value.
+    A setting is left out if its value in the file is the default.
     """
     defaults = Settings()
     keys = [

@@ -32,9 +32,10 @@ if TYPE_CHECKING:
 
 
 class SettingsHandlers(Listener):
-    """Reads and changes the settings. A balancer has checked the caller's right.
+    """Reads and changes the settings. A balancer has checked the caller's rights.
 
-    :param shop: Has the settings that apply until they are first saved.
+    :param shop: The configuration file's settings, which apply until the owner first
+        saves the settings.
     :param currency: Determines the decimals that the configuration file implies.
     :param has_stripe: Whether Stripe's keys are configured.
     :param has_mail: Whether a mail server is configured.
@@ -128,11 +129,12 @@ class SettingsHandlers(Listener):
 async def _check_ask(
     ask: Iterable[str], dispatcher: Dispatcher, context: RequestContext
 ) -> None:
-    """Refuse to save a contact field in ``ask`` while older processes may still run.
+    """Refuse to save a contact field that a running older release may not know.
 
-    A process that does not know the field would require it in every checkout, but never
-    accept it. The balancer cannot check this from the call's arguments, because the
-    first save takes ``ask`` from the configuration file.
+    The setting ``ask`` lists the contact fields that the checkout asks for. A process
+    that does not know one of them would require it in every checkout, but never accept
+    it. The balancer cannot check this from the call's arguments, because the first save
+    takes ``ask`` from the configuration file.
 
     :raises ApiError: ``conflict``. The balancer then shuts out the older processes, and
         retries. The code is not ``unavailable``, because the balancer's client would

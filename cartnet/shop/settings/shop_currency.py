@@ -27,7 +27,8 @@ was created, or 0 if that was below 7.
 class InventoryVersions(msgspec.Struct):
     """The inventory group's format versions. Both are 0 if it runs an older release.
 
-    :ivar version: The version at which the shop was created, or 0 if that was below 7.
+    :ivar version: The format version at which the shop was created, or 0 if that was
+        below 7.
     """
 
     version: int = 0

@@ -1,4 +1,4 @@
-"""A client for each shard, as this process's copy of the shard map lists them."""
+"""Keeps a client for each shard in this process's copy of the shard map."""
 
 from __future__ import annotations
 
@@ -45,9 +45,9 @@ def invalid_session() -> ApiError:
 class ShardClients(Mapping[str, Client]):
     """The clients of the shards that may hold data, by name.
 
-    A missing shard is treated like one that is down: its sessions stay valid, and a
-    search of all shards fails instead of returning part of the result. A lost shard is
-    left out.
+    A shard whose addresses are unknown is treated like one that is down: its sessions
+    stay valid, and a search of all shards fails instead of returning part of the
+    result. A shard that was declared lost is left out.
 
     :param clients: A client for each group, by name.
     :param shard_map: None if the configured shards are fixed, as on PostgreSQL.
@@ -130,7 +130,8 @@ class ShardClients(Mapping[str, Client]):
     def issuer(self, session: str) -> Client:
         """Return the shard that a session token names.
 
-        If this process does not know the name, the client first refreshes the map.
+        If this process does not know the name, the returned client refreshes the shard
+        map before it makes a call.
 
         :raises ApiError: ``unauthenticated`` if no shard can have that name.
         """
@@ -145,7 +146,8 @@ class ShardClients(Mapping[str, Client]):
         """Return the shard that a session token names, after any refresh of the map.
 
         :raises ApiError: ``unauthenticated`` if the shard does not exist or is lost, or
-            ``unavailable`` if it is returning or the directory cannot say.
+            ``unavailable`` if it is rejoining after being lost, or if the shard map
+            cannot be read from the directory.
         """
         shard = await self._find(session.partition(".")[0], deadline)
         if shard is None:

@@ -1,4 +1,4 @@
-"""The shard map's part of the directory's state machine."""
+"""The part of the directory's state machine that maintains the shard map."""
 
 from __future__ import annotations
 

@@ -38,7 +38,7 @@ WITHDRAWALS_PER_PAGE_MAX: Final = 100
 """The most withdrawals in one page of results, and the default."""
 
 HASH_DIGITS: Final = 16
-"""The length of a withdrawal's id, and of the hash of its mailbox."""
+"""The length of a withdrawal's id, and of the hash of its sender's email address."""
 
 WithdrawalId = Annotated[
     str,
@@ -88,8 +88,9 @@ WITHDRAW: Final = Call(
     WithdrawArgs,
     "anyone",
     "Submit a statement of withdrawal. `contract` identifies the purchase, for example"
-    " by its order number, and `text` may name a part of it. The statement is stored"
-    " whether or not the order exists, and acknowledged to `email`. It cancels nothing",
+    " by its order number, and `text` may limit the withdrawal to part of the"
+    " purchase. The statement is stored whether or not the order exists, and an"
+    " acknowledgement is mailed to `email`. The call does not cancel the order",
     WithdrawalReceipt,
     http="POST /withdrawals 201",
     errors=("forbidden",),
@@ -115,7 +116,7 @@ RESOLVE_WITHDRAWAL: Final = Call(
     "resolve_withdrawal",
     ResolveWithdrawalArgs,
     "staff",
-    "Record that a withdrawal has been dealt with. This changes no order",
+    "Record that a withdrawal has been dealt with. The order itself is not changed",
     Withdrawal,
     http="POST /withdrawals/{id=withdrawal}/resolve",
     errors=("not_found",),
@@ -139,7 +140,8 @@ class StoreWithdrawalArgs(WithdrawArgs, frozen=True, kw_only=True):
 class MatchOrderArgs(Arguments, frozen=True):
     """Selects the orders that a withdrawal may be about.
 
-    That is ``order`` if it is given, or else the orders that ``contract`` names.
+    If ``order`` is given, only that order is selected. Otherwise the orders are found
+    from ``contract``, the text in which the customer identified the purchase.
     """
 
     email: Email
@@ -194,8 +196,9 @@ CALLS: Final = (
 
 
 def is_not_upgraded(error: ApiError) -> bool:
-    """Return whether a shard's error shows that it cannot have withdrawals yet.
+    """Return whether an error shows that a shard does not support withdrawals yet.
 
-    An older release does not know the calls, which is a ``bad_request``.
+    An older release does not know the withdrawal calls, and answers them with
+    ``bad_request``.
     """
     return error.code == "bad_request" or bool(error.details.get("upgrading"))

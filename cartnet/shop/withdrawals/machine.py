@@ -1,4 +1,4 @@
-"""The withdrawals' part of a shard's state machine."""
+"""The part of a shard's state machine that handles withdrawals from purchases."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A balancer's routes for withdrawals, which any shard may hold."""
+"""A balancer's routes for customers' withdrawals, which may be stored on any shard."""
 
 from __future__ import annotations
 
@@ -30,19 +30,21 @@ if TYPE_CHECKING:
 
 WITHDRAWALS_MAILED_PER_HOUR_MAX: Final = 20
 """Each server sends mail for at most this many withdrawals an hour from one client
-address. Further ones are stored, and listed as undelivered.
+address. Further withdrawals are still stored, but their mails are listed as
+undelivered.
 """
 
 WITHDRAWALS_PER_HOUR_MAX: Final = 100
 """The most withdrawals from one client address in an hour, at each server. Further ones
-are ``rate_limited``. One with a valid ``access_key`` counts against its order instead.
+are ``rate_limited``. A withdrawal with an order's valid ``access_key`` can use a
+separate limit for that order.
 """
 
 _decode_page = msgspec.json.Decoder(Withdrawals).decode
 
 
 class WithdrawalRoutes:
-    """Stores a statement on one shard, and sends the staff's calls to all of them."""
+    """Stores each withdrawal on one shard, and sends staff calls to all shards."""
 
     def __init__(
         self, routes: Routes, settings: SettingsCache, clock: IReactorTime
@@ -105,7 +107,9 @@ class WithdrawalRoutes:
         return (self._clock.seconds() + context.deadline) / 2
 
     async def _count(self, context: RequestContext[calls.WithdrawArgs]) -> bool:
-        """Apply the sender's rate limits, and return whether to hold back the mails.
+        """Count a withdrawal against its sender's rate limits.
+
+        Return True if the withdrawal should be stored without sending any mail.
 
         :raises ApiError: ``rate_limited``.
         """
@@ -160,7 +164,7 @@ class WithdrawalRoutes:
     async def _list_shard(
         self, shard: Client, context: RequestContext[calls.ListWithdrawalsArgs]
     ) -> Withdrawals | None:
-        """Return a shard's page, or None if the shard cannot provide it."""
+        """Return a page of a shard's withdrawals, or None if it cannot list them."""
         try:
             page = await shard.call(
                 "list_withdrawals",
@@ -175,7 +179,7 @@ class WithdrawalRoutes:
     async def _resolve(
         self, context: RequestContext[calls.ResolveWithdrawalArgs]
     ) -> object:
-        """Resolve a statement on every shard that has it."""
+        """Mark a withdrawal as dealt with, on every shard that has a copy of it."""
         staff = await self._routes.require_right(context)
 
         async def resolve_on(shard: Client) -> msgspec.Raw | ApiError:

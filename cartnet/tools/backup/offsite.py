@@ -112,7 +112,10 @@ def download(
 
 
 def _open(configuration: Configuration, address: str) -> tuple[BucketReader, str]:
-    """Split an address into a bucket's reader and any ``SHOP`` or ``SHOP/CHAIN``."""
+    """Return a reader for the bucket in ``address``, and the path within the bucket.
+
+    The path is ``SHOP``, ``SHOP/CHAIN`` or empty.
+    """
     settings, address = configuration.offsite, address.rstrip("/")
     if settings is None:
         raise ToolError(

@@ -27,8 +27,9 @@ if TYPE_CHECKING:
 def is_same_cluster(topology: Topology, rows: Iterable[ShardRow]) -> bool:
     """Return whether the configured shards' addresses match the shard map.
 
-    Only then may a restore use the map's addresses for the other shards. A rehearsal
-    at other addresses must never contact the shards of the live shop.
+    Only then may a restore take the addresses of shards that are not configured from
+    the map. A trial restore at other addresses must never contact the shards of the
+    live shop.
     """
     mapped = {row.name: _addresses(row.group) for row in rows if row.state != "lost"}
     common = [shard for shard in topology.shards if shard.name in mapped]
@@ -40,9 +41,10 @@ def _addresses(group: Group) -> set[str]:
 
 
 def add_empty_shards(shop: ShopCopy, token_bytes: Callable[[int], bytes]) -> list[str]:
-    """Create the target's shards that the source lacked, and return notes.
+    """Add an empty shard for each configured shard that the copied shop lacks.
 
-    The notes also name each lost shard whose customers are missing.
+    Return notes to show to the user. These also name each lost shard whose customers
+    are missing.
     """
     notes = [
         f"Warning: the customers of shard {name} are missing: it was declared lost."
@@ -57,7 +59,10 @@ def add_empty_shards(shop: ShopCopy, token_bytes: Callable[[int], bytes]) -> lis
 
 
 def update_shard_map(shop: ShopCopy) -> list[str]:
-    """Replace every address in the shard map with the target's, and return notes."""
+    """Replace the shard map's addresses with those of the target configuration.
+
+    Return notes to show to the user.
+    """
     objects, notes = shop.directory.objects, []
     rows = {row.name: row for row in all_shards(objects)}
     if not rows:

@@ -60,7 +60,7 @@ class ServerFailure(NotCopied):
 
 
 class Response(NamedTuple):
-    """An HTTP response. Its body is a picture if its status is 200, or else empty."""
+    """An HTTP response. The body is a picture for status 200, and otherwise empty."""
 
     status: int
     headers: Headers

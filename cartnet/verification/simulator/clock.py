@@ -65,7 +65,7 @@ class SimulatedClock:
         )
 
     def run_missed(self, call: DelayedCall) -> None:
-        """Run a timer now that came due while its process was paused."""
+        """Immediately run a timer that came due while its process was paused."""
         if call.active():
             call.time, call.delayed_time = self._now, 0
             self._push(call)

@@ -15,12 +15,12 @@ Read in this order::
     merchant.py      staff who handle payments, shipping and cancellations
     clerk.py         staff who correct orders, and add notes and parcels
     owner.py         the owner, who changes settings and discount codes
-    accountant.py    staff who start series, issue invoices and read the books
-    choices.py       a shopper's address, code and methods, and their quote
+    accountant.py    staff who start invoice series, issue invoices and read the books
+    choices.py       a shopper's choices at the checkout, and the price quoted for them
     order_reader.py  a reader of the order feed
     watcher.py       subscribers to the whole inventory, and to some items
     cart_page.py     a subscriber to one cart
-    prober.py        checks that every group accepts writes after healing
+    prober.py        checks that every group accepts writes once the faults have ended
     workload.py      starts and stops all of these clients
     item_reads.py    the items that a response shows
     stale_reads.py   checks on stale reads

@@ -1,4 +1,4 @@
-"""Interprets the responses that show items, which may be all items or only some."""
+"""Extracts prices and stock from responses that list all or some of the items."""
 
 from __future__ import annotations
 
@@ -14,9 +14,11 @@ Table = dict[str, tuple[int, int]]
 class ItemRead(NamedTuple):
     """The items in one response or event.
 
-    :ivar ids: the ids that it covers, whether they exist or not; None for all ids.
-    :ivar is_exact: whether the values are those of ``revision``. Otherwise they come
-        from a balancer's cache, and each may be newer.
+    :ivar ids: the item ids that were read, including ids for which no item exists; None
+        if all items were read.
+    :ivar is_exact: whether the prices and stock are exactly as they were at
+        ``revision``. Otherwise they come from a balancer's cache, and each may be
+        newer.
     """
 
     revision: int

@@ -25,12 +25,13 @@ class LoadProfile:
     :ivar following: whether shoppers subscribe to their carts.
     :ivar terms: the shop's payment, shipping and tax settings. If None, the workload
         does not pay, ship or cancel orders.
-    :ivar settings: whether an owner saves settings and creates codes, shoppers make
-        choices at the checkout, and staff refund parts of orders. It needs ``terms``.
+    :ivar settings: whether an owner saves settings and creates discount codes, shoppers
+        make choices at the checkout, and staff refund parts of orders. It needs
+        ``terms``.
     :ivar visit_stripe: opens the URL of a payment page. Without it, the owner offers no
         card payments.
-    :ivar books: whether an accountant starts series and issues invoices, and a clerk
-        corrects orders.
+    :ivar books: whether an accountant starts series of invoice numbers and issues
+        invoices, and a clerk corrects orders.
     :ivar withdrawal: whether the owner offers the withdrawal form.
     :ivar bulk_edits: whether the operator edits several items in one call.
     :ivar imports: whether an importer runs jobs that make the catalogue large.

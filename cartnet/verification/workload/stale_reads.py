@@ -28,8 +28,10 @@ def check(history: OperationHistory, tally: Tally) -> None:
 
 
 def _subject(operation: Operation) -> str | None:
-    """Return what a response shows: a username for that user's cart, ``""`` for the
-    inventory, or None for anything else.
+    """Return a key for the data that an operation has read.
+
+    The key is the username for a user's cart, ``""`` for the inventory, or None for
+    anything else.
     """
     if "items" not in operation.response:
         return None

@@ -80,7 +80,10 @@ class RedirectFileHandlers:
     async def _plan(
         self, data: bytes, hosts: Sequence[str], stored: Sequence[Redirect]
     ) -> tuple[list[Redirect], RedirectReport]:
-        """Plan an upload, in a child process if that would hold the GIL for long."""
+        """Parse an uploaded file, and return the redirects to store and a report.
+
+        The work runs in a child process if it would hold the GIL for long.
+        """
         # These import the spreadsheet modules, which take several MiB.
         from cartnet.web.files.plan_runners import needs_child
         from cartnet.web.files.redirect_plan import plan_upload

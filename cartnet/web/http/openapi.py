@@ -188,7 +188,7 @@ def document(*, secure: bool) -> dict[str, Any]:
 
 
 def _with_published_names(described: dict[str, Any]) -> dict[str, Any]:
-    """Use the published names in a document's references and titles."""
+    """Rename the OpenAPI document's schemas to the names that earlier releases used."""
     text = msgspec.json.encode(described).decode()
     for name, published in _PUBLISHED_NAMES.items():
         title = published.rpartition(".")[2]
@@ -290,7 +290,7 @@ def _file_operation(route: FileRoute) -> dict[str, Any]:
 
 
 def _pdf_operation(schemas: dict[str, Any]) -> dict[str, Any]:
-    """Describe a document's PDF file, which has the parameters of ``get_document``."""
+    """Describe the PDF download route, which has the parameters of ``get_document``."""
     operation = _operation(JSON_ROUTE, schemas)
     operation["operationId"] = "download_document"
     operation["summary"] = "Download an invoice or a credit note as a PDF file"
@@ -299,7 +299,7 @@ def _pdf_operation(schemas: dict[str, Any]) -> dict[str, Any]:
 
 
 def _zip_operation(schemas: dict[str, Any]) -> dict[str, Any]:
-    """Describe the ZIP file, which takes the period of ``get_tax_report``."""
+    """Describe the ZIP download route. It takes a period, like ``get_tax_report``."""
     report = next(route for route in ROUTES if route.call.name == "get_tax_report")
     operation = _operation(report, schemas)
     summary = "Download the PDF files of a period's documents as a ZIP file"

@@ -55,7 +55,10 @@ class MonitoringEndpoints:
         return respond(request, msgspec.json.encode({"status": "ok"}))
 
     async def readyz(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        """Check every group or, with ``scope=host``, only that this host can sell."""
+        """Serve ``/readyz``, which checks that every group is ready.
+
+        With ``?scope=host``, it checks only that this host can take orders.
+        """
         is_host_scope = _is_host_scope(request)
         if self.stopping:
             raise ApiError("unavailable", "this console is stopping")
@@ -108,7 +111,9 @@ def _is_host_scope(request: HttpRequest) -> bool:
     query = request.uri.decode("latin-1").partition("?")[2]
     scopes = parse_qs(query).get("scope", [])
     if any(scope != "host" for scope in scopes):
-        raise ApiError("bad_request", "scope must be host, or be left out")
+        raise ApiError(
+            "bad_request", "the parameter 'scope' must be 'host', or be left out"
+        )
     return bool(scopes)
 
 
@@ -116,7 +121,7 @@ def _can_sell(report: ClusterReport, unused_shards: set[str]) -> bool:
     """Return whether the inventory and at least one shard respond.
 
     Guests and logged-in customers do not need the balancers' group. On PostgreSQL, the
-    report has neither kind of group.
+    report lists no inventory and no shards, so the result is False.
     """
     return {"inventory", "shard"} <= {
         group.kind

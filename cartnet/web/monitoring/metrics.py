@@ -105,8 +105,9 @@ class ConsoleMetrics:
         for event in elections.values():
             if event.id not in self._counted_elections:
                 self._elections.labels(event.group).inc()
-        # Track ids rather than a position, because an older event can later become an
-        # election. The timeline's size bounds this set.
+        # Remember the ids of the counted events rather than a position in the timeline,
+        # because an older event can later be recognised as an election. The timeline's
+        # size bounds this set.
         self._counted_elections = elections.keys()
         report_registry = CollectorRegistry()
         report_registry.register(_ReportCollector(report))

@@ -65,7 +65,10 @@ class StaticFile:
 
     @classmethod
     def rendered(cls, body: bytes, name: str = "page.html") -> StaticFile:
-        """Wrap a rendered body. Compress it only lightly, because a request waits."""
+        """Create a file from a body that has just been rendered.
+
+        It is compressed only lightly, because a request is waiting for it.
+        """
         return cls.build(name, body, _REVALIDATE, compression=1)
 
     @classmethod

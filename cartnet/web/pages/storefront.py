@@ -58,7 +58,8 @@ class Visit:
     :ivar base_url: the prefix of absolute addresses, or "" if it is not known.
     :ivar knows_decimals: whether ``shop.decimals`` is the shop's real number of
         decimals, and not just a default.
-    :ivar generation: the generation to which the page belongs, if there is a lease.
+    :ivar generation: the page cache's generation (a period in which the data on pages
+        does not change) that the page belongs to; None if the cache has no lease.
     """
 
     catalogue: CatalogueReader
@@ -69,7 +70,7 @@ class Visit:
     generation: Generation | None = None
 
     def preview(self, kind: str, title: str, description: str) -> dict[str, str]:
-        """Return the Open Graph properties that every preview has."""
+        """Return the Open Graph properties that all pages' link previews have."""
         return {
             "og:type": kind,
             "og:title": title,
@@ -92,7 +93,8 @@ class Storefront:
     Each of them, even an error page, also loads the scripts that show the cart, the
     checkout and the customer's account.
 
-    :param caching: without it, every request for a page reads the catalogue.
+    :param caching: whether to cache rendered pages. If False, every request for a page
+        reads the catalogue.
     """
 
     def __init__(
@@ -134,7 +136,7 @@ class Storefront:
     def _admit(
         self, request: HttpRequest, page: RenderedPage, generation: Generation | None
     ) -> bool:
-        """Return whether a page is current and within the visitor's rate limits."""
+        """Return whether a cached page is current and the rate limits allow it."""
         if not (self._caching and generation and page.generation == generation.number):
             return False
         try:

@@ -20,8 +20,9 @@ _HOST: Final = re.compile(r"([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?")
 
 _PARAMETERS: Final = frozenset({"after", "choose", "in_stock", "parent", "q", "sort"})
 
-# Browsers resolve the path segments "." and "..", even if they are percent-encoded. No
-# id or category ends in a space, so a space is appended to such a name.
+# Browsers resolve the path segments "." and "..", even if they are percent-encoded. An
+# item id or category with such a name therefore gets a space appended. This is
+# unambiguous, because no real name ends in a space.
 _DOTS: Final = (".", "..")
 
 
@@ -75,7 +76,7 @@ def query_of(request: HttpRequest) -> dict[str, str]:
 
 
 def parse_query(query: bytes) -> dict[str, str]:
-    """Return only those query parameters that pages use.
+    """Parse a query string, keeping only the parameters that the shop's pages use.
 
     All others are ignored, because other sites add their own to links.
     """

@@ -1,8 +1,9 @@
 """The links with which a customer chooses a variant, one named option at a time.
 
-The address holds the whole choice. ``/items/ID`` names a variant. With ``?choose=0.2``,
-options 0 and 2 are still open, and the others have the values of that variant. With
-``?choose`` all are open.
+The page's URL holds everything that the customer has chosen so far. ``/items/ID`` names
+a variant. With ``?choose=0.2``, the options at positions 0 and 2 (say, size and
+material) are still open, meaning not chosen yet. The other options have the values of
+that variant. With a bare ``?choose``, all options are open.
 """
 
 from __future__ import annotations
@@ -25,7 +26,8 @@ class OptionValue:
     """The link for one value of an option, such as "XL".
 
     :ivar item: the variant that the link leads to, if it completes the choice.
-    :ivar is_available: whether the value exists together with the other chosen values.
+    :ivar is_available: whether some variant combines this value with the values chosen
+        for the other options.
     """
 
     name: str
@@ -38,11 +40,11 @@ class OptionValue:
 
 @dataclass(frozen=True)
 class Option:
-    """One row of links, such as the sizes.
+    """A product option, such as the size, shown as a row with one link per value.
 
     :ivar name: None if the variants have no named options.
     :ivar reminder: the error for a customer who tries to buy without choosing.
-    :ivar chosen: the chosen value, or None while the option is open.
+    :ivar chosen: the chosen value, or None if the customer has not chosen one yet.
     :ivar shows_prices: whether the values differ in price.
     """
 
@@ -147,7 +149,11 @@ class VariantChoice:
 
 
 def _option_names(variants: Sequence[DisplayItem]) -> tuple[str, ...]:
-    """Return the options' names, if their values identify each of the variants."""
+    """Return the names of the variants' options, such as size and colour.
+
+    The result is empty unless all variants have the same options, and each variant has
+    a different combination of values.
+    """
     names = variants[0].options.keys()
     if any(each.options.keys() != names for each in variants):
         return ()

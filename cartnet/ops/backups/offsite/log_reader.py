@@ -1,7 +1,8 @@
 """Reads the groups' new log entries, and batches them into uploads called rounds.
 
 A round reads the shards, then the inventory, then the directory, each up to its commit
-index. A full backup copies the groups in the same order, and a restore relies on it.
+index. A full backup copies the groups in the same order, and a restore relies on that
+order.
 """
 
 from __future__ import annotations
@@ -81,8 +82,10 @@ async def read_log(
 class _Tail:
     """One group's log entries that have been read, but not yet batched for upload.
 
-    :ivar origin: the group's id and epoch. If either changes, the chain ends.
-    :ivar after: the last index that is in the base or in a round.
+    :ivar origin: the group's id and epoch. If either changes, a new full backup is
+        needed.
+    :ivar after: the last log index that is already in the full backup or in a batch for
+        upload.
     """
 
     def __init__(self, client: GroupClient, start: LogPart) -> None:
@@ -148,12 +151,12 @@ class LogReader:
     def start_after(
         self, base: Iterable[GroupPart], shard_map: Collection[ShardRow]
     ) -> None:
-        """Continue reading each group's log from the index at which the base ends.
+        """Continue reading each group's log from the index where the full backup ends.
 
-        :raises ChainBroken: if a shard in the base has been declared lost.
+        :raises ChainBroken: if a shard in that backup has been declared lost.
         """
         if any(row.state == "lost" and row.name in self._tails for row in shard_map):
-            raise ChainBroken("A shard was declared lost while the base was made.")
+            raise ChainBroken("A shard was declared lost during the full backup.")
         for group in base:
             self._tails[group.name].after = group.index
         self._needed_shards = needed_shards(shard_map)
@@ -188,7 +191,8 @@ class LogReader:
     ) -> None:
         """Read the new entries, and upload them unless they are all no-ops.
 
-        :param upload: stores a round. If it fails, the chain must not be continued.
+        :param upload: stores one batch of entries (a round). If it fails, no more
+            rounds may be added, and a new full backup is needed.
         :raises ApiError: if a group does not answer. If that group is a shard, the
             other groups' entries are still uploaded. If it is the inventory or the
             directory, the round is not finished.

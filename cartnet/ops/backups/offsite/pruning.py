@@ -20,10 +20,11 @@ def prune(reader: BucketReader, current: str, days: int) -> None:
 
     Ages are measured by the bucket's clock, back from the time at which the current
     chain was completed. So neither a wrong clock nor a missing current chain can cause
-    a loss. If a group has been lost or emptied, the last chain that has its data is
-    kept, because it is the only copy.
+    a needed backup to be deleted. If a group has been lost or emptied, the last chain
+    that has its data is kept, because it is the only copy.
 
-    :param current: the ``SHOP/CHAIN`` of a complete chain.
+    :param current: the path of the current chain, as ``SHOP/CHAIN``. That chain must be
+        complete.
     """
     bucket = reader.bucket
     base = {each.name: each.stored_at for each in bucket.objects(f"{current}/base")}

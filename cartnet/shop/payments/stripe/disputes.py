@@ -1,8 +1,8 @@
 """Keeps orders and unmatched payments in step with their disputes at Stripe.
 
-Two processes may read a dispute from Stripe, and the older state may be stored last.
-After storing a state, a process therefore reads it again, until the shop and Stripe
-agree.
+Two processes may read the same dispute from Stripe, and the one with the older state
+may store it last. After storing a dispute, a process therefore fetches it from Stripe
+again, and repeats this until the stored state matches Stripe's.
 """
 
 from __future__ import annotations
@@ -29,12 +29,13 @@ _REPORTING_ORDER: Final = ("open", "lost", "won")
 """The order in which disputes are recorded, by status.
 
 A bank may replace one dispute with another. Open disputes are recorded first, so that
-the order's refunds are not released in between.
+the order never appears undisputed in between, which would let its waiting refunds be
+sent.
 """
 
 
 class StripeDisputes:
-    """Records disputes. It has no state of its own."""
+    """Fetches disputes from Stripe and records them in the shop. It is stateless."""
 
     def __init__(self, api: StripeApi, records: PaymentRecords) -> None:
         self._api = api
@@ -91,10 +92,11 @@ class StripeDisputes:
     async def record_unmatched(self, order_id: str, payment: str, left: int) -> None:
         """Record whether an unmatched payment is disputed, and so must not be refunded.
 
-        It counts as disputed while a dispute is open, or if lost disputes have returned
-        all the money that was left.
+        It counts as disputed while a dispute is open, or if lost disputes have already
+        returned at least ``left`` to the payer.
 
-        :param left: The part that has not been refunded, in Stripe's minor units.
+        :param left: The amount of the payment that has not been refunded, in Stripe's
+            minor units.
         """
         recorded = None
         while True:

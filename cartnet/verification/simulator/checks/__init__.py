@@ -28,6 +28,6 @@ Read in this order::
     books.py            documents and the ledger after each entry (B1 to B4)
     effect_times.py     when inventory entries took effect, relative to calls
     operations.py       customers' responses against the logs
-    convergence.py      work that is still outstanding after healing
+    convergence.py      work that is still outstanding once the faults have ended
     cluster_checks.py   connects all of these checks to a cluster
 """

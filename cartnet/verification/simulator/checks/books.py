@@ -1,7 +1,8 @@
-"""Checks the documents and the ledger after every log entry (guarantees B1 to B4).
+"""Checks invoices, credit notes and the ledger after every log entry.
 
-No simulated fault loses committed data. So no row may be marked as lost, and no series
-may begin unless the owner starts it.
+This covers guarantees B1 to B4. No simulated fault loses committed data. So no ledger
+row may be marked as lost, and no series of invoice numbers may begin unless the owner
+starts it.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ _COMPLETED_FIELDS: Final = frozenset(
 
 
 class DocumentChecker:
-    """Follows one shard's documents through its log.
+    """Checks one shard's invoices and credit notes after each entry of its log.
 
     :ivar documents: the content and the buyer of each document as JSON, by its id.
     """
@@ -132,7 +133,7 @@ class LedgerChecker:
         )
 
     def _start(self, prefix: str, first: int) -> None:
-        """Start a series, unless its prefix was used before.
+        """Start a series of invoice numbers, unless its prefix was used before.
 
         The workload's prefixes cannot be refused for any other reason.
         """

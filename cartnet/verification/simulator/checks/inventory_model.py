@@ -55,7 +55,8 @@ class RestockModel(NamedTuple):
 class InventoryModel(LogModel):
     """The inventory's expected state, with its item table at every index.
 
-    :ivar limits: the catalogue's limits, or None if it never gets near them.
+    :ivar limits: the catalogue's limits, or None if the simulated catalogue stays far
+        below them.
     :ivar table: the price and stock of each item.
     :ivar sold_items: the items that the last entry sold.
     :ivar sold: the units of each item allocated to orders and not restocked.
@@ -72,7 +73,8 @@ class InventoryModel(LogModel):
     :ivar feed: the shard id and event number of each order feed event, from offset 1.
     :ivar subscriber_offsets: the last feed offset delivered to each subscriber.
     :ivar tokens: the API tokens, by hash.
-    :ivar accounts: the password hash and creation key of the operator, once it exists.
+    :ivar accounts: the password hash of the operator's account and the idempotency key
+        that created it, once that account exists.
     :ivar keys: the call for which each of the operator's idempotency keys was used.
     """
 
@@ -266,8 +268,8 @@ class InventoryModel(LogModel):
         if not self._may_change(session) or key in self.keys:
             return
         table = self._changed(index, kind, command)
-        # A catalogue that may not grow yet stores no outcome, because the balancer
-        # retries the command with the same key.
+        # If the catalogue may not grow yet, no outcome is stored for the idempotency
+        # key, because the balancer retries the command with the same key.
         if self._may_grow_to(table):
             self.table = table
             if key is not None:

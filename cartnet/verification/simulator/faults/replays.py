@@ -1,9 +1,9 @@
 """Delivers old Raft messages again, late and out of order.
 
-A single TCP connection never does this, but proxies and overlapping connections come
-close. A message is replayed only if neither its sender nor its receiver has restarted
-since, because a restarted process cannot receive data from its predecessor's
-connections.
+A single TCP connection never repeats or reorders messages, but proxies and overlapping
+connections can have a similar effect. A message is replayed only if neither its sender
+nor its receiver has restarted since it was sent, because a restarted process cannot
+receive data from its predecessor's connections.
 """
 
 from __future__ import annotations

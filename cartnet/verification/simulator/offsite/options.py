@@ -1,4 +1,4 @@
-"""Shrinks the off-site backup's limits, so that seconds behave like days."""
+"""Shrinks the off-site backup's limits, so that a short simulation reaches them."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ class OffsiteOptions:
     :ivar kept_seconds: the age at which a chain is deleted.
     :ivar round_bytes: a larger round is uploaded as several objects.
     :ivar read_bytes: the most that a replica reads from its log at once.
-    :ivar part_bytes: the size of a base's parts.
+    :ivar part_bytes: the size of each uploaded part of a full backup.
     :ivar heals_last: whether the bucket is down while the shop recovers from the
         faults.
     """

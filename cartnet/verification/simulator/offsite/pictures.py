@@ -1,4 +1,4 @@
-"""A photographer who gives an item new pictures, and the store that holds them."""
+"""A simulated picture store, and a task that keeps giving an item new pictures."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class SimulatedPictures:
     """Stands in for ``ReplicatedStore``, whose replicas need real folders.
 
     :ivar stored: the pictures, by name.
-    :ivar is_stopping: set this to stop the photographer.
+    :ivar is_stopping: set this to end :meth:`keep_photographing`.
     """
 
     def __init__(self, cluster: SimulatedCluster) -> None:
