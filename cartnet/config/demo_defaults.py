@@ -30,7 +30,7 @@ def needs_demo_defaults(values: Mapping[str, Mapping[str, str]]) -> bool:
 
 
 def add_demo_defaults(sections: dict[str, Section]) -> None:
-    """Add the demo's groups, and its ports unless the file names others.
+    """Add the demo's groups, and the demo's value for each port that is not set.
 
     Nothing else is taken from the demo, so fault injection stays off.
     """

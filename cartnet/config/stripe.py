@@ -21,7 +21,7 @@ VARIABLES: Final = {
     "secret_key": "STRIPE_SECRET_KEY",
     "webhook_secret": "STRIPE_WEBHOOK_SECRET",
 }
-"""The environment variable that supplies each secret that the file omits."""
+"""For each secret, the environment variable to read if the configuration omits it."""
 
 
 def _secret_key(section: Section, key: str) -> str:

@@ -2,8 +2,9 @@
 
 Every process declares its format version in the setting ``cartnet.format_version``,
 which releases before 0.6.0 do not know. If a write comes from a process that declares
-another version, or none, a trigger compares that version with the group's
-``minimum_version``. That is an ordinary column, so it survives a restore or a copy.
+no version, or an older one than this release's, a trigger compares the process's
+version with the group's ``minimum_version``. The minimum is stored in an ordinary
+column, so it survives a restore or a copy.
 """
 
 from __future__ import annotations

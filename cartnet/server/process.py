@@ -52,7 +52,7 @@ LEADER_POLL_SECONDS: Final = 0.02
 """The interval at which start-up checks whether every group has a leader."""
 
 STOPPED_POLL_SECONDS: Final = 2.0
-"""The interval at which start-up checks whether a group has stopped."""
+"""The interval at which start-up checks whether a group has stopped for repair."""
 
 
 class _AdminFactoryProxy(ServerFactory):
@@ -306,7 +306,9 @@ class Process(Service):
     # --- the admin port --------------------------------------------------------------
 
     def _listen_admin(self) -> str:
-        """Listen on the admin port, if any; return connection advice for the banner.
+        """Listen on the admin port, if one is configured.
+
+        Return the text for the start-up banner that says how to connect.
 
         :raises StartError: if the port is unavailable.
         """

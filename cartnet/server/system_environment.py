@@ -116,7 +116,7 @@ class SocketNetwork:
 
 @implementer(IStreamClientEndpoint)
 class _ClientEndpoint:
-    """Connects to all IP addresses of a host at once; a replica listens on only one.
+    """Tries all of a host's IP addresses at once, since a replica listens on only one.
 
     Where the operating system supports it, a connection times out if the other host
     vanishes.

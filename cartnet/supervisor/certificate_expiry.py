@@ -45,8 +45,9 @@ WARNING_DAYS: Final[dict[Kind, int]] = {
 class Expiry:
     """The expiry of a certificate, or of the first certificate to expire in a chain.
 
-    :ivar name: unique within the kind: a replica's name, an authority's subject and
-        serial number, or the name of a port's certificate file.
+    :ivar name: identifies the certificate among those of the same ``kind``. It is a
+        replica's name, an authority's subject and serial number, or the name of a
+        port's certificate file.
     """
 
     kind: Kind

@@ -49,7 +49,8 @@ class MembershipAdmin:
     retry when their outcome is unknown.
 
     :param groups: a client for each group, by group name.
-    :param pictures: the replicas' picture store, which a removal must not damage.
+    :param pictures: the picture store. A replica is not removed while it has the only
+        copy of a picture.
     """
 
     def __init__(
@@ -191,7 +192,8 @@ async def _call_patiently(
 def require_usable_address(configuration: Configuration, address: str) -> None:
     """Check that the configuration allows a new replica at ``address``.
 
-    :raises ApiError: ``bad_request`` if it is malformed, or else ``conflict``.
+    :raises ApiError: ``bad_request`` if the address is malformed, or ``conflict`` if
+        the configuration does not allow it.
     """
     try:
         host, port = split(address)

@@ -1,4 +1,4 @@
-"""Lists and changes the shop's shards, by calling the directory's leader."""
+"""Lists and changes the shop's shards, by calling the balancers' leader."""
 
 from __future__ import annotations
 
@@ -41,11 +41,13 @@ ShardState = Literal["joining", "open", "closed", "lost", "not added"]
 
 
 class ShardSummary(msgspec.Struct, frozen=True):
-    """One shard.
+    """A shard as the admin commands show it.
 
-    :ivar state: ``not added`` if only this server's configuration has the shard.
+    :ivar state: its state in the shard map, or ``not added`` if the shard appears only
+        in this server's configuration.
     :ivar addresses: its replicas' addresses, with ``-`` for a removed replica.
-    :ivar users: its accounts and current guests, or null if it did not respond.
+    :ivar users: the number of its accounts and current guests, or null if it did not
+        respond.
     :ivar in_use: whether customers may have data on it, so that the shop needs it.
     """
 
@@ -57,7 +59,7 @@ class ShardSummary(msgspec.Struct, frozen=True):
 
 
 class ChangedShard(ShardSummary, frozen=True):
-    """A shard after a command.
+    """A shard's summary after the admin command ``close``, ``open`` or ``lose``.
 
     :ivar taken_usernames: set by ``open`` on a shard that had been lost. It lists the
         usernames of the shard's accounts that were registered again on other shards in
@@ -70,7 +72,7 @@ class ChangedShard(ShardSummary, frozen=True):
 class ShardSuggestion(msgspec.Struct, frozen=True):
     """An unused name and unused addresses for a new shard.
 
-    :ivar starts_here: whether this server would start all of its replicas.
+    :ivar starts_here: whether this server would start all of the shard's replicas.
     """
 
     name: str
@@ -157,8 +159,9 @@ class ShardAdmin:
         self._recount_at[shard.name] = self._clock.seconds() + seconds
 
     def suggest(self) -> ShardSuggestion:
-        """Suggest a shard on the hosts of the newest open one, at the next free ports.
+        """Suggest a name and addresses for a new shard.
 
+        The addresses are the next free ports on the hosts of the newest open shard.
         Only this host's ports can be checked for use by other programs.
         """
         self._require_map()
@@ -202,7 +205,7 @@ class ShardAdmin:
     async def _wait_until_open(
         self, name: str, seconds: float = OPENING_SECONDS_MAX
     ) -> ShardSummary:
-        """Give a joining shard some time to open, and return it in any state."""
+        """Wait a limited time for a shard to open. Return its summary, open or not."""
         deadline = self._clock.seconds() + seconds
         while self._find(name).state == "joining" and self._clock.seconds() < deadline:
             await deferLater(self._clock, _OPENING_POLL_SECONDS)
@@ -216,7 +219,8 @@ class ShardAdmin:
         :param wait: whether to give a lost shard some time to open again. Even if
             false, this waits briefly when some of the shard's usernames may have been
             registered again elsewhere, so that the result can list them.
-        :raises ApiError: ``not_found``, or ``conflict`` if its state forbids that.
+        :raises ApiError: ``not_found`` for an unknown shard, or ``conflict`` if the
+            shard's state does not allow the command.
         """
         shard_map = self._require_map()
         await self._call_directory(f"{verb}_shard", name=name)

@@ -57,7 +57,7 @@ _LEGACY_FIELDS: Final = ("name", "price", "stock")
 
 
 class _ShopResponse(msgspec.Struct):
-    """The fields of ``get_shop`` that are needed here. Older releases omit them."""
+    """The needed fields of the ``get_shop`` response. Older releases omit them."""
 
     currency: str | None = None
     decimals: int = 2
@@ -177,7 +177,7 @@ class CatalogueUpload(Importer):
         self._state = "nothing was imported"
 
     def import_file(self, name: str, *, replace: bool, dry_run: bool) -> ImportResult:
-        """Import the file that the plan has read.
+        """Import the catalogue file, which has already been read into the import plan.
 
         :raises ToolError: if the import fails.
         """

@@ -28,11 +28,11 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class ReplayedGroup:
-    """One group's tables after applying its most up-to-date log.
+    """One group's tables, after applying the most up-to-date of its replicas' logs.
 
     :ivar index: the index of the last applied entry.
-    :ivar complete: whether a majority of the group's files is present, so that the
-        tables contain every acknowledged write.
+    :ivar complete: whether a majority of the group's database files is present, so that
+        the tables contain every acknowledged write.
     """
 
     name: str
@@ -96,10 +96,11 @@ def _check_duplicate_orders(shard: ReplayedGroup, section: ReportSection) -> Non
 
 
 def check_stock(inventory: ReplayedGroup, section: ReportSection) -> int:
-    """Check that each item's stock adds up. Return the number of allocations.
+    """Check that each item's stock is its initial stock, plus changes, minus sales.
 
-    Imports can be ignored, because an item's stored row adds up both before and after
-    an import is merged into it.
+    Return the number of stock allocations. Catalogue imports can be ignored, because
+    the equation holds for an item's stored row both before and after an import is
+    merged into it.
     """
     problems = section.problems
     unbalanced = inventory.cursor.connection.execute(

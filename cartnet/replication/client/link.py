@@ -1,4 +1,4 @@
-"""An authenticated connection to one member, opened on demand and shared."""
+"""An authenticated connection to one replica, opened on demand and shared by calls."""
 
 from __future__ import annotations
 

@@ -176,7 +176,7 @@ class Topology:
 
     @property
     def shards(self) -> tuple[Group, ...]:
-        """The shards, by number."""
+        """The shard groups, sorted by their number."""
         return tuple(group for group in self.groups if group.kind == "shard")
 
     @property

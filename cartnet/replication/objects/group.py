@@ -81,7 +81,7 @@ def first_version(tables: Tables) -> int:
 
 
 def original_id(tables: Tables) -> str | None:
-    """Return the id that the group got at bootstrap, which :func:`rename` keeps."""
+    """Return the group's id from its bootstrap, without any :func:`rename` suffix."""
     known = group_id(tables)
     return known and known.partition("_")[0]
 
@@ -144,8 +144,9 @@ def advance(tables: Tables, timestamp: int) -> tuple[int, bool]:
 def clock_skew(tables: Tables, now: int) -> tuple[int, int]:
     """Return how far the replicated clock is ahead of the wall clock ``now``.
 
-    It gets ahead if most of a group's wall clocks were once wrong. It cannot go back,
-    so it stands still until the skew is recorded or real time catches up.
+    The replicated clock gets ahead if most of the members' wall clocks were once fast.
+    It cannot go back, so it stands still until real time catches up, or until
+    :func:`record_clock_skew` stores the difference.
 
     :return: the seconds of skew that are already recorded, and those that are not.
     """

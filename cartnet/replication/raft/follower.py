@@ -1,4 +1,4 @@
-"""The follower role: accepts a leader's entries, and campaigns if there is none."""
+"""The follower role: accepts a leader's entries, and campaigns if it has no leader."""
 
 from __future__ import annotations
 
@@ -71,10 +71,10 @@ class Follower:
         self._reset_election_timer()
 
     def on_loop_stall(self) -> None:
-        """Extend the election timeout after a stall, as heartbeats may be unread.
+        """Extend the election timeout after this process's event loop has stalled.
 
-        Each replica gets a different extension, so that followers do not all campaign
-        at once.
+        The leader's heartbeats may be waiting unread. Each replica gets a different
+        extension, so that followers do not all campaign at once.
         """
         ticks = self.raft.ticks
         grace = 2 * ticks.heartbeat + self.raft.preference.rank() * ticks.rank

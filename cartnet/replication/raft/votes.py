@@ -48,7 +48,7 @@ def should_ignore_vote(raft: Raft, request: RequestVote) -> bool:
 
 
 def handle_vote(raft: Raft, sender: str, request: RequestVote) -> None:
-    """Grant at most one vote per term, and only to an up-to-date log.
+    """Grant at most one vote per term, and only to a candidate with an up-to-date log.
 
     See the Raft dissertation, 3.6.1.
     """

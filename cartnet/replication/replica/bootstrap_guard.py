@@ -35,7 +35,8 @@ if TYPE_CHECKING:
 
 GUARD_POLL_SECONDS: Final = 0.2
 """While a replica blocks its group's bootstrap, it waits this long before it asks the
-other groups again, or looks again for the operator's start-empty file.
+other groups again, or looks again for the file with which the operator allows an empty
+start.
 """
 
 FindWitness: TypeAlias = Callable[[], Awaitable[str | None]]
@@ -90,7 +91,7 @@ class BootstrapGuard:
             self._work.cancel()
 
     def tick(self) -> None:
-        """Delete the start-empty file once the group has formed.
+        """Delete the file that allows an empty start, once the group has formed.
 
         Otherwise the group would also start empty after a later loss of its data.
         """

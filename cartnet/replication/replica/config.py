@@ -47,7 +47,7 @@ class ReplicaConfig:
         return self.group.member(self.name).address
 
     def was_removed(self, name: str, membership: ClusterConfiguration) -> bool:
-        """Return whether ``name`` was once assigned, but is no longer a member."""
+        """Return whether the replica ``name`` was once a member, but was removed."""
         return (
             name not in membership.members
             and self.group.is_replica_name(name)

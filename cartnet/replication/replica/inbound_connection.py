@@ -1,8 +1,8 @@
 """One inbound connection to a replica's port, from a client or another process.
 
-The first line determines the kind of connection. A hello starts a handshake, and its
-purpose determines whether Raft messages or trusted requests follow. Any other line is a
-request from an untrusted client.
+The first line determines the kind of connection. A hello message starts a handshake,
+and the purpose that it states determines whether Raft messages or trusted requests
+follow. Any other line is a request from an untrusted client.
 """
 
 from __future__ import annotations
@@ -123,7 +123,7 @@ class InboundConnection(protocol.Protocol):
     :ivar partial_line_bytes: the size of the buffered incomplete line; always 0 for a
         trusted connection.
     :ivar is_supervisor: the connection claims to carry supervisor commands. It may send
-        nothing else, and it bypasses the fault gate.
+        nothing else, and injected faults do not affect it.
     """
 
     def __init__(self, listener: ConnectionOwner, address: str) -> None:
@@ -140,8 +140,8 @@ class InboundConnection(protocol.Protocol):
         self._line_handler: Callable[[bytes], None] | None = None
         self._handshake: Handshake | None = None
         self._dispatcher: RequestDispatcher | None = None
-        # Lines that wait until the client has read its replies, or earlier requests
-        # finish.
+        # Received lines that wait until the client has read its replies, or earlier
+        # requests finish.
         self._queued_lines: deque[bytes] = deque()
         self._reading_paused = False
         self._processing = False

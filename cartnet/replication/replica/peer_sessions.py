@@ -107,7 +107,10 @@ class PeerSessions:
         self._update_quorum()
 
     def peer_version(self, voter: str) -> int:
-        """Return a member's newest known format version, or else the first version."""
+        """Return the newest format version that a member is known to support.
+
+        If nothing is known about the member, return ``versions.FIRST``.
+        """
         return self._bootstrap.peer_version(voter) or versions.FIRST
 
     def abort(self) -> None:
@@ -302,8 +305,9 @@ class PeerSessions:
     def on_version(self, version: int) -> None:
         """Handle the format version that this replica's applied log has reached.
 
-        A peer that is too old for it may have connected earlier. Reconnecting makes the
-        handshake reject that peer, so it is sent nothing that it cannot read.
+        A peer whose release does not support that version may have connected earlier.
+        Reconnecting makes the handshake reject that peer, so it is sent nothing that it
+        cannot read.
         """
         self._upgrader.set_version(version)
         for name in self._driver.raft.others:
@@ -314,7 +318,7 @@ class PeerSessions:
     # --- bootstrap ------------------------------------------------------------------
 
     def on_veto_lifted(self) -> None:
-        """Continue the bootstrap, now that this replica no longer objects to it."""
+        """Continue the bootstrap, now that ``BootstrapGuard`` no longer blocks it."""
         if not self._bootstrap.founders:
             self._try_bootstrap()
             self._announce_seen_files()

@@ -186,7 +186,7 @@ class StatusReporter:
             )
 
     def log_dispute(self, dispute: Dispute | None) -> None:
-        """Log the start or end of a digest mismatch that no majority resolves.
+        """Log that no majority of replicas has identical data, or that this ended.
 
         See guarantee S4.
         """

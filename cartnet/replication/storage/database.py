@@ -2,7 +2,7 @@
 
 SQLite 3.7.0 to 3.51.2, except for 3.44.6 and 3.50.7, can corrupt a WAL database when a
 checkpoint and a commit race on two connections (sqlite.org/wal.html#walresetbug). A
-fixed library is used if one is installed. Otherwise reads share the writer's
+library without this bug is used if one is installed. Otherwise reads share the writer's
 connection.
 """
 
@@ -33,8 +33,9 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Disk, Worker
 
 SCRUB_PAUSE_SECONDS: Final = 0.003
-"""The pause after each chunk of a scrub, about three times as long as the chunk takes.
-It leaves the GIL to the threads that serve requests.
+"""The pause after each chunk of a scrub (a background check of the stored data). The
+pause is about three times as long as a chunk takes. It leaves the GIL to the threads
+that serve requests.
 """
 
 

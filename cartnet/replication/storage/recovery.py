@@ -26,8 +26,8 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.machine import Machine
 
 RECOVERY_TERMS: Final = 2**20
-"""The number of terms that a recovered group skips: more than its lost majority can
-have used.
+"""The number of Raft terms that a recovered group skips, so that its new term is higher
+than any that the lost replicas can have reached.
 """
 
 
@@ -76,7 +76,8 @@ def force_single_voter(
 
     :param now_ms: Unix time in milliseconds, which gives a later recovery a higher
         epoch.
-    :param members: further addresses by name, from other files or the configuration.
+    :param members: further members' addresses by replica name, from other database
+        files or the configuration.
     :param slot_count: the number of replica names that the group is known to have used.
     :param last: the highest index known to have been used.
     :raises StartError: if the group cannot be recovered from this database.

@@ -1,8 +1,8 @@
 """Takes a snapshot of the state machine's tables at the applied index.
 
-A snapshot contains no identity: the receiver keeps its own term, vote and database id
-(Raft dissertation, 5.2). Rows are JSON, which suits both the wire protocol and any SQL
-engine.
+A snapshot contains nothing that is specific to the sending replica: the receiver keeps
+its own term, vote and database id (Raft dissertation, 5.2). Rows are JSON, which suits
+both the wire protocol and any SQL engine.
 """
 
 from __future__ import annotations
@@ -109,7 +109,10 @@ def take(cursor: Cursor) -> Snapshot:
 
 
 def _parts(cursor: Cursor) -> Iterator[Rows]:
-    """Yield all rows in at least one part, each small enough for one message."""
+    """Yield all rows in parts that each fit one message.
+
+    At least one part is yielded, even if there are no rows.
+    """
     part: Rows = []
     room = SNAPSHOT_PART_BYTES_MAX
     for table in schema.machine_tables(cursor):

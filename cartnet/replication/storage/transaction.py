@@ -52,8 +52,9 @@ class Write(msgspec.Struct, frozen=True):
         caller must handle their results.
     :ivar sync: whether the write must survive a power failure. Only flushes and
         compactions may skip this, because the log can be replayed.
-    :ivar founders: the registered database ids to store, or None.
-    :ivar epoch: the epoch to store with ``founders``.
+    :ivar founders: the members' registered database ids, or None if unchanged.
+    :ivar epoch: the number that identifies the group's last restore or recovery. It is
+        stored with ``founders``.
     :ivar lives: the other members' incarnations to store, or None.
     :ivar compact_through: the index up to which to delete entries, or 0. Their effects
         must be in the tables by the end of this write.
@@ -103,7 +104,8 @@ class AppliedAdmission(msgspec.Struct, frozen=True):
 class WriteResult(msgspec.Struct, frozen=True):
     """The result of a :class:`Write`.
 
-    At most ``APPLY_ENTRIES_MAX`` entries are applied, and the next write continues.
+    At most ``APPLY_ENTRIES_MAX`` entries are applied per write. The next write
+    continues with the rest.
 
     :ivar applied_index: the last applied index, or 0 if the write did not ask to apply.
     :ivar admitted: the applied entries that registered a replica's new database.
@@ -148,8 +150,8 @@ class Job(Generic[T]):
 
     :ivar sync: whether the commit must be durable before the Deferred fires. Real
         workers ignore this, because the job sets SQLite's ``synchronous`` itself. A
-        simulated power failure must preserve synced jobs and all before them, and may
-        lose the later jobs from any point on.
+        simulated power failure must preserve the last synced job and all jobs before
+        it. It may lose any later job, together with all that follow.
     """
 
     sync: bool = False
@@ -255,8 +257,9 @@ class WriterState:
     :ivar objects: the object cache.
     :ivar applied_index: the last entry applied to the cache.
     :ivar version: the group's format version at that index.
-    :ivar minimum_version: the format version that its clients must then support.
-    :ivar is_digest_due: whether the digest at that index has yet to be recorded.
+    :ivar minimum_version: the format version that the group's clients must support, as
+        of ``applied_index``.
+    :ivar is_digest_due: whether the digest at ``applied_index`` has yet to be recorded.
     :ivar journal: the journal's state and last ``(index, term)`` after the previous
         write, or None if they must be read.
     :ivar missed_index: the last index that could not be applied from the cache alone.

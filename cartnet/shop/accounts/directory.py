@@ -1,9 +1,9 @@
 """The username-to-shard directory (guarantee S9).
 
-An assignment changes only if its shard is lost, and the name is then registered again.
-The directory does not know whether an account exists: only the shard decides that.
-Usernames that look alike share one entry, and therefore one shard (see
-:mod:`cartnet.shop.accounts.usernames`).
+A username moves to another shard only if its shard is declared lost and the name is
+then registered again. The directory does not know whether an account exists: only the
+shard decides that. Usernames that look alike share one entry, and therefore one shard
+(see :mod:`cartnet.shop.accounts.usernames`).
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ def locate(tables: Tables, username: str) -> str | None:
 
 
 def find(tables: Tables, username: str) -> ShardAssigned | None:
-    """Act like :func:`locate`, but also return the shard's epoch."""
+    """Return a username's shard and that shard's ``epoch``, or None if it has none."""
     shard = locate(tables, username)
     return (
         None if shard is None else ShardAssigned(shard, shard_map.epoch(tables, shard))

@@ -193,7 +193,10 @@ class Logins:
         return {}
 
     async def whoami(self, context: RequestContext) -> object:
-        """Return the session's user, plus rights for the operator or an API token."""
+        """Return the session's user.
+
+        For the operator or an API token, the response also lists its rights.
+        """
         response: dict[str, object] = {"shard": self._shard}
         if self._shard is None:
             session = self._dispatcher.session_hash(context)

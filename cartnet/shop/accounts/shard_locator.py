@@ -33,8 +33,9 @@ _RESPONSE_DECODER = msgspec.json.Decoder(_LocateResponse)
 class ShardLocator:
     """A balancer's client of the username-to-shard directory.
 
-    An assignment changes only while its shard is lost, so it is cached until the shard
-    map shows such a loss. The absence of an assignment is not cached.
+    A username can move to another shard only while its own shard is declared lost. Its
+    assignment is therefore cached until the shard map shows such a loss. The absence of
+    an assignment is not cached.
 
     :param directory: a client of the balancers' Raft group, which stores the directory.
     :param local_lookup: looks a username up in this balancer's own state, which may
@@ -64,7 +65,7 @@ class ShardLocator:
     async def assign(
         self, username: str, deadline: float, preferred: str | None = None
     ) -> ShardAssigned:
-        """Return the shard of ``username``. If it is missing or lost, assign one.
+        """Return a username's shard. Assign one if it has none or its shard is lost.
 
         This always asks the directory, because a cached assignment may name a shard
         that has just been declared lost.

@@ -51,7 +51,7 @@ class Router:
     """Validates each call, and routes it to the Raft group that has the data.
 
     :ivar users: A cache of the username behind each recently seen session.
-    :ivar tracker: Follows the items of the catalogue that callers are waiting for.
+    :ivar tracker: Keeps the catalogue items that carts and subscribers need up to date.
     :ivar rate_limits: The configured limits on calls per minute.
     :ivar pricer: Adds names and prices to carts.
     :ivar stripe: The service for card payments, or None if the shop takes none.

@@ -52,8 +52,8 @@ _FIRST_FIELDS: Final = (
     "shipping_methods",
     "ships_to",
 )
-"""The published order of the response's first fields. New fields need not be added
-here.
+"""The fields that come first in the ``get_shop`` response, in their published sequence.
+New fields need not be added here.
 """
 
 
@@ -110,9 +110,10 @@ class _Computed(msgspec.Struct, frozen=True):
     :ivar mail: Whether the shop mails password reset links.
     :ivar payment_minutes: The time for which an order may stay ``unpaid``; null if
         orders are placed without waiting for a payment.
-    :ivar settings_version: The ``version`` of the settings that this is taken from.
+    :ivar settings_version: The ``version`` of the settings in this response.
     :ivar country: The shop's own country, or else that of its first tax rate.
-    :ivar ships_to: The countries of all shipping methods; ``*`` stands for all others.
+    :ivar ships_to: The countries that any shipping method delivers to. ``*`` stands for
+        every country that is not listed.
     :ivar stripe: Whether Stripe's keys are configured, which card payments need.
     :ivar pdf: Whether this server can make PDF files of invoices and credit notes.
     """

@@ -1,4 +1,4 @@
-"""A balancer's routes for documents and the tax report."""
+"""A balancer's routes for invoices, credit notes and the tax report."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class BooksRoutes:
     async def _get_document(
         self, context: RequestContext[calls.GetDocumentArgs]
     ) -> object:
-        """Return a document to a caller who may read its order."""
+        """Return an invoice or a credit note, if the caller may read its order."""
         args = context.args
         if args.access_key is None:
             await self._routes.call(GET_ORDER, GetOrderArgs(args.order), context)
@@ -81,9 +81,9 @@ class BooksRoutes:
             args, total = {**args, "after": page.next}, report
 
     async def _has_older_orders(self, shard: Client) -> bool:
-        """Return whether a shard says that some of its older orders are not numbered.
+        """Return whether a shard has old orders that are not in the ledger yet.
 
-        A shard that is down must not prevent the report.
+        Return False if the shard is down, so that the tax report can still be made.
         """
         deadline = self._clock.seconds() + PROBE_SECONDS_MAX
         try:

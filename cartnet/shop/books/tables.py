@@ -1,4 +1,4 @@
-"""The inventory's tables for the books. They have no personal data."""
+"""The inventory group's bookkeeping tables. They hold no personal data."""
 
 from __future__ import annotations
 
@@ -16,15 +16,16 @@ from cartnet.replication.objects.layout import stored
     ),
 )
 class LedgerRow(msgspec.Struct, frozen=True, gc=False):
-    """A numbered document. Only ``lost`` ever changes.
+    """A numbered invoice or credit note. Only the field ``lost`` ever changes.
 
     :ivar position: The row's position in the ledger, starting at 1.
     :ivar group_id: The random id of the document's shard. Within that shard,
         ``log_index`` and ``part`` identify the document.
-    :ivar count: The number without its prefix; null in the series ``legacy``.
-    :ivar day: Its date as YYYYMMDD.
+    :ivar count: The document's number without its prefix. It is null in the series
+        ``legacy``, which holds the documents of orders from before the ledger existed.
+    :ivar day: The document's date as YYYYMMDD.
     :ivar taxes: The net amount and the tax at each rate, as JSON.
-    :ivar lost: 1 if its shard no longer has it.
+    :ivar lost: 1 if the document is no longer stored in its shard.
     """
 
     position: int
@@ -49,13 +50,13 @@ class LedgerRow(msgspec.Struct, frozen=True, gc=False):
 
 @stored("invoice_series", "series")
 class SeriesRow(msgspec.Struct, frozen=True, gc=False):
-    """A series of numbers. The series ``legacy`` has no row.
+    """A series of document numbers with one prefix. The series ``legacy`` has no row.
 
-    :ivar series: Its prefix, or ``test``.
+    :ivar series: The series' name, which is its prefix or ``test``.
     :ivar chosen_prefix: The prefix that the owner chose. It differs from ``series`` if
         the shop started this series after a restore.
-    :ivar last_count: Its latest number without the prefix, or ``first_count - 1`` while
-        it has none.
+    :ivar last_count: The last number issued, without the prefix. It is ``first_count -
+        1`` until a number is issued.
     :ivar entries: The number of its rows in the ledger.
     :ivar day: The date of its latest document as YYYYMMDD, or 0.
     """

@@ -1,6 +1,7 @@
-"""Preloads a shard's row cache: recent sessions when a replica starts, and new guests.
+"""Preloads carts and their users' idempotency keys into a shard's row cache.
 
-A cache miss costs a database transaction, and delays all later log entries.
+This is done for recent sessions when a replica starts, and for each new guest, because
+a cache miss costs a database transaction, and delays all later log entries.
 """
 
 from __future__ import annotations
@@ -47,7 +48,10 @@ def load_user(tables: Tables, username: str) -> int:
 
 
 def _load_batch(sessions: list[str], tables: Tables) -> bool:
-    """Pop some sessions off the list, and load their carts and idempotency keys."""
+    """Pop some sessions off the list, and load their carts and idempotency keys.
+
+    Return whether to continue with another batch.
+    """
     rows = 0
     while sessions and rows < ROWS_READ_AHEAD_MAX:
         rows += 1

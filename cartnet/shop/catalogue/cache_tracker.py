@@ -1,4 +1,4 @@
-"""Keeps the items that carts and watchers need up to date, fetching them on a miss."""
+"""Tracks the catalogue items that carts and watchers need, fetching uncached ones."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ class Interest:
 
 
 class ItemTracker:
-    """Keeps the items of each :class:`Interest` current, even if they are evicted.
+    """Keeps the items of each :class:`Interest` current, even if the cache evicts them.
 
     Each missing item is fetched once, however many interests contain it. A small
     catalogue is cached in full, so its items never need to be fetched.

@@ -94,7 +94,7 @@ def decide(
 def decide_batch(
     tables: Tables, index: int, now: int, command: AllocateBatch
 ) -> BatchDecided:
-    """Decide each order of a batch, against the stock that the earlier ones left."""
+    """Allocate stock for each order of a batch in turn, or reject that order."""
     results = [decide(tables, index, now, take) for take in command.takes]
     return BatchDecided(
         tuple([None if isinstance(each, CommandRejected) else each for each in results])
@@ -123,7 +123,7 @@ def _record_finished(tables: Tables, group_id: str, reported: int) -> int:
 
 
 def cache_no_decisions(tables: Tables, group_id: str) -> None:
-    """Note in the cache that no order of a shard has been decided, to save a query."""
+    """Cache the fact that a shard has no allocations or rejections, to save a query."""
     tables.cache(ShardProgressRow(group_id, 0))
     tables.note((RejectedAllocationRow, group_id), {})
     tables.note((AllocationRow, group_id), 0)
@@ -200,7 +200,10 @@ def _stored_decision(
 
 
 def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | Refusal:
-    """Decide a new order without changing anything. Stock is checked first."""
+    """Work out a new order's allocation or refusal, without changing anything.
+
+    Stock is checked first.
+    """
     found: list[tuple[ItemRow, int]] = []
     shortages: list[Shortage] = []
     present = view.get_many(tables, [line.item for line in command.lines])

@@ -1,4 +1,4 @@
-"""The checkout's part of the state machines: its steps in a shard and the inventory."""
+"""Applies checkout commands in the state machines of the shards and the inventory."""
 
 from __future__ import annotations
 

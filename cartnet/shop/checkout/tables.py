@@ -30,7 +30,8 @@ class AllocationRow(msgspec.Struct, frozen=True, gc=False):
     :ivar breakdown: The parts of the total as JSON, or null.
     :ivar discount_code: The discount code that the order used. It becomes null when all
         units are back in stock, because that use then no longer counts.
-    :ivar restocked_units: The number of units in its :class:`PartialRestockRow` rows.
+    :ivar restocked_units: The total number of units that refunds have put back into
+        stock, as recorded in the order's :class:`PartialRestockRow` rows.
     """
 
     group_id: str
@@ -102,7 +103,7 @@ class ShardProgressRow(msgspec.Struct, frozen=True, gc=False):
     :ivar finished_index: All of the shard's orders up to this log index are finished.
     :ivar events: The number of the shard's events that have an offset in the order
         feed.
-    :ivar shard: The shard's name, which its reports include from format version 7.
+    :ivar shard: The shard's name, which shards report only from format version 7 on.
     """
 
     group_id: str

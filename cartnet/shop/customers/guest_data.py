@@ -1,8 +1,8 @@
 """Finds and anonymises the orders that guests have placed with one e-mail address.
 
 Each guest account lasts for one session, so one person can have many of them. One guest
-can also order with several addresses. Orders are therefore erased one by one, and not
-by account.
+can also order with several e-mail addresses. Orders are therefore erased one by one,
+and not by account.
 """
 
 from __future__ import annotations
@@ -66,7 +66,11 @@ def _is_open(tables: Tables, now: int, order: OrderRow) -> bool:
 def erase(
     tables: Tables, now: int, command: EraseGuestOrder
 ) -> ErasedOrders | CommandRejected:
-    """Anonymise an order, unless it has a new contact or has moved to an account."""
+    """Anonymise a guest's order.
+
+    The order is skipped if its contact details no longer match the command's digest, or
+    if it has moved to a registered account.
+    """
     order = orders.by_id(tables, command.order)
     if order is None or not is_guest(order.username):
         return ErasedOrders(0)

@@ -1,4 +1,4 @@
-"""Discount codes, which the inventory group stores and counts.
+"""Discount codes. The inventory group stores them, and counts their uses.
 
 Read in this order::
 

@@ -37,8 +37,8 @@ if TYPE_CHECKING:
     from cartnet.shop.settings.cache import SettingsCache
 
 DOCUMENT_MAILS_AT_ONCE_MAX: Final = 4
-"""The most invoices and credit notes that are being mailed at once. A change of the
-inventory group's leader repeats at most that many.
+"""The most invoices and credit notes that are being mailed at once. At most this many
+are sent twice when the inventory group's leader changes.
 """
 
 _POLL_SECONDS: Final = 2.0
@@ -54,12 +54,13 @@ T = TypeVar("T")
 
 
 class DocumentMailJob:
-    """Sends the queued mails while this process leads the inventory.
+    """Mails queued invoices and credit notes while this process leads the inventory.
 
     :param store: This process's access to the inventory.
     :param send_mail: Makes one attempt to send a message with an id; None if the shop
         sends no mail.
-    :param make_renderer: Creates the child process for one term as leader.
+    :param make_renderer: Creates the child process that makes PDF files. It is called
+        each time that this process becomes the leader.
     """
 
     def __init__(
@@ -93,7 +94,7 @@ class DocumentMailJob:
             self._logger.failure("invoices are no longer being mailed", failure)
 
     def on_step_down(self) -> None:
-        """Abort all attempts. The next leader repeats them."""
+        """Abort the mails that are being sent. The next leader sends them again."""
         loop, self._loop = self._loop, None
         if loop is not None:
             loop.cancel()
@@ -137,7 +138,10 @@ class DocumentMailJob:
             await self._attempt(mail, renderer)
 
     async def _attempt(self, mail: DocumentMailRow, renderer: PdfRenderer) -> None:
-        """Send a mail and record the outcome. Delete it if it failed long ago."""
+        """Send a mail and record the outcome.
+
+        A mail that has already failed permanently is deleted instead.
+        """
         outcome: Command = RemoveDocumentMail(mail.order_id, mail.document)
         error = None if mail.failed else await self._try_to_send(mail, renderer)
         if error is not None:
@@ -213,7 +217,7 @@ class DocumentMailJob:
     async def _call(
         self, mail: DocumentMailRow, call: str, response: type[T], /, **args: Any
     ) -> T:
-        """Call the shard of a mail's order."""
+        """Make a call to the shard that stores the order which a mail is about."""
         deadline = self._clock.seconds() + self._request_timeout
         shard = await self._shards.of_order(mail.order_id, deadline)
         args["order"] = mail.order_id

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 def defer(tables: Tables, command: DeferDocumentMail) -> NoResult:
-    """Record the failure of an attempt."""
+    """Record that an attempt to mail an invoice or a credit note has failed."""
     mail = tables.get(DocumentMailRow, (command.order, command.document))
     if mail is not None:
         why, due_at, failed = command.why, command.due_at, int(command.failed)
@@ -42,9 +42,9 @@ def remove(tables: Tables, command: RemoveDocumentMail) -> NoResult:
 
 
 def retry(tables: Tables, order: str | None) -> None:
-    """Make one order's undelivered mails due again, including the failed ones.
+    """Make one order's undelivered mails due again, even those that were given up.
 
-    Without ``order``, make the deferred mails of all orders due.
+    If ``order`` is None, do this for all orders, but only for mails that await a retry.
     """
     condition = "failed = 0" if order is None else "order_id = ?"
     values = () if order is None else (order,)

@@ -1,4 +1,4 @@
-"""Turns messages into mails and submits them to the configured server."""
+"""Encodes the shop's mails as MIME, and submits them to the configured mail server."""
 
 from __future__ import annotations
 

@@ -82,7 +82,9 @@ _ADVICE: Final = (
         " port.",
     ),
 )
-"""Pairs of a pattern for a failure's reason and its advice. The first match counts."""
+"""Pairs of a regular expression and advice. The owner gets the advice of the first
+expression that matches the failure's reason.
+"""
 
 _NO_ANSWER: Final = (
     "The mail server {server} does not answer on port {port}. Check [mail] server, port"

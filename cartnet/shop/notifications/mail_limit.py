@@ -45,8 +45,8 @@ def count(tables: Tables, now: int, command: CountMail) -> NoResult | CommandRej
     """Count an attempt to send a mail, or reject it if the mailbox is at its limit.
 
     Repeated attempts to send the same mail count once, at the time of the latest
-    attempt. The subscriber's progress is also advanced to just before the mail's event,
-    so that a new leader does not repeat any earlier mail.
+    attempt. The mail subscriber's position in the order feed is also advanced to just
+    before the mail's event, so that a new leader does not repeat any earlier mail.
     """
     since = now - _HOUR_SECONDS
     expired = "sent_at < ? ORDER BY sent_at, place LIMIT ?"

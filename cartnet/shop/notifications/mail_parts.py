@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 def owner_letterhead(shop: SettingsCache) -> Letterhead:
-    """Return the letterhead of the owner's mails, which are English."""
+    """Return the letterhead of mails to the shop's owner, which are in English."""
     settings = shop.current
     return Letterhead(settings.name, logo=settings.logo, accent=settings.accent)
 
@@ -39,7 +39,7 @@ def customer_letterhead(
 
 
 def shop_link(shop: SettingsCache, label: str, url: str) -> Iterator[Link]:
-    """Yield a link, unless it is a path and the shop has no public address."""
+    """Yield a link, unless ``url`` is only a path and the shop has no public URL."""
     if not url.startswith("/"):
         yield Link(label, url)
     elif shop.config.url is not None:

@@ -21,7 +21,10 @@ FAILED_KEPT_SECONDS: Final = 30 * 24 * 3600
 def after_failure(
     error: MailRejected | Undelivered, first_tried_at: int, now: int
 ) -> tuple[bool, int]:
-    """Return whether to give up on a mail, and when to delete or else retry it."""
+    """Return whether to give up on a mail, and the time of its next step.
+
+    That step is deletion if the mail is given up, and otherwise another attempt.
+    """
     waited = now - first_tried_at
     # Only a rejected mail is given up. While the server is unreachable, mails are
     # retried indefinitely.

@@ -84,9 +84,10 @@ def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
 class _Announcement(NamedTuple):
     """The part of a customer's mail that depends on the order's latest change.
 
-    :ivar title: a template for the order's ``number``.
-    :ivar has_address: whether the mail confirms the order. It then has the shipping
-        address, the contact fields that have labels, and the withdrawal notice.
+    :ivar title: the title, with the placeholder ``%(number)s`` for the order number.
+    :ivar has_address: whether the mail is an order confirmation, and so includes the
+        shipping address, the contact fields that have labels, and the withdrawal
+        notice.
     """
 
     title: str
@@ -314,8 +315,8 @@ def _note(order: Order) -> Iterator[str]:
 def _partial_refund(shop: SettingsCache, order: Order) -> _Announcement | None:
     """Return the announcement of a refund to the customer, if one is due.
 
-    A refund is announced when it is created. If a dispute held it up then, it is
-    announced when it has been paid instead.
+    A refund is announced when it is created. If a payment dispute was blocking the
+    refund at that time, it is announced only once it has been paid.
     """
     *earlier, change = order.changes or ()
     refund = _find_refund(order, change.refund)

@@ -30,7 +30,7 @@ T = TypeVar("T")
 
 
 class EventReporter:
-    """Sends a shard's count of order events to the inventory group, while leader.
+    """Runs on a shard's leader, and sends its order event count to the inventory.
 
     One report covers any number of new events, so the inventory group does not need a
     log entry per order to maintain the order feed.

@@ -44,7 +44,7 @@ _SALES: Final = (
     " THEN 1 ELSE 0 END FROM orders WHERE placed_at >= ? AND placed_at < ?"
     " AND (placed_at > ? OR log_index > ?) ORDER BY placed_at, log_index LIMIT ?"
 )
-"""Selects the next orders of a period. The last column is 1 for a paid order.
+"""Selects one batch of a period's orders. The last column is 1 for a paid order.
 
 A placed order that has no payment method counts as paid. Refunds use the same rule.
 """
@@ -53,7 +53,7 @@ _HAS_PAYMENT_METHOD: Final = '%"payment_method":{%'
 
 
 def count_orders(tables: Tables) -> OrderCounts:
-    """Count the orders that need attention, each kind up to the limit."""
+    """Count the orders that need attention, up to ``ORDERS_COUNTED_MAX`` per kind."""
 
     def count(rows: str) -> int:
         tables.cursor.execute(
@@ -74,10 +74,11 @@ def count_users(tables: Tables) -> int:
 def sum_sales(
     tables: Tables, midnights: Sequence[int], after: tuple[int, int] | None
 ) -> SalesPart:
-    """Add up the next orders of a period, by currency and day.
+    """Add up one batch of the orders in a period, by currency and day.
 
     :param midnights: The start of each day, followed by the end of the last day.
-    :param after: The ``next`` of the previous part, or None for the first part.
+    :param after: The field ``next`` of the previous result, or None for the first
+        batch.
     """
     since, last_index = after or (midnights[0], -1)
     tables.cursor.execute(

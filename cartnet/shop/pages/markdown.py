@@ -99,7 +99,7 @@ def _number_headings(tokens: list[Token]) -> None:
 
 
 def _fit_policy(token: Token) -> None:
-    """Replace the inline styles and the pictures that a browser would block."""
+    """Replace inline styles and pictures that the content security policy blocks."""
     if style := token.attrs.pop("style", None):
         token.attrs["class"] = str(style).replace("text-align:", "align-")
     if token.type == "table_open":

@@ -1,4 +1,4 @@
-"""Reads and changes the shop's own pages in the inventory's state machine."""
+"""Reads and changes staff-written content pages in the inventory's state machine."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The table of the shop's own pages."""
+"""The table of the content pages that staff write, such as the shop's terms."""
 
 from __future__ import annotations
 

@@ -19,7 +19,7 @@ from cartnet.replication.objects.layout import Since, stored
 class PaymentSessionRow(msgspec.Struct, frozen=True, gc=False):
     """The latest Stripe Checkout Session of an order.
 
-    :ivar log_index: The order's key.
+    :ivar log_index: The log index that identifies the order in its shard.
     :ivar attempt: The number of sessions that the order has had, including this one.
     :ivar expires_at: The time at which Stripe ends the session, in Unix seconds.
     :ivar is_open: 1 until the session is known to be paid, failed or expired.

@@ -73,8 +73,8 @@ def prepare_upload(data: bytes) -> Converted:
 def make_thumbnail(data: bytes, width: int) -> Converted:
     """Scale a picture to at most ``width``, turn it upright and remove its metadata.
 
-    A JPEG gives a JPEG, and other formats give WebP. A picture that is narrow enough,
-    or cannot be decoded, keeps its encoding.
+    The thumbnail of a JPEG is a JPEG, and that of any other format is WebP. A picture
+    that is narrow enough, or cannot be decoded, keeps its encoding.
     """
     extension, image = extension_of(data), None
     if extension is None:
@@ -92,7 +92,7 @@ def make_thumbnail(data: bytes, width: int) -> Converted:
 
 
 def make_mail_logo(data: bytes) -> Converted:
-    """Return a small, opaque PNG, because many mail clients show no WebP or AVIF.
+    """Convert a logo to a small, opaque PNG, as many mail clients lack WebP and AVIF.
 
     A transparent logo could vanish in a client's light or dark mode. It is put on
     white, or on black if it is nearly white itself.

@@ -36,7 +36,9 @@ get ``overloaded``.
 """
 
 LEGACY_POLL_SECONDS: Final = 5.0
-"""The interval between checks for new files in the folder of earlier releases."""
+"""The interval between checks for new files in the legacy folder, in which earlier
+releases kept pictures.
+"""
 
 LEGACY_PAUSE_FACTOR: Final = 20
 """The pause after a scan of the legacy folder, as a multiple of the scan's duration."""

@@ -72,9 +72,9 @@ class PictureReplica(Listener):
         self._threads = IterativeSemaphore(THREADS_MAX)
         self._tasks: list[Deferred[None]] = []
         self._stopped = False
-        # The peer's digest and this replica's at the last comparison that found nothing
-        # to fetch, by peer and bucket. The repair skips the bucket until one of the two
-        # changes.
+        # By peer and bucket: the peer's digest and this replica's digest, from the last
+        # comparison that found nothing to fetch. The repair skips the bucket until one
+        # of the two changes.
         self._compared: dict[tuple[str, str], tuple[str, str | None]] = {}
         self._fetched_count = 0
 
@@ -89,7 +89,7 @@ class PictureReplica(Listener):
         dispatcher.serve(calls.GET_PICTURE_DIGESTS, self._get_digests)
 
     def start(self) -> None:
-        """Start the repair and the scrub."""
+        """Start the tasks that fetch missing pictures and look for damaged ones."""
         self._tasks = [
             Deferred.fromCoroutine(self._repeat(self.repair, PICTURE_REPAIR_SECONDS)),
             Deferred.fromCoroutine(self._repeat(self.scrub, PICTURE_SCRUB_SECONDS)),

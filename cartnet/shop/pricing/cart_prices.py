@@ -44,9 +44,9 @@ def price_cart(
 
     :param catalogue: The items by id. A line whose item is missing or hidden gets no
         name and no price.
-    :param offered: The optional arguments of ``checkout`` that are supported whichever
-        process gets the user's next call. All others are removed from the cart's
-        ``checkout_takes``.
+    :param offered: The optional arguments of ``checkout`` that every process supports,
+        since any of them may get the user's next call. Other arguments are removed from
+        the cart's ``checkout_takes``.
     :param inventory_version: The format version of the group that prices the checkout.
     :param stale: Whether ``catalogue`` may be outdated, or lack items that exist.
     """

@@ -14,9 +14,10 @@ if TYPE_CHECKING:
 
 
 class RedirectHandlers:
-    """Handles changes to redirects, and hashes each old address for the command.
+    """Handles the calls that store and remove redirects.
 
-    A balancer has already checked the caller's permission.
+    The proposed commands identify each redirect by a hash of its old URL. A balancer
+    has already checked the caller's permission.
     """
 
     def __init__(self, dispatcher: Dispatcher) -> None:

@@ -1,4 +1,4 @@
-"""Finds the place to which an old address leads.
+"""Finds the item or the path to which an old URL redirects.
 
 These queries work in every format version. On a replica that has no data yet, they fail
 instead of reporting "not found", because search engines would remember that 404
@@ -35,9 +35,10 @@ The fingerprints of all redirects must fit in one response.
 def find_target(tables: Tables, address: str) -> RedirectTarget:
     """Return the item or the path to which an old address leads.
 
-    An item whose handle is in the address takes precedence over a stored redirect. If
-    redirects form a chain, only the first target is returned, because it may be one of
-    the shop's own pages. Only the web server knows those pages.
+    An item whose handle (its URL slug) appears in the address takes precedence over a
+    stored redirect. If redirects form a chain, only the first target is returned,
+    because it may be one of the shop's own pages. Only the web server knows those
+    pages.
 
     :raises ApiError: ``not_found``, or ``unavailable`` before the group has started.
     """

@@ -1,4 +1,4 @@
-"""The refunds' part of a shard's state machine."""
+"""The part of a shard's state machine that updates refunds and disputes."""
 
 from __future__ import annotations
 

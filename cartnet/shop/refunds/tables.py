@@ -21,18 +21,19 @@ from cartnet.replication.objects.layout import Since, stored
 class RefundRow(msgspec.Struct, frozen=True, gc=False):
     """A refund of a part of an order.
 
-    :ivar refund: The log index of the command that created it. A restore skips indexes,
-        so no id is ever used twice.
-    :ivar credit: Its lines, shipping and taxes, as JSON.
+    :ivar refund: The refund's id, which is the log index of the command that created
+        it. A restored log skips ahead to unused indexes, so no id is ever used twice.
+    :ivar credit: The refunded order lines, shipping cost and taxes, as JSON.
     :ivar status: ``due``, ``pending`` or ``done``.
     :ivar history: Each status that it has had, as a JSON list of ``[changes, status]``.
-        ``changes`` is the order's number of changes at that time.
+        ``changes`` is the number of changes that the order had had by then.
     :ivar restock: ``pending`` until the inventory group has restocked its lines, then
-        ``done``; null if they stay out of stock.
+        ``done``; null if the refunded units are not to be restocked.
     :ivar reference: Stripe's id of the refund.
     :ivar failure: The reason why Stripe could not pay it, or has not paid it yet.
-    :ivar earlier_credits: The value of ``credit`` before each split of the refund, as a
-        JSON list of ``[changes, credit]``. Past order events still show these values.
+    :ivar earlier_credits: The value of ``credit`` before each time that the refund was
+        split in two, as a JSON list of ``[changes, credit]``. Past order events still
+        show these values.
     """
 
     order_index: int

@@ -20,13 +20,13 @@ if TYPE_CHECKING:
     from cartnet.shop.search.languages import Language
 
 CORRECTED_WORD_CHARACTERS_MAX: Final = 24
-"""The longest word that a forgiving search splits, or in which it corrects a letter."""
+"""The longest search word that is checked for a typing error, or split in two."""
 
 _SHORT: Final = 3
 """The length up to which a run of letters occurs by chance inside many words."""
 
 _CORRECTED_FORMS: Final = 2
-"""The most inflections of a word, such as its singular, that are corrected too."""
+"""The most inflections of a word, such as its singular, that are checked for typos."""
 
 # The costs of readings. A reading costs more the further it is from the typed word, and
 # the cheapest one that matches an item is chosen.
@@ -78,7 +78,7 @@ class Word:
         self._forms = [] if self._has_digits else list(dict.fromkeys(forms))
 
     def plain(self) -> list[Reading]:
-        """Return the word's readings without typing errors.
+        """Return the readings which assume that the word has no typing error.
 
         They are the word itself, other spellings of its umlauts, and its inflections.
         """
@@ -95,7 +95,7 @@ class Word:
         return readings
 
     def in_names(self) -> list[Reading]:
-        """Return the :meth:`plain` readings, restricted to the words of a name.
+        """Return the :meth:`plain` readings, matched only against items' names.
 
         They do not match letters in the middle of a longer word.
         """
@@ -108,7 +108,7 @@ class Word:
         return readings
 
     def other_endings(self) -> list[Reading]:
-        """Return the word's root with another ending: "rojas" may be "rojo"."""
+        """Return readings with another word ending, so that "rojas" finds "rojo"."""
         readings = []
         for word in [] if self._has_digits else self._spellings:
             root = self._language.root(word)

@@ -1,4 +1,4 @@
-"""Writes items to the index, changing only the rows that differ."""
+"""Writes items to the search index, changing only the rows that differ."""
 
 from __future__ import annotations
 
@@ -53,7 +53,10 @@ class Entry(NamedTuple):
 
 
 class _Change(NamedTuple):
-    """An item's old and new entry. ``number`` is that of its old row, or 0."""
+    """An item's old and new index entry.
+
+    ``number`` identifies the item's old row. It is 0 if the item is new.
+    """
 
     id: str
     number: int
@@ -67,9 +70,10 @@ def id_hash(item: str) -> int:
 
 
 def list_number(path: str) -> int:
-    """Return the number of a category's list of products, or 0 for an empty path.
+    """Return the numeric id of a category's product list, or 0 for an empty path.
 
-    Two categories may share a list, so queries also test each item's own category.
+    The id is a hash of the path, so two categories may share a list. Queries therefore
+    also test each item's own category.
     """
     return crc32(path.encode())
 
@@ -80,7 +84,10 @@ def group_key(group: str) -> str:
 
 
 def group_name_key(key: str, title: str) -> str:
-    """Return a group's sort key, given its own key and a variant's ``Text.title``."""
+    """Return the key by which a group of variants is sorted by name.
+
+    ``key`` comes from :func:`group_key`, and ``title`` is one variant's ``Text.title``.
+    """
     return name_key(title.partition("\n")[2] or key.removeprefix(group_key("")))
 
 
@@ -224,7 +231,10 @@ def add_to_totals(state: State, entry: Entry | None, sign: int) -> None:
 def _replace_items(
     sql: Sql, state: State, changes: Iterable[_Change], products: dict[str, int]
 ) -> None:
-    """Replace the items' rows, and add the numbers of new products to ``products``."""
+    """Replace the changed items' rows in the index.
+
+    ``products`` maps product keys to numeric ids. New products are added to it.
+    """
     deleted, inserted = [], []
     old_texts: dict[int, Text] = {}
     new_texts: dict[int, Text] = {}
@@ -285,9 +295,10 @@ def _name_groups(
 def _replace_products(
     sql: Sql, products: Mapping[int, tuple[str, str]], before: _Sums, after: _Sums
 ) -> None:
-    """Choose the variant that stands for each product, and put it in its lists.
+    """Choose the variant that represents each product, and update the product lists.
 
-    :param products: The key and the name's sort key of each product, by number.
+    :param products: Maps each product's numeric id to its product key and the sort key
+        of its name.
     """
 
     def rows(sums: _Sums) -> list[tuple[int, int]]:
@@ -312,7 +323,7 @@ def _replace_products(
 def _update_sums(
     sql: Sql, changes: Iterable[_Change], products: Mapping[str, int]
 ) -> tuple[_Sums, _Sums]:
-    """Update the sums over each product's variants; return the old and the new."""
+    """Update each product's variant count and total stock. Return old and new sums."""
     rows = sql.rows(
         "SELECT product, availability, category, items, stock FROM search_sums"
         " WHERE product IN :products",

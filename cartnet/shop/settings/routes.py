@@ -1,8 +1,8 @@
 """Routes the calls for the shop's settings.
 
-Until the first save, each process has the settings of its own configuration file. A
-caller sees and saves those of the process that they called, not those of the process
-that happens to lead the inventory group.
+Until staff first save the settings, each process takes them from its own configuration
+file. A caller then sees and saves the settings of the process that they called, not
+those of the process that happens to lead the inventory group.
 """
 
 from __future__ import annotations
@@ -28,7 +28,8 @@ class SettingsRoutes:
 
     The caller's next call therefore sees the change.
 
-    :param currency: Determines the decimals that the configuration file implies.
+    :param currency: Adds the currency's number of decimals to settings that come from
+        the configuration file.
     """
 
     def __init__(

@@ -51,7 +51,10 @@ def save(tables: Tables, command: SaveSettings) -> CommandRejected | None:
 
 
 def version_conflict(version: int) -> CommandRejected:
-    """Return the rejection of a change that did not expect the current ``version``."""
+    """Return the rejection for a save that was based on outdated settings.
+
+    :param version: The current version of the settings.
+    """
     return stored_rejection(
         "conflict",
         "The settings have changed since you read them; nothing was saved.",

@@ -47,7 +47,7 @@ class AddShardArgs(ShardArgs, frozen=True):
 
 
 class ShardList(msgspec.Struct, frozen=True):
-    """The whole map, which is the response to every call that reads or changes it."""
+    """The whole shard map. Every call that reads or changes the map returns this."""
 
     shards: list[ShardRow]
 

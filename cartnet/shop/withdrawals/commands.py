@@ -9,11 +9,11 @@ from cartnet.shop.withdrawals.results import Outcome
 
 
 class StoreWithdrawal(Command, frozen=True, tag="store_withdrawal"):
-    """Store a statement of withdrawal, unless one with its id is stored already.
+    """Store a customer's notice of withdrawal from a purchase, if its id is new.
 
     :ivar mailbox: A hash of ``email`` that ignores variations such as case or a +tag.
-    :ivar is_held_back: Whether no mail is sent for it, because its sender has made too
-        many statements.
+    :ivar is_held_back: True if no mail is to be sent about this notice, because its
+        sender has submitted too many.
     """
 
     since = versions.V8
@@ -42,7 +42,10 @@ class ResolveWithdrawal(Command, frozen=True, tag="resolve_withdrawal"):
 
 
 class FinishWithdrawalTask(Command, frozen=True, tag="finish_withdrawal_task"):
-    """Record an attempt at a task, unless the task has ended already."""
+    """Record an attempt at one of a withdrawal's tasks, such as mailing the customer.
+
+    The command has no effect if that task has already ended.
+    """
 
     since = versions.V8
     locks = (Lock.WITHDRAWALS,)

@@ -100,7 +100,7 @@ def reallocate(
 ) -> Withdrawal:
     """Allocate an order's stock again, on the terms on which it was sold.
 
-    The restocks of its refunds are left to the caller.
+    The caller must restock any units that the order's refunds have returned.
     """
     objects = inventory.objects
     allocation = _allocation_for(shard_id, order)
@@ -130,7 +130,8 @@ def reallocate(
 def _is_restocked_in_full(shard: GroupCopy, order: OrderRow) -> bool:
     """Return whether an order was cancelled, with no refund up to that point.
 
-    Such a cancellation returns all units to stock. Otherwise the refunds do that.
+    Such a cancellation returns all units to stock. If the order already had a refund,
+    its units are restocked refund by refund instead.
     """
     changes = order_events.changes(shard.objects, order, None)
     for count, change in enumerate(changes, 1):

@@ -38,7 +38,8 @@ def read_pictures(
 ) -> Iterator[tuple[str, bytes]]:
     """Yield one intact copy of each picture, with its name.
 
-    The folder of earlier releases is read too, since it may not be replicated yet.
+    The folder in which earlier releases kept pictures is read too, since its files may
+    not be replicated yet.
 
     :raises ToolError: if a folder cannot be listed.
     """

@@ -43,7 +43,7 @@ _BUSY: Final = (429, 503)
 class _Server:
     """The state that the downloads from one host and port share.
 
-    :ivar failures: the number of pictures in a row for which it has failed.
+    :ivar failures: the number of consecutive pictures that the server failed to send.
     :ivar cause: the cause of the latest of these failures.
     """
 
@@ -83,7 +83,7 @@ class Downloader:
         raise NotCopied(f"it redirects more than {DOWNLOAD_REDIRECTS_MAX} times")
 
     async def _get(self, server: _Server, url: str) -> Response:
-        """Request an address until the result is final, or the attempts are used up."""
+        """Request a URL, and retry temporary failures a limited number of times."""
         for delay in (*_RETRY_SECONDS, 0):
             await self._wait_for(server)
             try:

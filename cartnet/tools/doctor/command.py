@@ -1,4 +1,4 @@
-"""Lists the checks, and prints their findings without secrets."""
+"""Runs the checks of ``cartnet doctor``, and prints findings with secrets masked."""
 
 from __future__ import annotations
 

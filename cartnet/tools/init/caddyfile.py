@@ -1,4 +1,4 @@
-"""The text of the Caddyfile, with which Caddy obtains certificates and proxies."""
+"""Generates the Caddyfile, which sets Caddy up as the shop's HTTPS reverse proxy."""
 
 from __future__ import annotations
 

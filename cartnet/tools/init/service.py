@@ -1,4 +1,7 @@
-"""The shell commands that install and start the service. Each can be repeated."""
+"""The shell commands that install and start the systemd service.
+
+Each command is safe to repeat.
+"""
 
 from __future__ import annotations
 
@@ -81,7 +84,7 @@ def list_commands(bucket: str | None, *, with_caddy: bool) -> list[str]:
 
 
 def is_empty_server(configuration: Configuration) -> bool:
-    """Return whether the whole shop belongs on this server, which has no data yet."""
+    """Return whether the shop runs on SQLite on one host, and has no database yet."""
     files = (configuration.data / f"{name}.db" for name in configuration.topology.names)
     is_alone = configuration.engine is None and len(hosts_of(configuration)) == 1
     return is_alone and not any(map(os.path.exists, files))
@@ -112,8 +115,8 @@ def require_server(folder: Path) -> None:
     """Raise ToolError unless the service can be installed here from ``folder``."""
     if folder.resolve() != FOLDER.resolve():
         raise ToolError(
-            f"The service reads its files from {FOLDER}. Name that folder, or omit"
-            " --start."
+            f"The service reads its files from {FOLDER}. Give that path as the folder,"
+            " or omit --start."
         )
     if os.geteuid() != 0:
         raise ToolError("Only root can install the service. Use sudo, or omit --start.")
@@ -138,7 +141,7 @@ def run_commands(commands: Iterable[str]) -> None:
 
 
 def wait_until_running(configuration: Configuration) -> None:
-    """Wait for the admin port, because systemd does not report a start that fails.
+    """Wait until the admin port answers, as systemd does not report a failed start.
 
     :raises ToolError: if the port does not answer in time.
     """

@@ -31,7 +31,7 @@ class CheckoutForm:
         self._has_seen_settings = False
 
     async def fill_in(self) -> dict[str, Any]:
-        """Return the arguments of a checkout at a quoted total.
+        """Get a quote, and return ``checkout`` arguments that expect the quoted total.
 
         Return an empty dict if there is no quote, or if the owner has not saved the
         settings yet.

@@ -47,8 +47,8 @@ SEARCHES: Final[tuple[dict[str, Any], ...]] = (
 class Merchant(WorkloadClient):
     """Searches for orders and applies random staff actions to them.
 
-    Payments and refunds are sent with a payment provider's API token, once that exists.
-    Some payments are late, duplicated or for the wrong amount.
+    Payments and refunds are sent with a payment provider's API token, once the token
+    has been created. Some payments are late, duplicated or for the wrong amount.
 
     :ivar stopping: set this to stop after the current operation.
     """
@@ -141,10 +141,10 @@ class Merchant(WorkloadClient):
                 await self._handle("confirm_refund", order, {})
 
     async def _refund_or_extend(self, order: dict[str, Any]) -> None:
-        """Extend the time to pay, confirm a refund, or refund a random part.
+        """Extend an order's time to pay, confirm its refund, or refund a part of it.
 
-        The part is chosen without regard to earlier refunds, so it may be too large.
-        Sometimes the order is then cancelled, which refunds the rest.
+        The part is chosen at random, without regard to earlier refunds, so it may be
+        too large. Sometimes the order is then cancelled, which refunds the rest.
         """
         random = self.random
         if "pay_by" in order:

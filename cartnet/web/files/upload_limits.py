@@ -30,7 +30,7 @@ HTTP_UPLOADS_MAX: Final = 4
 """The most uploads of files at once. Further ones get ``overloaded``."""
 
 REDIRECT_FILE_BYTES_MAX: Final = 32 * 1024**2
-"""The largest file of redirects."""
+"""The largest file of redirects that can be uploaded."""
 
 CATALOGUE: Final = "/api/v1/catalogue"
 PICTURES: Final = "/api/v1/pictures"
@@ -46,7 +46,9 @@ _BYTES_MAX: Final = {
 async def require_upload_permission(
     calls: CallDispatcher, clock: IReactorTime, request: Request
 ) -> None:
-    """Check that the user may change the catalogue or the settings. Both use pictures.
+    """Check that the user may upload files.
+
+    The right to change the catalogue or the settings is enough, as both use pictures.
 
     :raises ApiError: the errors of :func:`require_catalogue_permission`.
     """

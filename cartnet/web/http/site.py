@@ -183,11 +183,13 @@ class ConsoleSite(WrappingFactory):
         :param reporter: the source of cluster reports.
         :param folder: the folder that holds the pages.
         :param metrics_token: the token that lets other machines read ``/metrics``.
-        :param settings: the shop's settings, whose name appears in the pages.
+        :param settings: the shop's settings, which supply the shop's name for the
+            pages.
         :param pictures: the item pictures. Without them, their routes are absent.
         :param proxies: the proxies whose ``X-Forwarded-*`` headers are trusted.
         :param pdfs: makes PDF files of invoices. Without it, their routes are absent.
-        :param caching: without it, every request for a page reads the catalogue.
+        :param caching: the caches for shop pages. Without them, every page request
+            reads the catalogue.
         :param is_demo: whether the home page may suggest the sample catalogue.
         """
         self._proxies = proxies = proxies or TrustedProxies()
@@ -249,8 +251,8 @@ class ConsoleSite(WrappingFactory):
     def _make_room(self) -> bool:
         """Drop a connection if file descriptors are running out.
 
-        That is the oldest WebSocket while WebSockets are the majority, because the
-        storefront works without them. Otherwise it is the oldest idle HTTP connection.
+        If most connections are WebSockets, drop the oldest WebSocket, because the
+        storefront works without them. Otherwise drop the oldest idle HTTP connection.
 
         Return whether a new connection can be accepted.
         """

@@ -52,8 +52,9 @@ _RECOVERY_EVENTS: Final[Mapping[State, tuple[EventKind, str]]] = {
 class Timeline:
     """The cluster's most recent events, oldest first.
 
-    Subscribers track their progress with a position. When an event is updated, for
-    example with the user who caused it, it is sent again under the same id.
+    Each new or updated event increments ``position``, and a subscriber asks for the
+    changes since the last position that it saw. When an event is updated, for example
+    with the user who caused it, it is sent again under the same id.
 
     :ivar position: the position of a subscriber who has received everything.
     """
@@ -65,7 +66,8 @@ class Timeline:
         on_event: Callable[[Event], None] = lambda _: None,
     ) -> None:
         """:param wall: returns the time in Unix seconds.
-        :param stored_events: the events from before this start, oldest first.
+        :param stored_events: the events saved before this process started, oldest
+            first.
         :param on_event: called with each new or updated event.
         """
         self.position = self._last_id = stored_events[-1].id if stored_events else 0

@@ -31,21 +31,23 @@ if TYPE_CHECKING:
     from cartnet.web.pages.lease import Generation, PageLease
 
 PAGE_WAIT_SECONDS_MAX: Final = 4.0
-"""The longest that a shop page waits for the catalogue. It then has status 503."""
+"""The longest that a shop page waits for the catalogue. After that, the page is served
+with status 503.
+"""
 
 RECENT_RESULT_WAIT_SECONDS: Final = 1.0
-"""A shop page waits this long for the catalogue before it shows a recent result."""
+"""A shop page waits this long for the catalogue before it uses a cached response."""
 
 RECENT_RESULTS_BYTES_MAX: Final = 8 * 1024 * 1024
-"""The total size of the recent results that a web server keeps for its shop pages. The
-least recently fetched are evicted first.
+"""The total size of the catalogue responses that a web server keeps to serve shop pages
+during an outage. The least recently fetched are evicted first.
 """
 
 RECENT_RESULT_SECONDS_MAX: Final = 24 * 3600
-"""The age of the oldest result that a shop page shows during an outage."""
+"""The maximum age of a cached response that a shop page uses during an outage."""
 
 EXTRA_WAIT_SECONDS_MAX: Final = 0.25
-"""The longest that an item's page waits for more products of its category."""
+"""The longest that an item's page waits for related products from its category."""
 
 EXTRAS_PAUSE_SECONDS: Final = 5.0
 """After a call for related products times out, item pages omit them for this long."""
@@ -114,7 +116,10 @@ class PageCaching:
 
 
 class _AtRevision(msgspec.Struct):
-    """A response to ``with_revision``. An older replica sends neither field."""
+    """The response to a call that has the argument ``with_revision``.
+
+    A replica of an older release sends neither field.
+    """
 
     at_revision: int = -1
     result: msgspec.Raw = msgspec.Raw()
@@ -158,9 +163,10 @@ class CatalogueReader:
 
     The calls carry no session, so a page is the same for every visitor.
 
-    :ivar is_stale: whether the page uses a recent result, or a response from a replica
-        that is known to be behind.
-    :ivar is_current: whether every response so far is valid for the whole generation.
+    :ivar is_stale: whether the page fell back on an older, cached response, or uses a
+        response from a replica that is known to be behind.
+    :ivar is_current: whether every response so far stays valid until the page cache
+        starts a new ``Generation``.
     :ivar responses: the response to each call so far, or b"" if the call failed.
     :ivar call_names: the name of each call so far.
     """
@@ -187,7 +193,8 @@ class CatalogueReader:
     def use_cache(self, caching: PageCaching, generation: Generation | None) -> None:
         """Prepare to read for a page that will be cached. Hidden items are left out.
 
-        If there is a ``generation``, its pages share the responses to their calls.
+        All pages that are built with the same cache ``generation``, if one is given,
+        share the responses to their calls.
         """
         self._caching, self._generation = caching, generation
         self.is_current = generation is not None
@@ -203,7 +210,10 @@ class CatalogueReader:
     async def read_optional(
         self, kind: type[T], call: str, **arguments: Any
     ) -> T | None:
-        """Like :meth:`read`, for a part that the page can do without."""
+        """Make a call for a part that the page can do without. Return None on error.
+
+        Unlike :meth:`read_extra`, this marks the page as stale during an outage.
+        """
         seconds = RECENT_RESULT_WAIT_SECONDS if self.is_stale else PAGE_WAIT_SECONDS_MAX
         try:
             return await self._read(kind, call, arguments, seconds)
@@ -289,8 +299,8 @@ class CatalogueReader:
             return response
         if not 0 <= response.revision < self._caching.items.revision:
             return response
-        # The replica that answered is older than the changes that this process has
-        # already received from the feed.
+        # The replica that answered has not yet applied all the changes that this
+        # process has already received from the feed.
         if (body := self._without_hidden(call, response.body)) is None:
             raise ApiError("not_found", "the item is no longer for sale")
         return response._replace(body=body)

@@ -1,4 +1,4 @@
-"""Builds one of the shop's own pages, such as its terms."""
+"""Builds a content page that staff have written, such as the shop's terms of sale."""
 
 from __future__ import annotations
 

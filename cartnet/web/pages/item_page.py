@@ -30,8 +30,8 @@ DESCRIPTION_CHARACTERS_SHOWN: Final = 200
 """Longer descriptions are truncated to this length in a preview."""
 
 VARIANTS_BY_OPTION_MAX: Final = 500
-"""The most variants of a product whose named options are chosen separately. A product
-with more lists its variants page by page.
+"""A product with at most this many variants gets a selector for each option, such as
+size. A product with more lists its variants page by page.
 """
 
 _DESCRIPTION_LOOKUPS_MAX: Final = 8

@@ -68,7 +68,7 @@ async def home_page(visit: Visit) -> Page:
 async def category_page(
     visit: Visit, levels: Sequence[str], *, is_home: bool = False
 ) -> Page:
-    """Build the page of a category, or of all products if there are no levels."""
+    """Build the page of a category, or of all products if ``levels`` is empty."""
     path = "/" if is_home else _list_url(visit, levels)
     category = CATEGORY_SEPARATOR.join(levels) or None
     if category_levels(category or "") != list(levels):
@@ -186,7 +186,7 @@ def _no_such_category() -> ApiError:
 
 
 def _filters(query: Mapping[str, str], default_sort: str) -> dict[str, str]:
-    """Return the valid ``sort`` and ``in_stock`` that differ from their defaults."""
+    """Return the query's ``sort`` and ``in_stock``, if valid and not default."""
     filters = {}
     if query.get("sort") in {"name", "price", "-price"} - {default_sort}:
         filters["sort"] = query["sort"]

@@ -22,7 +22,8 @@ async def related_products(
 ) -> list[DisplayItem]:
     """Return other products in stock from an item's category, or none in an outage.
 
-    The choice differs between products, but not between requests or variants.
+    Each product gets its own selection, which is the same on every request and for all
+    of the product's variants.
     """
     category = category_path(item.category or "")
     if not category:

@@ -99,10 +99,10 @@ class Chain:
 
     The chain can be restored once :meth:`begin` and :meth:`complete` have run.
 
-    :ivar path: the chain's ``SHOP/CHAIN``.
+    :ivar path: the chain's folder in the bucket, in the form ``SHOP/CHAIN``.
     :ivar uploaded_at: the chain has every write that was acknowledged before this Unix
         time.
-    :ivar warnings: messages about what its base lacks.
+    :ivar warnings: messages about data that is missing from the full backup.
     """
 
     def __init__(
@@ -175,11 +175,12 @@ class Chain:
         self._is_complete = True
 
     async def add_round(self, *, even_no_ops: bool = False) -> None:
-        """Upload the groups' new entries.
+        """Upload the log entries that the groups have added since the last upload.
 
         :raises ApiError: if a group does not answer. If that group is a shard, the
             other groups' entries have still been uploaded.
-        :raises ChainBroken: if the chain has ended.
+        :raises ChainBroken: if the chain cannot be continued, so that a new full backup
+            is needed.
         """
         if self._logs is not None:
             started_at = self._environment.wall()
@@ -192,7 +193,7 @@ class Chain:
         return {layout.contents_name(self.path), *parts} <= set(names)
 
     def close(self) -> None:
-        """Let the replicas compact their logs again."""
+        """Stop making the replicas keep log entries for this chain."""
         if self._holding is not None:
             self._holding.cancel()
 

@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 _FLUSH_ENTRIES: Final = 4_096
 _BATCH_ROWS: Final = 5_000
 
-_USE_ANOTHER: Final = "Name an older chain; cartnet backup --list shows them."
+_USE_ANOTHER: Final = "Restore an older chain; cartnet backup --list shows them."
 
 
 class ReplayedGroup:
@@ -67,7 +67,9 @@ class ReplayedGroup:
         """Apply log entries, and check the tables against the recorded digests."""
         name = self._part.name
         if segment.after != self.index:
-            raise ToolError(f"The entries of {name} after {self.index} are missing.")
+            raise ToolError(
+                f"The log entries of {name} after index {self.index} are missing."
+            )
         for command in map(bytes, segment.commands):
             upgrade = decode_group_command(command)
             if isinstance(upgrade, Upgrade) and upgrade.upgrade > versions.NEWEST:
@@ -113,9 +115,11 @@ class ReplayedGroup:
 class Outcome:
     """The point that a replay has reached, and what it could not restore.
 
-    :ivar time: the time of the last round that was applied, in Unix seconds.
+    :ivar time: the time of the last round (uploaded batch of log entries) that was
+        applied, in Unix seconds.
     :ivar silent_since: for each shard that did not answer in that round, the time of
-        the last round in which it did, or else the time of the base.
+        the last round in which it answered. If it never answered, this is the time of
+        the full backup.
     :ivar lost_pictures: why some pictures could not be read.
     """
 
@@ -194,7 +198,9 @@ class Replay(ExitStack):
     def apply_rounds(
         self, until: int | None = None, on_round: Callable[[], None] = lambda: None
     ) -> None:
-        """Apply all rounds, or those up to a time. Never continue past a gap.
+        """Apply the chain's rounds (batches of log entries), optionally up to a time.
+
+        A missing round is never skipped.
 
         :param on_round: called whenever the groups are in a state that can be restored.
         :raises ToolError: if a round that is needed cannot be read or applied.

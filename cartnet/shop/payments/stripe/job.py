@@ -1,4 +1,7 @@
-"""The background job that ends sessions, sends refunds and replays Stripe's events."""
+"""The background job that ends payment sessions and sends refunds at Stripe.
+
+It also rereads Stripe's events, in case a webhook was lost.
+"""
 
 from __future__ import annotations
 
@@ -36,8 +39,9 @@ also the longest pause between two checks of a refund that is pending at Stripe.
 """
 
 STRIPE_RECHECK_SECONDS: Final = 6 * 3600
-"""The longest pause between two checks of a clearing payment or an open dispute. Events
-normally report their changes, and Stripe limits an account's reads per month.
+"""The longest pause between two checks of a payment that has yet to clear, or of an
+open dispute. It is long because Stripe's events normally report any change, and Stripe
+limits an account's reads per month.
 """
 
 STRIPE_REPLAY_DAYS: Final = 7
@@ -54,7 +58,7 @@ class _Schedule(msgspec.Struct):
 
 
 class StripeJob(ShardJob):
-    """Does the work with Stripe that no request waits for."""
+    """Runs a shard's background tasks at Stripe, such as sending refunds."""
 
     def __init__(
         self,
@@ -77,7 +81,7 @@ class StripeJob(ShardJob):
         self.start(self._recheck_disputes())
 
     async def _attempt(self, action: str, work: Awaitable[None]) -> bool:
-        """Return whether some work succeeded. A failure never stops the other work."""
+        """Await ``work``, and return whether it succeeded. Errors are only logged."""
         try:
             await work
         except CancelledError:

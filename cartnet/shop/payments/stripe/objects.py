@@ -39,7 +39,7 @@ _LOCALES: Final = frozenset(
     "ar bg cs da de el en en-GB es es-419 et fi fil fr fr-CA he hi-IN hr hu id it ja "  # noqa: SIM905
     "ko lt lv ms mt nb nl pl pt pt-BR ro ru sk sl sv th tr vi zh zh-HK zh-TW".split()
 )
-"""The languages of Stripe's page. Stripe refuses a session with an unknown one."""
+"""The languages of Stripe's payment page. Stripe refuses a session in any other."""
 
 _OUTCOMES: Final[Mapping[str, Literal["succeeded", "failed"]]] = {
     "succeeded": "succeeded",
@@ -49,7 +49,7 @@ _OUTCOMES: Final[Mapping[str, Literal["succeeded", "failed"]]] = {
 
 
 def _to_locale(language: str) -> str:
-    """Return the closest of Stripe's locales, or let the browser choose."""
+    """Return the closest Stripe locale, or ``auto`` for the browser's language."""
     closest = (language, language.partition("-")[0])
     return next((each for each in closest if each in _LOCALES), "auto")
 

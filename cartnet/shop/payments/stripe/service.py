@@ -100,11 +100,12 @@ class StripeService:
     # --- Sessions --------------------------------------------------------------------
 
     async def start_payment(self, order_id: str) -> str:
-        """Return the address of an order's one open session, creating it if need be.
+        """Return the URL of an order's open Stripe session, creating one if needed.
 
-        The address is revealed only after the shard has recorded the session, so nobody
-        can pay through a session that the shop does not know. A failed or concurrent
-        call can leave an unrecorded session at Stripe, which expires unused.
+        An order has at most one open session. Its URL is revealed only after the shard
+        has recorded the session, so nobody can pay through a session that the shop does
+        not know. A failed or concurrent call can leave an unrecorded session at Stripe,
+        which expires unused.
         """
         await self.check_session(order_id)
         state = await self._records.find_state(order_id)
@@ -169,7 +170,7 @@ class StripeService:
         )
 
     async def check_session(self, order_id: str) -> None:
-        """Record the outcome of an order's session, if it has one yet."""
+        """Record the outcome of an order's Stripe session, if the outcome is known."""
         await self._follow_session(order_id, expire=False)
 
     async def end_session(self, order_id: str) -> None:
@@ -226,10 +227,11 @@ class StripeService:
     async def _follow_clearing(
         self, order_id: str, session: PaymentSessionRow, payment: str
     ) -> None:
-        """Record that a payment is clearing, and on a later call that it has failed.
+        """Track a payment that takes days to clear, such as a direct debit.
 
-        The first call does not read the payment from Stripe, so the stock is held even
-        if the API key lacks that permission.
+        The first call marks the payment as clearing without reading it from Stripe, so
+        the order's stock is held even if the API key may not read payments. Later calls
+        ask Stripe whether the payment has failed, and record it if so.
         """
         if not session.is_open:
             return

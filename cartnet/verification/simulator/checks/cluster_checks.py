@@ -362,7 +362,7 @@ class ClusterChecks:
                 )
 
     def _check_ledger_complete(self, replayed: dict[str, Any]) -> None:
-        """Check that no number or document is missing from the ledger.
+        """Check that the ledger lacks no invoice, credit note or document number.
 
         ``cartnet check`` reports such gaps only as notes, but here they are failures.
         """

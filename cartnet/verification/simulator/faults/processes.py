@@ -70,7 +70,7 @@ class ProcessFaults:
     # --- At chosen points ------------------------------------------------------------
 
     def crash_at_statement(self) -> bool:
-        """Crash a replica before one of its next few SQL statements."""
+        """Crash a replica just before it runs one of its next few SQL statements."""
         name = self._victims.running()
         if name is None:
             return False
@@ -200,7 +200,8 @@ class ProcessFaults:
     def _pick_favouring_leader(self) -> str | None:
         """Pick a replica, preferably a leader.
 
-        A leader is the better target, because it may not notice that it is replaced.
+        A leader is the better target, because it may not notice that another leader has
+        replaced it.
         """
         leader = self._victims.leader() if self._random.random() < 0.5 else None
         return leader or self._victims.running()

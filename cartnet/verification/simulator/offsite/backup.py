@@ -44,7 +44,8 @@ FAULT_SECONDS: Final = (0.1, 0.5, 1.5, 4.0)
 class SimulatedBackup:
     """The bucket, the uploaders and their checks.
 
-    :ivar parents: the latest process of each inventory replica on this release.
+    :ivar parents: the latest server process of each inventory replica, by name. These
+        start the uploaders. Replicas that run an older release have no entry.
     :param logs: each group's committed log.
     :param record: called with a description of each fault.
     """
@@ -136,7 +137,7 @@ class SimulatedBackup:
     # --- Faults ----------------------------------------------------------------------
 
     def start(self, operator: InventoryOperator | None) -> None:
-        """Start the faults, and a photographer who uses the operator's session."""
+        """Start injecting faults, and uploading pictures as ``operator``, if given."""
         if operator is not None:
             work = self.pictures.keep_photographing(operator)
             self._photographer = Deferred.fromCoroutine(work)
@@ -185,7 +186,7 @@ class SimulatedBackup:
         return bucket.heal
 
     def heal(self) -> None:
-        """End the faults. With the option ``heals_last``, take the bucket down."""
+        """End the faults, but make the bucket unavailable if ``heals_last`` is set."""
         self._is_healed = self.pictures.is_stopping = True
         for child in self.children:
             child.host.resume()

@@ -1,4 +1,4 @@
-"""A bucket in memory, with outages, lost replies and writes that land late."""
+"""An in-memory backup bucket, with outages, lost replies and delayed writes."""
 
 from __future__ import annotations
 
@@ -61,14 +61,16 @@ class MemoryBucket:
 
 
 class SimulatedBucket:
-    """Implements ``Bucket`` as the uploaders see it.
+    """Implements ``Bucket`` with injected delays and failures, for backup uploaders.
 
     :ivar contents: the objects, which the checks read without faults.
-    :ivar changes: each object that was written, or None for a deleted one, in order.
+    :ivar changes: every write and deletion, oldest first. A deletion has None in place
+        of the object's data.
     :ivar on_change: called with each of these changes, after it has taken effect.
     :ivar is_down: whether every request fails without an effect.
     :ivar latency: the mean delay of a request and of its reply, in seconds.
-    :ivar failure_rate: the share of the requests that fail, with or without an effect.
+    :ivar failure_rate: the fraction of requests that are reported as failed. Some of
+        them still take effect.
     """
 
     url = BUCKET_URL
