@@ -32,7 +32,8 @@ class Setting:
     :ivar parse: validates the key in a section, and returns the field's value.
     :ivar format: returns the text for the field's value, or None to omit the key.
     :ivar key: the key, if it differs from the field's name.
-    :ivar section: the section. A class that spans several sections must always set it.
+    :ivar section: the name of the key's section. If a dataclass has keys in several
+        sections, each of its settings must name one.
     :ivar is_required: whether the key must be present. If so, ``parse`` runs even for
         an absent key, and fails. Otherwise an absent key leaves the field at its
         default.
@@ -106,7 +107,7 @@ def choice(*choices: str) -> Setting:
 
 @cache
 def _annotations(owner: type) -> list[tuple[str, Any, Any]]:
-    """Return the field name, field type and marker of each annotation."""
+    """Return each annotated field's name, type, and ``Setting`` or ``INLINE`` mark."""
     return [
         (name, get_args(hint)[0], marker)
         for name, hint in get_type_hints(owner, include_extras=True).items()

@@ -202,7 +202,7 @@ class DatabaseGroups:
             calls.on_applied(0)
 
     def open(self) -> Deferred[None]:
-        """Start the groups on the first call, and fire once the tables exist."""
+        """Start the groups unless already started, and fire once their tables exist."""
         if self._opening is None:
             self._opening = Deferred.fromCoroutine(self._open())
             self._opening.addErrback(self._on_fatal_error)

@@ -112,8 +112,7 @@ class Cluster:
 
     @property
     def combined_topology(self) -> Topology:
-        """The topology, extended by replicas that appear only in the configuration
-        file.
+        """The groups' members, plus replicas that only the configuration file lists.
 
         Those replicas are not members of their group, but they may be running.
         """

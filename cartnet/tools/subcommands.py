@@ -144,7 +144,10 @@ def run_backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
         print(*list_chains(configuration, parsed.file), sep="\n")
         return 0
     if _is_bucket(parsed.file):
-        parsed.misused("the server uploads to [backup] bucket by itself: name a file")
+        parsed.misused(
+            "this command cannot back up to a bucket: give a file name instead. The"
+            " running shop uploads to [backup] bucket automatically"
+        )
     from cartnet.tools.audit import audited
     from cartnet.tools.backup import backup
 

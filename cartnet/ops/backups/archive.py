@@ -1,7 +1,8 @@
 """Reads and writes a backup: all groups' tables as JSON in one ZIP archive.
 
 The table of contents is written last, so a truncated file is rejected as a whole. ZIP
-has a checksum for each member, and the table of contents has a digest for each group.
+has a checksum for each file in the archive, and the table of contents has a digest for
+each group.
 """
 
 from __future__ import annotations
@@ -60,7 +61,7 @@ def mentioned_pictures(encoded: bytes) -> set[str]:
 
 
 def shared_folder(backup: Path) -> PictureFolder:
-    """Return the picture folder that a backup shares with the backups beside it."""
+    """Return the picture folder shared by all backups in this backup's directory."""
     return PictureFolder(backup.with_name(PICTURES))
 
 
@@ -93,7 +94,7 @@ class BackupWriter:
         self.begin()
 
     def begin(self) -> None:
-        """Start a group, discarding any rows of an unfinished attempt."""
+        """Start writing a group's tables, discarding any unfinished attempt's rows."""
         self._files: list[str] = []
         self._received_digest = self._written_digest = self._row_count = 0
 

@@ -33,7 +33,7 @@ def needed_shards(rows: Collection[ShardRow], in_use: Iterable[str] = ()) -> set
 def shards_to_copy(
     configuration: Configuration, rows: Collection[ShardRow]
 ) -> set[str]:
-    """Return the shards that a copy is known to need before it starts.
+    """Return the shards to include in a copy of the shop, as known before copying.
 
     The copied rows may show that further shards are needed.
 
@@ -126,7 +126,11 @@ class Coverage:
         return needed - self._group_ids.keys()
 
     def check_against(self, configuration: Configuration) -> list[str]:
-        """Like :meth:`check`, but name any needed shard that ``cartnet.ini`` lacks."""
+        """Check that the backup can be restored, and return any warnings.
+
+        Unlike :meth:`check`, this explains that ``cartnet.ini`` lacks a section if a
+        needed shard is in neither that file nor the shard map.
+        """
         require_configured(self.missing - self.shard_map.keys(), configuration)
         return self.check()
 

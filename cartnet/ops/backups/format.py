@@ -12,7 +12,10 @@ from cartnet.replication.cluster.topology import Kind
 from cartnet.shop.assembly.machines import TABLES
 
 FORMAT: Final = 2
-"""The newest format. It adds shared pictures, which release 0.5.0 would ignore."""
+"""The newest backup format, in which backups can share a picture folder.
+
+That folder is outside the archive, so release 0.5.0 would ignore its pictures.
+"""
 
 SELF_CONTAINED_FORMAT: Final = 1
 """The format of a backup without shared pictures."""
@@ -74,8 +77,8 @@ class Contents(msgspec.Struct, frozen=True):
     :ivar shared_pictures: the names of the pictures that are kept in the folder beside
         the archive.
     :ivar missing_pictures: the picture names that occur in the inventory's rows, but
-        for which no picture was found. Some may no longer be used by any item. None in
-        older releases' backups.
+        for which no picture was found. Some may no longer be used by any item. The
+        field is None in older releases' backups.
     """
 
     format: int

@@ -1,4 +1,4 @@
-"""Writes the script that returns a shop to its copy from before an upgrade.
+"""Writes the script that undoes an upgrade, using the data copied before it.
 
 The script runs the older release's ``backup`` and ``restore``. Simply starting that
 release on the copied files would reuse the ids and numbers of the orders placed since
@@ -75,9 +75,9 @@ echo "The files of cartnet {newer} are in $aside. You can now start $installed."
 def prepare(
     configuration: Configuration, draft: Path, copy: Path, release: str, version: int
 ) -> str:
-    """Write ``go-back.sh``, and return the instruction that tells how to go back.
+    """Write ``go-back.sh``, and return a phrase that says how to undo the upgrade.
 
-    The operator follows that instruction after installing the older release.
+    The operator takes that step after installing the older release.
 
     :param draft: the folder to write to, which will be renamed to ``copy``.
     :param release: the release that wrote the copied files.

@@ -45,7 +45,7 @@ within this time.
 
 
 class LeaderStatus(msgspec.Struct):
-    """The fields of a ``heartbeat`` response that show whether a member leads."""
+    """The fields of a ``heartbeat`` response that show if a member is the leader."""
 
     term: int
     role: str

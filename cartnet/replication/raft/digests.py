@@ -102,12 +102,15 @@ class DigestTracker:
             self.dispute = None
 
     def differing(self, index: int, digest: str) -> list[str]:
-        """Return the voters known to have a different digest at ``index``."""
+        """Return the voters whose known digest at log ``index`` is not ``digest``."""
         known = self._known.get(index, {})
         return sorted(voter for voter in known if known[voter] != digest)
 
     def forget(self, voter: str) -> None:
-        """Forget a voter's digests, after a handled mismatch or a lost database."""
+        """Forget the state digests that a voter has reported.
+
+        Call this once its mismatch has been handled, or it has lost its database.
+        """
         for known in self._known.values():
             known.pop(voter, None)
 

@@ -1,8 +1,9 @@
 """Decides when a replica flushes its applied changes to its tables.
 
 SQLite allows one writer per file, so log writes wait during a flush. The members of a
-group therefore take turns, by rank, so that a majority stays responsive in a group of
-three or five. An operation that needs current tables forces a flush out of turn.
+group therefore take turns to flush, in their order of preference as leader, so that a
+majority stays responsive in a group of three or five. An operation that needs current
+tables forces a flush out of turn.
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ always free to append to its log.
 """
 
 FLUSH_TURN_ENTRIES_PER_TICK: Final = 16
-"""The number of unflushed entries that add one tick to a member's turn to flush."""
+"""Members flush in turns, which last one tick per this many unflushed entries."""
 
 
 class FlushSchedule:
@@ -56,8 +57,8 @@ class FlushSchedule:
     def _ticks_behind_max(self) -> int:
         """The most ticks between two flushes of this member.
 
-        Each later turn shortens the interval by 10%, so members flush at different
-        times.
+        The interval is 10% shorter for the member that is second in turn, and 20%
+        shorter for the third, so members flush at different times.
         """
         return UNFLUSHED_TICKS_MAX - self._turn * UNFLUSHED_TICKS_MAX // 10
 

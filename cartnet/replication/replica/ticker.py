@@ -39,7 +39,7 @@ class Ticker:
         self._timer: IDelayedCall | None = None
 
     def start(self) -> None:
-        """Start ticking at the clock's multiples of the interval.
+        """Start ticking, whenever the clock's time is a multiple of the tick length.
 
         All replicas of a process then tick together, so that it wakes up less often.
         """

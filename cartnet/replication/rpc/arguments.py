@@ -46,7 +46,7 @@ class ReadLog(Arguments, frozen=True):
 
 
 class HoldLog(Arguments, frozen=True):
-    """Keeps the entries after an index from being compacted, for a while."""
+    """Temporarily prevents compaction of the log entries after a given index."""
 
     reader: Hash
     after: Index

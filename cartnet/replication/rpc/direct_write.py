@@ -13,11 +13,12 @@ batch exceeds this size.
 
 
 class DirectWriter:
-    """Writes straight to a transport's socket, until a write does not fit.
+    """Writes straight to a transport's socket, until its send buffer first fills up.
 
-    Twisted registers the socket with the reactor, waits until it is writable, and
-    unregisters it. That is three extra system calls for a line that nearly always fits.
-    After one partial write, all later data is written through Twisted's transport.
+    For an ordinary write, Twisted registers the socket with the reactor, waits until it
+    is writable, and unregisters it. That is three extra system calls for data that the
+    socket could nearly always accept at once. After one partial write, all later data
+    is written through Twisted's transport.
 
     :ivar reactor: the socket's reactor, or None if the transport is not a plain socket.
     """
@@ -47,9 +48,9 @@ class DirectWriter:
 class WriteBatcher:
     """Collects the writes of one reactor turn, and sends them after it.
 
-    Many lines to one socket then take one system call. Each call also wakes a reader
-    and evicts data from the CPU's caches, so a batch of replies is built faster if no
-    system call interrupts it.
+    Many lines to one socket then take one system call. Each system call also wakes the
+    receiving process and evicts data from the CPU's caches, so a batch of replies is
+    built faster if no system call interrupts it.
     """
 
     def __init__(self) -> None:

@@ -120,8 +120,9 @@ def replace(tables: Tables, digest: str) -> None:
 def is_due(index: int, command: bytes, version: int = versions.FIRST) -> bool:
     """Return whether to record the digest after this entry.
 
-    It is recorded at fixed intervals and after each no-op. No-ops are a leader's first
-    entry and the markers that it adds so that a quiet group also compares digests.
+    It is recorded at fixed intervals and after each no-op. A leader appends a no-op
+    entry when it is elected, and also when its group is idle, so that idle replicas
+    still compare digests.
     """
     interval = (
         DIGEST_ENTRIES if version < versions.V6_BATCHED_LOG else DIGEST_ENTRIES_BATCHED

@@ -1,8 +1,8 @@
 """The ``meta`` table: a database's owner, format version and membership.
 
-Each database has a random database id (``file_id``). ``founders`` maps each replica to
-the database id that is registered with its group. One row is a checksum of all the
-others.
+Each database has a random database id (``file_id``). The row ``founders`` maps each
+replica to the database id that is registered with its group. One row is a checksum of
+all the others.
 """
 
 from __future__ import annotations
@@ -182,7 +182,10 @@ def configuration(meta: dict[str, str]) -> ClusterConfiguration | None:
 
 
 def save_configuration(cursor: Cursor, applied: ClusterConfiguration) -> None:
-    """Store a configuration, in the transaction that flushes the tables up to it."""
+    """Store the last applied cluster configuration.
+
+    Call this in the transaction that flushes the tables up to its log entry.
+    """
     save(cursor, "roster", msgspec.json.encode(applied).decode())
 
 
@@ -196,7 +199,7 @@ def save_epoch(cursor: Cursor, new: int) -> None:
 
 
 def count_start(cursor: Cursor) -> int:
-    """Increment and return the number of starts on this database."""
+    """Increment and return the number of times a replica has started on this file."""
     starts = int(read(cursor).get("starts", "0")) + 1
     save(cursor, "starts", str(starts))
     return starts
@@ -249,7 +252,10 @@ def check(cursor: Cursor, owner: Owner, path: str) -> None:
 
 
 def check_member_names(cursor: Cursor, owner: Owner, path: str) -> None:
-    """Check the configured member names, for a database without a join marker.
+    """Check the configured member names against those stored in the database.
+
+    This is for a replica without a join marker (the file which records that it has
+    joined its group).
 
     :raises StartError: if they differ from the stored ones, and the group cannot have
         changed its members without this replica.

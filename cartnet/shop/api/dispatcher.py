@@ -121,7 +121,10 @@ class Dispatcher:
         self._served[call.name] = call, self.session_keep_alive.wrap(handler)
 
     def serve_rest(self, definitions: Iterable[Call[Arguments]]) -> None:
-        """Give a default handler to this group's remaining commands and queries."""
+        """Register default handlers for this group's calls that have no handler yet.
+
+        This applies only to calls that define a command or a query.
+        """
         for call in definitions:
             if self.store.group.kind in call.kinds and not self.serves(call.name):
                 if call.command is not None:
@@ -145,7 +148,7 @@ class Dispatcher:
         return done
 
     def stop(self) -> None:
-        """Cancel the requests in flight, whose callers cannot know the outcome."""
+        """Cancel the requests in flight. Their callers will not learn the outcome."""
         self._stopped = True
         for result in list(self._in_flight):
             result.cancel()
@@ -257,8 +260,9 @@ class Dispatcher:
         """Propose the call's command.
 
         This is the default handler of a call that defines a command. If the call is
-        routed by session, the command includes the session, and the command's rule must
-        check it. For any other call, a balancer has already checked the caller.
+        routed by session, the command includes the session, and the state machine must
+        check that session when it applies the command. For any other call, a balancer
+        has already checked the caller.
         """
         is_by_session = context.call.group == "session"
         session = self.session_hash(context) if is_by_session else None
@@ -335,7 +339,10 @@ class Dispatcher:
         return hash_token(token)
 
     def user_query(self, context: RequestContext) -> Callable[[Tables], str]:
-        """Return a query for the session's user, which raises ``unauthenticated``."""
+        """Return a query that finds the username of the request's session.
+
+        The query raises the error ``unauthenticated`` if the session is not valid.
+        """
         session = self.session_hash(context)
         now = self.store.now()
 

@@ -18,13 +18,15 @@ T = TypeVar("T")
 
 @dataclass(frozen=True)
 class OnlyFromCluster:
-    """Only callers who know the cluster's shared secret may send the argument."""
+    """Marks an argument that only callers with the cluster's shared secret may send."""
 
 
 @dataclass(frozen=True)
 class SafeToLog:
-    """The audit log may show the argument. Without this mark, it shows only integers
-    and flags, because any other value could be a secret.
+    """Marks an argument whose value may appear in the audit log.
+
+    Unmarked arguments are logged only if they are integers or booleans, because any
+    other value could be a secret.
     """
 
 
@@ -34,10 +36,11 @@ Logged = Annotated[T, SafeToLog()]
 
 @dataclass(frozen=True)
 class Omittable:
-    """The argument is left out of calls to peers below the format version ``since``.
+    """Marks an argument that is not sent to peers below format version ``since``.
 
-    Other new arguments are sent regardless, and an older peer rejects the call. For
-    example, a checkout must fail rather than go through without its shipping cost.
+    New arguments without this mark are sent regardless, and an older peer rejects the
+    call. For example, a checkout must fail rather than go through without its shipping
+    cost.
     """
 
     since: int
@@ -45,7 +48,7 @@ class Omittable:
 
 @dataclass(frozen=True)
 class Needs:
-    """A group refuses the argument until it has the format version ``since``.
+    """Marks an argument that groups refuse until they have format version ``since``.
 
     :ivar noun: Names the argument in the error, such as "the internal note".
     """
@@ -56,11 +59,11 @@ class Needs:
 
 @dataclass(frozen=True)
 class Advertised:
-    """Responses tell clients when they can start to send the argument.
+    """Marks an argument whose availability is announced to clients in responses.
 
     A response lists the argument (as a cart does in ``checkout_takes``) once every
     process has the format version ``since``. Clients that must work during an upgrade
-    wait for that.
+    send the argument only once it is listed.
     """
 
     since: int

@@ -314,6 +314,6 @@ FEATURES: Final = (
 )
 """The features, in the order in which their handlers and routes are created.
 
-A feature that replaces another's route comes after it. Within a topic, this is also the
-order of the calls in the documentation.
+If one feature overrides a route of another, it must be listed later. The API
+documentation also lists the calls of each topic in this order.
 """

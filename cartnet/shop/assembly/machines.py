@@ -1,4 +1,4 @@
-"""The three state machines, put together from the features' parts."""
+"""The directory, shard and inventory state machines, built from the shop's features."""
 
 from __future__ import annotations
 

@@ -167,7 +167,7 @@ class ShardHandlers:
         self._coordinator.on_step_down()
 
     def on_applied(self, index: int) -> None:
-        """After entries are applied, wake the feeds and the reporter of events."""
+        """After entries are applied, wake the feeds and the order event reporter."""
         for listener in self._dispatcher.listeners:
             listener.on_applied()
         if not self._store.atomic_checkout:

@@ -13,9 +13,11 @@ class LedgerEntry(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     A credit note's amounts are negative.
 
     :ivar country: Together with ``region``, the place where the order was taxed.
-    :ivar series: The prefix of ``number``, or else ``legacy`` or ``test``.
+    :ivar series: The document's number series: normally the prefix of ``number``. It is
+        ``legacy`` for a document from before the shop stored any, and ``test`` for a
+        test payment.
     :ivar test: Whether it was paid in Stripe's test mode. The tax report omits it.
-    :ivar lost: Whether a restore has lost the document and its sale.
+    :ivar lost: Whether the document and its sale were lost when a backup was restored.
     """
 
     id: str
@@ -46,7 +48,7 @@ class LedgerPage(msgspec.Struct, frozen=True):
 
 
 class TaxReportRow(msgspec.Struct, frozen=True):
-    """The invoices less the credit notes, for one currency, place and rate.
+    """The sum of invoices minus credit notes, for one currency, place and tax rate.
 
     :ivar rate: Null for untaxed sales, and for orders from before release 0.6.0.
     """
@@ -61,16 +63,16 @@ class TaxReportRow(msgspec.Struct, frozen=True):
 
 
 class TaxReport(msgspec.Struct, frozen=True):
-    """The sums of the documents of a period.
+    """The totals of a period's invoices and credit notes.
 
-    :ivar lost: The sums of the documents that a restore has lost. Customers may hold
-        them. They are not included in ``rows``.
-    :ivar missing_numbers: The first few numbers that were issued, but are in neither
-        the ledger nor a shard. The list does not depend on the period.
+    :ivar lost: The sums of the documents that were lost when a backup was restored.
+        Customers may still have copies. These sums are not included in ``rows``.
+    :ivar missing_numbers: The first few document numbers that were issued, but are in
+        neither the ledger nor a shard. The list does not depend on the period.
     :ivar keeps_books: Whether the shop numbers its invoices. In a shop upgraded from an
         older release, it is false until the owner starts a series of numbers.
-    :ivar awaits_older_orders: Whether the shop is still adding the orders from before
-        that series, so that the sums are incomplete.
+    :ivar awaits_older_orders: Whether the shop is still adding to the books the orders
+        placed before it began to number invoices. If so, the sums are incomplete.
     """
 
     rows: tuple[TaxReportRow, ...]
@@ -81,7 +83,10 @@ class TaxReport(msgspec.Struct, frozen=True):
 
 
 class PartialReport(msgspec.Struct, frozen=True):
-    """The sums of one page of the ledger. Only the last has ``missing_numbers``."""
+    """The tax report's sums for one page of the ledger.
+
+    Only the report for the last page includes ``missing_numbers``.
+    """
 
     report: TaxReport
     next: str | None
@@ -105,7 +110,7 @@ class Series(msgspec.Struct, frozen=True):
 
 
 class SeriesList(msgspec.Struct, frozen=True):
-    """The shop's series, oldest first.
+    """The shop's series of document numbers, oldest first.
 
     :ivar next_number: The number that the next document gets. It is null in an upgraded
         shop until its owner starts a series.
@@ -119,11 +124,11 @@ class SeriesList(msgspec.Struct, frozen=True):
 
 
 class DocumentTasks(msgspec.Struct, frozen=True):
-    """The work that one shard has for the job that numbers documents.
+    """One shard's invoices and credit notes that are waiting to be numbered.
 
     :ivar entries: The oldest unnumbered documents.
-    :ivar legacy_times: The time that gives each entry of the series ``legacy`` its
-        date, by document id.
+    :ivar legacy_times: The timestamps with which to date the entries in the series
+        ``legacy`` (documents from before the shop stored any), by document id.
     :ivar has_more: Whether further documents are unnumbered.
     :ivar has_legacy_orders: Whether any order from before the shop began bookkeeping
         still lacks its documents.
@@ -185,7 +190,8 @@ class DocumentCounts(msgspec.Struct, frozen=True):
 class LedgerCounts(msgspec.Struct, frozen=True):
     """The size of the ledger.
 
-    :ivar entries: The number of one shard's entries that are not lost.
+    :ivar entries: The number of ledger entries from the requested shard, excluding
+        those marked as lost.
     :ivar position: The position of the ledger's latest entry.
     """
 

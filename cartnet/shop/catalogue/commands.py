@@ -15,7 +15,9 @@ from cartnet.shop.machines.commands import StaffCommand
 from cartnet.shop.machines.locks import Lock
 
 _CHANGES_ANY_ITEM: Final = (Lock.SETTINGS, Lock.CATALOGUE)
-"""The locks that stop checkouts, restocks and staff from changing any item meanwhile.
+"""The locks taken by a command that may change any item.
+
+While they are held, no checkout, restock or staff command can change an item.
 """
 
 _OPTIONAL_FIELDS: Final = (
@@ -98,7 +100,7 @@ class SharedChange(
     forbid_unknown_fields=True,
     omit_defaults=True,
 ):
-    """An ``ItemChange`` with several ``ids`` in place of ``item``.
+    """One change to several items: an ``ItemChange`` with ``ids`` instead of ``item``.
 
     :ivar quantity_change: The amount to add to each item's stock. The result is clamped
         to the valid range.
@@ -230,7 +232,11 @@ class CancelImport(StaffCommand, frozen=True, tag="cancel_import"):
 
 
 class ContinueImport(Command, frozen=True, tag="continue_import"):
-    """Merge or delete the next rows of an import job, or cancel an abandoned one."""
+    """Take the next background step of an import job.
+
+    A step merges some staged rows into the catalogue, deletes some staged rows, or
+    cancels a job that its client has abandoned.
+    """
 
     since = versions.V7
     locks = _CHANGES_ANY_ITEM
@@ -263,7 +269,7 @@ class SetStock(Command, frozen=True, tag="set_stock"):
 
 
 class ResetInventory(StaffCommand, frozen=True, tag="reset_inventory"):
-    """Restore the demo items of a new inventory, and remove all others."""
+    """Reset the catalogue to its initial demo items, and remove all other items."""
 
     call = "reset_inventory"
     locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *_CHANGES_ANY_ITEM, Lock.ALL_ITEMS)

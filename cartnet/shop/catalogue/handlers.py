@@ -99,7 +99,7 @@ class CatalogueHandlers(Listener):
 
     @override
     def on_applied(self) -> None:
-        """Notify the feeds and the merger that entries were applied."""
+        """Wake the item feeds and the import merger after log entries are applied."""
         self._merger.wake()
         for feed in self._feeds.values():
             feed.on_applied()

@@ -1,6 +1,7 @@
-"""Small imports: parts are staged, then one log entry applies them all.
+"""Small catalogue imports: parts are staged, then one log entry applies them all.
 
-Unlike an import job, this works while hosts run an older release.
+Unlike the import jobs that large catalogues need, this works while hosts run an older
+release.
 """
 
 from __future__ import annotations

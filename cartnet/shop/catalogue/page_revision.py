@@ -22,7 +22,8 @@ class PageRevision(msgspec.Struct, frozen=True):
         the same.
     :ivar revision: The catalogue's revision.
     :ivar shown_at: A revision since which no change has affected the shop's pages.
-    :ivar ordinary_sales: A count of the revisions that are known to change no page.
+    :ivar ordinary_sales: A running count of the revisions caused by sales that changed
+        nothing visible on any page.
     :ivar settings: The saved settings, if they are newer than the caller's.
     """
 
@@ -55,8 +56,10 @@ class AtRevision(msgspec.Struct, frozen=True):
 class PageCaller:
     """The stand-in caller for the reads that build a page for the shared cache.
 
-    A router adds ``with_revision`` to its reads. This caller has no network address,
-    because the web server applies the rate limits to each visitor.
+    When this caller reads the catalogue, the router adds the argument
+    ``with_revision``, so that the response says which revision it reflects. This caller
+    has no network address, because the web server applies the rate limits to each
+    visitor.
     """
 
     trusted = False

@@ -102,8 +102,9 @@ class ImportStatus(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar state: ``merging`` and ``done`` both mean that the import has taken effect.
     :ivar total: The number of items that the client has announced.
     :ivar staged: The number of items that have arrived.
-    :ivar merged: The number of those that have been merged into the stored catalogue.
-    :ivar reason: Why it was cancelled.
+    :ivar merged: The number of staged items that have been merged into the stored
+        catalogue.
+    :ivar reason: Why the import was cancelled, if it was.
     """
 
     batch: str
@@ -119,7 +120,7 @@ class ImportStatus(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Staged(msgspec.Struct, frozen=True):
-    """One part of a catalogue import is stored, but not yet applied."""
+    """Confirms that one part of a catalogue import is stored, but not yet applied."""
 
     batch: str
     part: int
@@ -151,8 +152,8 @@ class CatalogueChanges(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar full: Whether ``items`` is the whole catalogue and replaces the copy.
     :ivar items: The new and changed items, sorted by id.
     :ivar removed: The ids of the removed items.
-    :ivar reload: Whether the changes of a large catalogue cannot be listed, so that
-        every item of the copy may be outdated.
+    :ivar reload: True if the catalogue is too large to send, and its changes cannot be
+        listed. Any item in the subscriber's copy may then be outdated.
     """
 
     revision: int

@@ -48,9 +48,10 @@ the units that its rows ``r`` add to an item's sales.
 
 
 class Balance(msgspec.Struct, frozen=True):
-    """The result of the latest complete sweep.
+    """The result of the stock check's latest complete sweep (pass over all items).
 
-    :ivar conserved: Null until the first sweep is complete.
+    :ivar conserved: Whether every item's stock matches its sales. Null until the first
+        sweep is complete.
     :ivar items: The number of items checked, including removed ones.
     :ivar revision: The inventory's revision at the end of the sweep.
     """
@@ -65,9 +66,10 @@ class Sweep:
     """The progress of one pass over the items.
 
     :ivar after: The id of the last item that has been read.
-    :ivar gone: The weighted units that have left the stock of the items read. Later
-        sales of those items are added without reading their stock again, and the next
-        sweep verifies them.
+    :ivar gone: The units that have left stock, summed over the items read so far. Each
+        item's units are multiplied by its weight (a hash of its id). Later sales of
+        those items are added without reading their stock again, and the next sweep
+        verifies them.
     """
 
     after: str = ""
@@ -81,9 +83,10 @@ class StockLedger:
     """Running totals for checking that each item's stock matches its sales.
 
     :ivar last_rows: The last row that has been read from each table in ``_SALES``.
-    :ivar sold: The weighted allocated units minus the weighted restocked units.
+    :ivar sold: The allocated units minus the restocked units, summed over all items.
+        Each item's units are multiplied by its weight (a hash of its id).
     :ivar is_behind: Whether there are sales that have not been read.
-    :ivar sweeps: The number of complete sweeps.
+    :ivar sweeps: The number of complete passes over all items.
     """
 
     balance: Balance = field(default_factory=Balance)
@@ -99,9 +102,10 @@ Step = partial[StockLedger]
 
 
 class StockAuditor:
-    """Keeps a ledger between checks.
+    """Checks that stock is conserved, and keeps its running totals between checks.
 
-    Installing a snapshot renumbers the rows, so the auditor must be discarded then.
+    Installing a snapshot changes the SQLite row ids by which it tracks its progress, so
+    the auditor must be discarded then.
     """
 
     def __init__(self) -> None:
@@ -111,7 +115,7 @@ class StockAuditor:
     async def check(
         self, read: Callable[[Step], Awaitable[StockLedger]], now: float
     ) -> Balance:
-        """Advance the ledger, and return the latest result.
+        """Continue the stock check, and return the result of its last full pass.
 
         :param read: Runs a step against one consistent state of the tables.
         """

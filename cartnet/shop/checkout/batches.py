@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from cartnet.shop.checkout.commands import AllocateStock
 
 BATCH_WAIT_SECONDS_MAX: Final = 0.1
-"""The longest that an allocation waits for the request in flight to be answered."""
+"""The longest that a stock allocation is queued while the last batch is unanswered."""
 
 UNBATCHED_SECONDS: Final = 10.0
 """Batching is turned off for this long after the inventory group rejects a whole batch,
@@ -45,11 +45,11 @@ _UNDECIDED: Final = msgspec.Raw(b"null")
 
 
 class AllocationBatcher:
-    """Sends allocations to the inventory group, with one request in flight.
+    """Sends orders' stock allocations to the inventory group, one batch at a time.
 
     If no request is in flight, the allocations of one reactor turn are sent together at
-    its end. Those that arrive in the meantime form the next batch. Allocations are
-    idempotent, so an order for which a batch brings no decision can safely be sent
+    its end. Allocations that arrive while a request is in flight form the next batch.
+    Allocations are idempotent, so one that a batch leaves undecided can safely be sent
     again on its own.
 
     :param call: Sends a call's name and arguments to the inventory group.
@@ -71,7 +71,10 @@ class AllocationBatcher:
         self._unbatched_until = 0.0
 
     def allocate(self, command: AllocateStock) -> Deferred[msgspec.Raw]:
-        """Fire with the order's encoded decision, or fail as a single call would."""
+        """Queue an order's request for stock, and fire with the inventory's decision.
+
+        The decision is still encoded. Errors are the same as without batching.
+        """
         allocation = _Allocation(command, Deferred())
         self._queue.append(allocation)
         if self._latest is None and self._timer is None:

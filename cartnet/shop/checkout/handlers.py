@@ -111,7 +111,7 @@ class CheckoutHandlers:
     async def _build_command(
         self, context: RequestContext[calls.CheckoutArgs], label_version: int
     ) -> BeginCheckout:
-        """Build the command, with a normalised address and choices."""
+        """Build ``BeginCheckout``, normalising the customer's address and choices."""
         session, args = self._dispatcher.session_hash(context), context.args
         recipient = contact_arguments.merge(contacts.NO_CONTACT, args, label_version)
         has_contact = args.contact is not None or recipient != contacts.NO_CONTACT
@@ -215,9 +215,10 @@ class CheckoutHandlers:
     async def _check_inventory_version(
         self, context: RequestContext
     ) -> ApiError | None:
-        """Return an error if the inventory's format version predates checkout choices.
+        """Return an error if the inventory is too old for the customer's choices.
 
-        These are the address, shipping method, discount code and payment method.
+        Older format versions support no address, shipping method, discount code or
+        payment method.
         """
         if not versions.CHECKOUT_CHOICES.is_available(self._inventory_version):
             found = await fetch_versions(self._inventory, context.deadline)
@@ -227,7 +228,7 @@ class CheckoutHandlers:
         return None
 
     async def _check_unpaid_limit(self, context: RequestContext) -> ApiError | None:
-        """Check the limit on unpaid units before the checkout is proposed.
+        """Before proposing a checkout, check the limit on units in unpaid orders.
 
         From format version 8, the shard's state machine enforces the limit. Before
         that, there is only this check, and the cart can still grow before the checkout
@@ -332,9 +333,10 @@ class AllocationHandlers:
 def _check_contact(
     encoded: str | None, required: tuple[str, ...], version: int
 ) -> ApiError | None:
-    """Return an error if a field is too new for the shard, or a required one is absent.
+    """Return an error if a contact field is unsupported, or is required but absent.
 
-    A field that is too new for the shard is not required, even if the shop asks for it.
+    A field is unsupported if it needs a newer format version than the shard has. Such a
+    field is never required, even if the shop's settings ask for it.
     """
     if encoded is None and not required:
         return None

@@ -34,9 +34,10 @@ class GuestRoutes:
         routes.add(calls.ERASE_GUEST, self._erase)
 
     async def _export(self, context: RequestContext[calls.ExportGuestArgs]) -> Orders:
-        """Return a page of the orders that guests have placed with an e-mail address.
+        """Return a page of the orders that guests placed with the given address.
 
-        This runs the ordinary text search for orders, and keeps only the exact matches.
+        This runs the ordinary text search for orders, and keeps only those whose e-mail
+        address matches exactly.
         """
         await self._routes.require_right(context)
         email, before = context.args.email, context.args.before
@@ -47,7 +48,7 @@ class GuestRoutes:
         return Orders(tuple(map(for_customer, own)), page.next)
 
     async def _erase(self, context: RequestContext[calls.GuestArgs]) -> ErasedOrders:
-        """Erase a guest's orders on all shards, unless any shard has an open one."""
+        """Erase a guest's orders on all shards, unless any of them is still open."""
         await self._routes.require_right(context)
         lists = await self._ask_all(calls.LIST_OPEN_GUEST_ORDERS, OpenOrders, context)
         if ids := [order for each in lists for order in each.orders]:

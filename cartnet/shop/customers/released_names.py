@@ -44,7 +44,7 @@ def epoch(tables: Tables) -> int:
 
 
 def raise_epoch(tables: Tables, new_epoch: int) -> None:
-    """Record the shard's new epoch.
+    """Record the shard's new epoch, a number that rises when it is declared lost.
 
     From then on, the shard refuses to create an account whose username was assigned to
     it in an earlier epoch.
@@ -56,7 +56,7 @@ def raise_epoch(tables: Tables, new_epoch: int) -> None:
 def release(tables: Tables, command: ReleaseName) -> AccountDeleted:
     """Take one step of erasing an account whose username has moved to another shard.
 
-    The caller repeats the command until ``done`` is set.
+    The caller repeats the command until the result's ``done`` field is true.
     """
     username = command.username
     account = accounts.find(tables, username)
@@ -99,6 +99,9 @@ def hand_over(tables: Tables, username: str, guest: str) -> bool:
 
 
 def forget(tables: Tables, guest: str) -> None:
-    """Erase the former username of a guest whose data has been deleted."""
+    """Delete the record of which erased account's orders a guest took over.
+
+    Call this when the guest's data is deleted, because the record holds a username.
+    """
     if epoch(tables) and (row := tables.get(ReleasedNameRow, guest)):
         tables.remove(row)

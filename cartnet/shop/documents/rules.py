@@ -1,4 +1,7 @@
-"""Stores and reads a shard's documents, and says whether the shop keeps books."""
+"""Stores and reads a shard's documents: invoices and credit notes.
+
+It also decides whether the shop stores such documents for new orders.
+"""
 
 from __future__ import annotations
 
@@ -63,8 +66,8 @@ def cache(tables: Tables, order_index: int, rows: list[DocumentRow]) -> None:
 def add(tables: Tables, order_index: int, document: Document, change: int) -> None:
     """Store a new document.
 
-    :param change: The position in the order's history from which the order lists the
-        document.
+    :param change: The document's position in the order's history of changes. Earlier
+        versions of the order do not list the document.
     """
     buyer = None if document.buyer is None else _encode(document.buyer).decode()
     row = DocumentRow(

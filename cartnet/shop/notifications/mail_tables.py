@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 def order_rows(order: Order, currency: Currency) -> list[Row]:
-    """List the parts of an order's total."""
+    """Return the rows of the table that itemises an order's total in a mail."""
     parts = [
         (
             _line_label(line.quantity, line.name or line.item),
@@ -37,7 +37,7 @@ def order_rows(order: Order, currency: Currency) -> list[Row]:
 
 
 def refund_rows(order: Order, refund: Refund, currency: Currency) -> list[Row]:
-    """List the parts of a refund, all with tax."""
+    """Return the table rows that itemise a refund in a mail. Amounts include tax."""
     names = {line.item: line.name for line in order.lines}
     parts = [
         (_line_label(line.quantity, names.get(line.item) or line.item), line.amount)

@@ -31,7 +31,7 @@ class SmtpReply:
 
     @property
     def text(self) -> str:
-        """The words of all lines, up to a length that is cheap to search."""
+        """The reply's lines as one text, truncated to keep pattern matching fast."""
         return " ".join(" ".join(self.lines).split())[:1000]
 
 
@@ -39,7 +39,7 @@ class _Cause(NamedTuple):
     """A known reason for a rejection.
 
     :ivar pattern: matches a reply's codes or its text. Many servers send no enhanced
-        status code, and 5.7.1 stands for any policy.
+        status code, and 5.7.1 can mean any rejection by policy.
     :ivar curable: whether the same mail is accepted once a quota has been renewed or
         the operator has corrected a setting, in the shop or at the mail provider.
     """

@@ -35,18 +35,20 @@ class SubscriberRow(msgspec.Struct, frozen=True, gc=False):
     ),
 )
 class UndeliveredMailRow(msgspec.Struct, frozen=True, gc=False):
-    """A mail about an order that was deferred or has failed (since version 7).
+    """An order mail whose delivery was deferred or failed (since format version 7).
 
-    It holds no address and no text, because deleting an account does not reach the
-    inventory. Each attempt builds the mail again from the event in the feed.
+    The row holds no e-mail address and no text, because the inventory group stores it,
+    and deleting a customer's account erases nothing there. Each attempt builds the mail
+    again from its event in the order feed.
 
-    :ivar name: The name of its subscriber.
+    :ivar name: The name of the mail queue (a subscriber to the order feed) that sends
+        it.
     :ivar place: The feed offset of its event.
     :ivar number: The order number, or null.
     :ivar event: The kind of event, such as ``placed`` or ``shipped``.
     :ivar why: The outcome of the last attempt.
-    :ivar due_at: The time of the next attempt or, if it has failed, of its deletion.
-    :ivar failed: 1 if it is only retried when staff request that.
+    :ivar due_at: When to try sending next or, if ``failed`` is 1, to delete this row.
+    :ivar failed: 1 if automatic retries have ended. Staff can still request a retry.
     """
 
     name: str
@@ -90,13 +92,14 @@ class RecentMailRow(msgspec.Struct, frozen=True, gc=False):
 class DocumentMailRow(msgspec.Struct, frozen=True, gc=False):
     """An invoice or a credit note that has not been mailed yet (since version 8).
 
-    It holds no address. Each attempt asks the order's shard for the current one.
+    The row holds no e-mail address. Each attempt to send the document asks the order's
+    shard for the customer's current address.
 
     :ivar document: The document's id.
     :ivar kind: ``invoice`` or ``credit_note``.
     :ivar why: The outcome of the last attempt; null before the first.
-    :ivar due_at: The time of the next attempt or, if it has failed, of its deletion.
-    :ivar failed: 1 if it is only retried when staff request that.
+    :ivar due_at: When to try sending next or, if ``failed`` is 1, to delete this row.
+    :ivar failed: 1 if automatic retries have ended. Staff can still request a retry.
     """
 
     order_id: str
@@ -118,7 +121,7 @@ class AlertRow(msgspec.Struct, frozen=True, gc=False):
     :ivar text: The description of the problem when it began.
     :ivar reporter: The replica that reported the problem. It is set if only that
         replica's host can tell when the problem is over.
-    :ivar ended_at: Null while it lasts.
+    :ivar ended_at: When the problem ended, or null while it lasts.
     :ivar mailed: 1 if the owner has been told that the problem began.
     """
 

@@ -1,6 +1,7 @@
 """Turns the arguments of a checkout or a correction into an order's stored contact.
 
-Only a leader may do this. Address formats and Unicode differ between releases.
+The leader does this before it proposes the command. A state machine must not, because
+address formats and Unicode data differ between releases, so replicas could diverge.
 """
 
 from __future__ import annotations
@@ -46,7 +47,8 @@ def merge(
 ) -> StoredContact:
     """Return a contact in which the given values replace the stored ones.
 
-    :param label_version: The format version whose address label to use.
+    :param label_version: The format version whose rules turn the address into the text
+        of a parcel label.
     :raises ApiError: ``bad_request`` with the detail ``field``.
     """
     given = {} if args.contact is None else asdict(args.contact)

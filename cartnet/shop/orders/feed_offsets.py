@@ -1,4 +1,4 @@
-"""The inventory's side of the order feed: the offsets of the events."""
+"""Assigns order events their offsets (positions) in the feed, in the inventory."""
 
 from __future__ import annotations
 

@@ -206,9 +206,13 @@ def finish_restock(tables: Tables, order: OrderRow, refund: int | None) -> Order
 def confirm_payment(
     tables: Tables, now: int, order: OrderRow, command: ConfirmPayment, user: str
 ) -> Order | CommandRejected:
-    """Record a payment, which places an unpaid order or makes a refund due.
+    """Record the payment of an order.
 
-    Repeating a payment always returns the order as it was just after that payment.
+    An order that was waiting for payment becomes placed. If the order is already
+    cancelled, the money becomes due for a refund, unless it was a test payment.
+
+    Confirming the same payment again always returns the order as it was just after that
+    payment.
     """
     if order.placed_at is None:
         return PENDING
@@ -256,7 +260,10 @@ def confirm_payment(
 def confirm_refund(
     tables: Tables, now: int, order: OrderRow, command: ConfirmRefund
 ) -> CommandRejected | None:
-    """Record that staff have paid one refund, or a cancelled order's whole payment."""
+    """Record that staff have paid money back to the customer.
+
+    The money is either one refund, or the whole payment of a cancelled order.
+    """
     if command.refund is not None and (order.refunds or command.refund != CANCELLATION):
         return refunds.confirm(tables, now, order, command)
     paid = tables.get(PaymentRow, order.log_index)

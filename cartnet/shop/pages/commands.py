@@ -1,4 +1,4 @@
-"""Log commands for the shop's own pages."""
+"""Log commands for the text pages that the shop's owner writes."""
 
 from __future__ import annotations
 
@@ -27,7 +27,10 @@ class PutPage(KeyedCommand, frozen=True, tag="put_page"):
 
     @override
     def key_arguments(self) -> list[Any]:
-        """Hash the text, so that an idempotency key does not store a copy of it."""
+        """Return the arguments to store with the command's idempotency key.
+
+        The page's text is hashed, so that it is not stored a second time.
+        """
         return [self.slug, self.title, sha256(self.text.encode()).hexdigest()]
 
 

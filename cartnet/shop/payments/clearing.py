@@ -1,7 +1,7 @@
 """Payments that take days, such as direct debits, in a shard's state machine.
 
-The order stays unpaid, and its session stays open, until the money arrives or the
-payment fails. Nobody can stop the payment meanwhile.
+The order stays unpaid, and its Stripe session stays open, until the money arrives or
+the payment fails. Nobody can stop the payment meanwhile.
 """
 
 from __future__ import annotations
@@ -35,7 +35,10 @@ _DAY_SECONDS: Final = 24 * 3600
 
 
 def update(tables: Tables, now: int, order: OrderRow, command: UpdateClearing) -> None:
-    """Record that the payment of an order's open session is clearing, or has failed."""
+    """Record that a slow payment, such as a direct debit, is under way or has failed.
+
+    The payment belongs to the order's open Stripe session.
+    """
     session = tables.get(PaymentSessionRow, order.log_index)
     if session is None or session.session_id != command.session_id:
         return

@@ -188,7 +188,7 @@ class PaymentRoutes:
     def _ask_shards(
         self, ask: Callable[[Client], Coroutine[Any, Any, Sequence[T]]]
     ) -> Deferred[list[T]]:
-        """Ask all shards at once, and join their lists."""
+        """Call ``ask`` for all shards concurrently, and concatenate the results."""
         shards = self._forwarder.shards.values()
         asked = gatherResults([Deferred.fromCoroutine(ask(each)) for each in shards])
         return asked.addCallback(lambda lists: [*chain.from_iterable(lists)])

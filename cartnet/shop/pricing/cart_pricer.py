@@ -23,7 +23,8 @@ class CartPricer:
     """Adds names, prices and the total to the carts that shards return.
 
     :param offered: Returns the optional arguments of ``checkout`` that all balancers
-        support. A cart advertises no others in its ``checkout_takes``.
+        support. Only these may appear in a cart's ``checkout_takes`` field, which tells
+        clients what they can send.
     """
 
     def __init__(
@@ -40,7 +41,7 @@ class CartPricer:
     def price(
         self, cart: ShardCart, items: Mapping[str, Item | None], *, stale: bool = False
     ) -> PricedCart:
-        """Price a cart with the given items."""
+        """Price a cart, taking names and prices from the given catalogue items."""
         return price_cart(
             cart,
             items,
@@ -66,8 +67,9 @@ class CartPricer:
     async def load_and_price(self, cart: ShardCart, deadline: float) -> PricedCart:
         """Price a cart after fetching its items.
 
-        The cart may just have been changed, so a failed fetch must not cause an error
-        (guarantee S10). The cart is marked as stale instead.
+        If the fetch fails, the cart is returned marked as stale. The request may
+        already have changed the cart, and an error would wrongly tell the client that
+        it had no effect (guarantee S10).
         """
         if self._settings.is_loading:
             await self._settings.get()

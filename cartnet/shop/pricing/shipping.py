@@ -35,8 +35,10 @@ class Parcel(NamedTuple):
 class Shipping(NamedTuple):
     """The shipping of a cart.
 
-    :ivar cost: None if the shop charges none, or if it depends on a missing address.
-    :ivar chosen: The method in use; None without shipping methods or an address.
+    :ivar cost: The shipping cost. None if the shop does not charge for shipping, or if
+        the cost depends on an address that the customer has not given.
+    :ivar chosen: The shipping method in use. None if the shop has no shipping methods,
+        or the address is missing.
     """
 
     cost: int | None = None
@@ -49,9 +51,9 @@ def choose_shipping(
 ) -> Shipping | Declined:
     """Price the method that the customer chose, or else the cheapest delivery.
 
-    A shop that does not deliver at all offers its pickups instead.
+    A shop that does not deliver at all offers its pickup methods instead.
 
-    :param version: The inventory's format version. Before version 8, such a shop
+    :param version: The inventory's format version. Before version 8, a pickup-only shop
         refuses a cart that has an address but no chosen method.
     """
     methods, wanted = settings.shipping_methods, choice.shipping_method

@@ -1,19 +1,19 @@
 """Redirects from the URLs of the owner's previous shop to this shop's pages.
 
-If an old address contains an item's handle (its name in URLs), it leads to that item.
-Otherwise, it leads to the target of a stored redirect. The inventory group stores both
-the items and the redirects.
+An old URL that contains an item's handle (its slug in the previous shop) redirects to
+that item's page. Any other URL is looked up in a table of redirects. The inventory
+group stores both the items and the redirects.
 
 Read in this order::
 
-    paths.py     compares addresses, and finds the handle in one
+    paths.py     compares URLs, and extracts an item's handle from a URL
     calls.py     the API calls and their arguments
     tables.py    the stored redirects
     commands.py  the commands that change them
     results.py   redirects as the API returns them
     rules.py     reads and changes redirects in the state machine
     machine.py   lists the tables, and passes each command to its rule
-    lookup.py    finds where an address leads, and lists the sources' hashes
+    lookup.py    finds a URL's target, and lists the hashes of the redirected URLs
     handlers.py  handles changes in the inventory group
-    routes.py    keeps requests for unknown addresses away from that group
+    routes.py    answers requests for unknown URLs without asking the inventory
 """

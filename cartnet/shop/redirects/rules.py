@@ -38,7 +38,7 @@ def summary(tables: Tables) -> RedirectSummaryRow:
 
 
 def list_page(tables: Tables, after: str | None, search: str | None) -> RedirectList:
-    """Return the redirects whose source sorts above ``after``.
+    """Return a page of the redirects whose old URL (source) sorts after ``after``.
 
     :param search: A text that the source or the target must contain.
     """

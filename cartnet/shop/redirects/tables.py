@@ -13,7 +13,7 @@ from cartnet.replication.objects.layout import stored
     indexes=("redirects_by_source ON redirects (source COLLATE BINARY)",),
 )
 class RedirectRow(msgspec.Struct, frozen=True, gc=False):
-    """A redirect.
+    """A redirect from a URL of the owner's previous shop.
 
     :ivar digest: The hash of ``source``, which is the same for all of its spellings.
     :ivar source: The old address, as the owner has spelt it.

@@ -1,4 +1,4 @@
-"""Refunds of parts of an order, with their returns to stock, and disputes.
+"""Refunds of all or part of an order, restocking of refunded items, and disputes.
 
 Read in this order::
 

@@ -1,8 +1,9 @@
 """Calculates a refund and its tax from the prices that the customer paid.
 
-To avoid rounding errors, a refund is calculated as the rounded total refunded after it,
-minus the rounded total refunded before it. The refunds of a whole order therefore add
-up to exactly its total and its tax, however the order is divided.
+To avoid rounding errors, each refund is the difference between two rounded running
+totals: all of the order's refunds including this one, and all its earlier refunds. The
+refunds of a whole order therefore add up to exactly its total and its tax, however the
+order is divided.
 """
 
 from __future__ import annotations
@@ -59,16 +60,16 @@ class Refundable:
         self.amount = order.total - sum([credit.amount for credit in earlier])
 
     def everything(self) -> Credit:
-        """Calculate the refund of all that is left."""
+        """Calculate a refund of everything in the order that is not yet refunded."""
         units = {item: count for item, count in self.units.items() if count}
         return self.credit(units, self.shipping, self.amount)
 
     def credit(self, units: Mapping[str, int], shipping: int, extra: int) -> Credit:
         """Calculate a refund. Its amount is capped at the money that is left.
 
-        :param units: The units of each item; at most those in :attr:`units`.
-        :param shipping: At most :attr:`shipping`.
-        :param extra: Money on top of the lines and the shipping.
+        :param units: The units of each item to refund; at most those in :attr:`units`.
+        :param shipping: The shipping cost to refund; at most :attr:`shipping`.
+        :param extra: An amount to refund on top of the lines and the shipping.
         """
         lines = tuple([self._line(item, count) for item, count in units.items()])
         wanted: Counter[str | None] = Counter()
@@ -121,9 +122,10 @@ class Refundable:
 
 
 def split_credit(credit: Credit, amount: int) -> tuple[Credit, Credit]:
-    """Split a credit in two: ``amount`` with its share of the tax, and the rest.
+    """Split a calculated refund into two parts.
 
-    The rest keeps all the lines and the shipping.
+    The first is ``amount``, with its share of the tax. The second has the remaining
+    money, and keeps all the refunded lines and the shipping.
     """
     grosses = [each.net + each.tax for each in credit.taxes]
     shares = spread(amount, [*grosses, credit.amount - sum(grosses)])

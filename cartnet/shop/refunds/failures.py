@@ -42,9 +42,9 @@ def is_dispute(failure: str | None) -> bool:
 
 
 def is_indeterminate(failure: str | None) -> bool:
-    """Return whether Stripe failed in a way that may still lead to a refund.
+    """Return whether Stripe may still pay a refund that failed with a server error.
 
-    Stripe repairs such requests after an incident, with no time limit. See
+    Stripe may complete such a request at any time after its outage. See
     https://docs.stripe.com/error-low-level#server-errors.
     """
     return failure is not None and failure.startswith(f"{SERVER_ERROR_CODE}:")

@@ -1,7 +1,8 @@
 """Creates and completes refunds in a shard's state machine.
 
 An order's refunds never add up to more than its total. Every function here records at
-most one order event, because PostgreSQL can number only one in each transaction.
+most one order event, because on PostgreSQL a transaction can assign only one event
+number.
 """
 
 from __future__ import annotations
@@ -144,7 +145,10 @@ def add(
     reference: str | None = None,
     failure: str | None = None,
 ) -> OrderRow:
-    """Store a new refund and return the updated order. The caller records the event."""
+    """Store a new refund and return the updated order.
+
+    The caller must add the event to the order's history.
+    """
     row = RefundRow(
         order.log_index,
         index,
@@ -165,7 +169,11 @@ def add(
 
 
 def cancels_by_refund(tables: Tables, order: OrderRow) -> bool:
-    """Return whether cancelling an order must go through :func:`refund_remainder`."""
+    """Return whether cancelling an order must store a refund of its remainder.
+
+    That is so if the order already has refunds, or was paid through Stripe. See
+    :func:`refund_remainder`.
+    """
     return order.refunds > 0 or is_paid_through_stripe(tables, order)
 
 
@@ -192,7 +200,7 @@ def add_whole_refund(
 
 
 def store_cancellation_refund(tables: Tables, now: int, order: OrderRow) -> OrderRow:
-    """Store the refund of a cancelled order's whole payment, if it has no row yet."""
+    """Store the refund of a cancelled order's whole payment, unless already stored."""
     payment = tables.get(PaymentRow, order.log_index)
     if order.status != "cancelled" or order.refunds or payment is None:
         return order
@@ -250,7 +258,7 @@ def has_open(tables: Tables, order: OrderRow) -> bool:
 
 
 def confirm_all(tables: Tables, order: OrderRow) -> None:
-    """Mark all due refunds as done. The caller records the event."""
+    """Mark an order's due refunds as done. The caller records the order event."""
     for row in history.rows_of(tables, order):
         if row.status == "due":
             history.write(tables, history.with_status(row, "done", order.changes + 1))

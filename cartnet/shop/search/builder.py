@@ -1,4 +1,4 @@
-"""Builds a new index file in bulk, in short steps, while the catalogue changes.
+"""Builds a new search index file in short steps, while the catalogue may change.
 
 The steps append the items in the order of their ids, and then finish the tables. Items
 that change after they were appended are listed in the file, and are updated last. The
@@ -48,7 +48,8 @@ def read_changes(
 ) -> tuple[State, list[ItemRow] | None]:
     """Return the catalogue's current state, and the items changed since ``before``.
 
-    The items are None if they cannot be listed, or if there are more than ``limit``.
+    None replaces the list of items if more than ``limit`` have changed, or if the
+    changes are unknown, for example because the revision has gone back.
     """
     state = replace(
         before,
@@ -62,7 +63,7 @@ def read_changes(
 
 
 class _Reading(NamedTuple):
-    """The data of one step, as read from the catalogue at one revision.
+    """The input of one index-building step, read from the catalogue at one revision.
 
     :ivar changed: The ids of the items that have changed since the previous step.
     :ivar items: The items to write.
@@ -75,11 +76,14 @@ class _Reading(NamedTuple):
 
 
 class Builder:
-    """One bulk build. A step that fails to read the catalogue may be repeated.
+    """Builds one new search index from the whole catalogue, step by step.
 
-    :ivar state: The state of the new index. If some changes could not be listed during
-        the build, the state asks for a later pass over the whole catalogue. The build
-        is not restarted, because it might then never finish.
+    A step that fails to read the catalogue may be repeated.
+
+    :ivar state: The state of the new index. If the builder loses track of which items
+        have changed, it sets ``state.pass_after``, so that the whole catalogue is
+        compared with the index later. The build is not restarted, because it might then
+        never finish.
     """
 
     def __init__(

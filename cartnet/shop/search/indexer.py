@@ -1,8 +1,9 @@
-"""Keeps the index up to date with the catalogue, and rebuilds it when it is damaged.
+"""Keeps the search index up to date with the catalogue, and rebuilds it if damaged.
 
-Each step reads the items that have changed since the last one. If those cannot be
-listed, a pass compares the whole catalogue with the index, one page in each step. The
-index answers searches during a pass, except during the first one.
+Each step reads the items that have changed since the previous step. If they cannot be
+listed, the indexer starts a *pass*: it compares the whole catalogue with the index, one
+page in each step. The index answers searches during a pass, except during the pass that
+first fills it.
 
 If the index is empty, or a pass would rewrite many items, a new index is built in bulk
 instead. Meanwhile the old index suspends its pass, and only applies new changes.
@@ -45,7 +46,7 @@ if TYPE_CHECKING:
     from cartnet.shop.search.schema import Index, Sql
 
 INDEX_DELAY_SECONDS: Final = 1.0
-"""The time for which the search index collects changes, unless a search is waiting."""
+"""How long search index updates are delayed to batch them, unless a search waits."""
 
 INDEX_STOCK_DELAY_SECONDS: Final = 10.0
 """How long the search index delays an update if only stock has changed, so that many
@@ -59,7 +60,7 @@ INDEX_RETRY_SECONDS_MAX: Final = 300.0
 """The longest pause before the search index is rebuilt after repeated failures."""
 
 INDEX_PAGE_ITEMS_MAX: Final = 500
-"""The most items that one step of a pass compares with the search index."""
+"""The most items per step when the whole catalogue is compared with its index."""
 
 INDEX_CHANGES_MAX: Final = 4_000
 """The most changed items in one update of the search index. If more have changed, the
@@ -67,8 +68,8 @@ whole catalogue is compared with the index.
 """
 
 INDEX_REWRITES_MAX: Final = 4_000
-"""The most items that a pass rewrites in a replica's search index. For more, a new file
-is built in bulk.
+"""The most items rewritten in place when a replica's search index is compared with the
+whole catalogue. If more differ, a new index is built in bulk.
 """
 
 _BUSY_PAUSE_SECONDS: Final = 0.25
@@ -78,7 +79,7 @@ T = TypeVar("T")
 
 
 class _Step(msgspec.Struct):
-    """The data of one step, as read from the catalogue.
+    """The catalogue data that one step writes to the search index.
 
     :ivar state: The index's state after the step, apart from its totals.
     :ivar changed: The changed items, by id; None for a removed one.
@@ -144,7 +145,8 @@ class Indexer:
     async def catch_up(self, *, even_in_pass: bool) -> bool:
         """Wait briefly for the index to reach the catalogue's current revision.
 
-        :param even_in_pass: Whether to wait during a long pass, whose steps are slow.
+        :param even_in_pass: Whether to wait even while a large catalogue is being
+            compared with the index, which makes updates slow.
         :return: whether the index now has every change up to that revision.
         """
         if self._is_in_long_pass and not even_in_pass:
@@ -323,7 +325,10 @@ class Indexer:
             self._wake_waiters()
 
     async def _write(self, job: Callable[[Sql], T]) -> T:
-        """Write to the index. If the disk is full, drop a bulk build to free space."""
+        """Write to the index. If the disk is full, abandon any bulk build.
+
+        Abandoning it frees the space of the unfinished index file.
+        """
         try:
             return await self._index.write(job)
         except DiskFull as error:
@@ -333,7 +338,7 @@ class Indexer:
         return await self._index.write(job)
 
     async def _is_build_better(self, state: State) -> bool:
-        """Return whether a bulk build should take the place of the current pass."""
+        """Return whether to build a new index instead of correcting this one."""
         if self._index.draft is None or self._has_build_failed:
             return False
         self._catalogue_items = await self._store.read(_count_items, stale=True)
@@ -365,7 +370,7 @@ class Indexer:
         await builder.draft.discard()
 
     async def _can_collect_more(self, state: State) -> bool:
-        """Return whether the step can wait, because it would only update some stock."""
+        """Return whether the next update can wait, because only stock has changed."""
         if self._waiters or self._clock.seconds() >= self._collects_until:
             return False
         if state.pass_after is not None or state.items > INDEX_CHANGES_MAX:

@@ -37,8 +37,10 @@ class SettingsCache:
     The copy can lag behind the inventory group, so it never decides what an order
     costs. During an outage of that group, it keeps the last known settings.
 
-    :ivar config: The ``[shop]`` section, for the keys that stay in the file.
-    :ivar from_file: The settings that apply until they are first saved.
+    :ivar config: The ``[shop]`` section, for keys that only the configuration file can
+        set.
+    :ivar from_file: The configuration file's settings, which apply until staff first
+        save settings in the shop.
     :ivar current: The saved settings, or else those of the configuration file.
     :ivar inventory_version: The inventory group's format version, which decides the
         rules by which it calculates prices.
@@ -80,7 +82,11 @@ class SettingsCache:
         self._listeners.append(listener)
 
     async def get(self) -> Settings:
-        """Return :attr:`current`. Just after the start, wait for the saved settings."""
+        """Return the current settings.
+
+        If the process has just started, first wait briefly for the inventory group to
+        send the saved settings.
+        """
         if self.is_loading and self._clock.seconds() < self._wait_ends_at:
             loaded: defer.Deferred[None] = defer.Deferred()
             self._waiters.append(loaded)

@@ -55,7 +55,8 @@ class ShardMap:
     :ivar rows: The map's rows by name. Empty until the directory has created the map,
         and this process has read it.
     :ivar open: The shards that get new users.
-    :ivar serving: The shards that may hold data, including missing but not lost ones.
+    :ivar serving: The shards that may hold data, including those in ``missing``, but
+        not those declared lost.
     :ivar missing: The shards that hold data, but whose addresses are unknown.
     :param clients: A client for each group. The caller stops them.
     :param source: The name of the configuration file, for messages.
@@ -92,11 +93,14 @@ class ShardMap:
 
     @property
     def is_loading(self) -> bool:
-        """Whether :meth:`load` would wait."""
+        """Whether :meth:`load` would still wait for a first read of the shard map."""
         return self._needs_loading
 
     def is_suspended(self, name: str) -> bool:
-        """Return whether a shard must serve no customer: it is lost, or returning."""
+        """Return whether a shard is barred from serving customers.
+
+        A shard is barred once it is declared lost, and while it rejoins afterwards.
+        """
         return name in self.rows and self.rows[name].is_suspended
 
     def reason(self) -> str | None:
@@ -168,7 +172,8 @@ class ShardMap:
     async def load(self, deadline: float) -> None:
         """Wait briefly for the shard map, unless this process has tried that before.
 
-        If no balancer responds, the configured shards count as open until one does.
+        If no balancer responds, all configured shards are assumed to accept new users
+        until one does.
         """
         if self._needs_loading:
             now = self._clock.seconds()
@@ -216,13 +221,15 @@ class ShardMap:
     async def discover_shards(self, deadline: float) -> None:
         """Make sure that :attr:`serving` has every shard that was added until now.
 
-        The inventory records each shard before it opens, so this needs no majority of
-        the directory.
+        The inventory records each shard before that shard accepts users, so this works
+        even if most of the directory's replicas are down.
         """
         await self._fetch_shards_in_use(INVENTORY, deadline)
 
     async def verify(self, deadline: float | None) -> set[str]:
-        """Bring the states and :attr:`missing` up to date, using all the evidence.
+        """Refresh the shard map, and look for shards with data but no known address.
+
+        Such shards are recorded in :attr:`missing`.
 
         :return: The shards that the directory's or the inventory's rows refer to.
         :raises ApiError: The directory or the inventory did not respond, or runs an

@@ -1,9 +1,10 @@
-"""Shuts out older processes before the shop first uses a feature of a format version.
+"""Shuts out processes of older releases before the shop uses a feature they lack.
 
-A group's upgrade does not wait for the processes that only call it, such as consoles.
-An older process would ignore the saved settings, or misread refunds. So the first call
-that needs a version waits until no older process is left, and then makes every group
-refuse them for good. A call asks for this with ``shuts_out_older``.
+A replica group upgrades its format version without waiting for its clients, such as web
+servers. A client on an older release would ignore the saved settings, or misread
+refunds. So the first call that needs the new format version waits until no older
+process is left, and then makes every group refuse such processes permanently. A call's
+definition requests this by setting ``shuts_out_older``.
 """
 
 from __future__ import annotations
@@ -115,11 +116,12 @@ class ReleaseGate:
     async def require(
         self, version: int, deadline: float, *, wait: bool = True
     ) -> None:
-        """Shut out the processes below a format version, unless that has been done.
+        """Make all groups refuse processes that do not support a format version.
 
-        The search for older processes only avoids cutting off one that is in use. It
-        may miss a process that connects later, or only to a replica that does not
-        respond. Each replica disconnects such a process when it applies the change.
+        Nothing happens if they already do. Otherwise this first looks for connected
+        processes of older releases, to avoid cutting off one that is in use. The search
+        may miss a process that connects later, or is connected only to an unresponsive
+        replica. Each replica disconnects such a process when it applies the change.
 
         :param wait: Whether to give an upgrade a moment to finish.
         :raises ApiError: ``unavailable`` if a group is down or not upgraded, or an
@@ -166,12 +168,12 @@ class ReleaseGate:
     async def _ask_groups(
         self, groups: list[Client], deadline: float
     ) -> dict[str, list[Versions]]:
-        """Ask several groups at once, and return their members' reports by group."""
+        """Return the version reports of each group's members, fetched concurrently."""
         reports = await gather(self._ask_members(each, deadline) for each in groups)
         return dict(zip((each.group.name for each in groups), reports, strict=True))
 
     async def _ask_members(self, group: Client, deadline: float) -> list[Versions]:
-        """Return the reports of those members of a group that run 0.6.0 or later.
+        """Return a version report from each member that runs release 0.6.0 or later.
 
         :raises ApiError: ``unavailable`` if no member of any release responds.
         """
@@ -217,7 +219,7 @@ def _find_blocker(
 
 
 async def _require_version(group: Client, version: int, deadline: float) -> None:
-    """Make one group refuse the processes below a format version."""
+    """Make one group refuse processes that do not support format ``version``."""
     try:
         await group.call(
             "require_version", {"version": version}, resend=True, deadline=deadline

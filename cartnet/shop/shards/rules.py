@@ -1,8 +1,8 @@
 """Applies the commands of the shard map, and chooses the shard of a new account.
 
-The map is empty until the directory has format version 7, and always on PostgreSQL. An
-empty map stands for the configured shards, all open. A map that is not empty always has
-at least one open shard.
+The map is empty until the directory has format version 7, and is always empty on
+PostgreSQL. While it is empty, the shop uses the configured shards, and all are open
+(accept new accounts). A map that is not empty always has at least one open shard.
 """
 
 from __future__ import annotations
@@ -60,14 +60,14 @@ def epoch(tables: Tables, name: str) -> int:
 
 
 def advance_epoch(tables: Tables, name: str) -> None:
-    """Increase a shard's epoch, which invalidates cached assignments to the shard."""
+    """Increase a shard's epoch, to invalidate cached assignments of users to it."""
     row = _find(tables, name)
     assert row is not None
     tables.put(replace(row, epoch=row.epoch + 1))
 
 
 def choose_shard(tables: Tables, index: int, proposed: str, preferred: bool) -> str:
-    """Return the proposed shard if it takes a new account now, or else an open one.
+    """Choose a new account's shard: ``proposed`` if possible, or else an open shard.
 
     :param index: The command's log index. It selects the open shard to use instead, so
         that such accounts are spread over all open shards.

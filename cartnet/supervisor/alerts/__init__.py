@@ -2,9 +2,9 @@
 
 One mail is sent when a problem begins, and one when it ends.
 
-The inventory's leader runs the checks, and stores what it has mailed in the inventory.
-While that group is down, nothing is mailed. The pings to the monitoring URL stop too,
-so the service behind that URL can raise the alarm.
+The inventory's leader runs the checks, and records in the inventory group which
+problems it has reported. While that group is down, nothing is mailed. The pings to the
+monitoring URL stop too, so the service behind that URL can raise the alarm.
 
 Read in this order::
 

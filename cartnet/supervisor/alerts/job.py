@@ -36,7 +36,7 @@ CHECKS_PER_MINUTE: Final = 6
 """The number of checks between two pings, and between two attempts to send a mail."""
 
 ALERT_MAIL: Final = "mail about problems"
-"""The name under which the operator's page shows that the alerts cannot be sent."""
+"""The label for alert mails on the operator's page, shown if they cannot be sent."""
 
 _NOTICES: Final = {name for name, kind in KINDS.items() if kind.is_notice}
 
@@ -46,11 +46,12 @@ T = TypeVar("T")
 class AlertJob:
     """Looks for problems while this process leads the inventory group.
 
-    A mail is recorded only after it has been sent. If the leader dies between the two
-    steps, the next leader sends the mail again. If the alerts cannot be stored, they
-    are still mailed and kept in memory.
+    An alert is recorded as mailed only after its mail has been sent. If the leader dies
+    between the two steps, the next leader sends the mail again. If the alerts cannot be
+    stored, they are still mailed and kept in memory.
 
-    :param send_mail: None if no address gets alerts. They are then only logged.
+    :param send_mail: sends an alert mail. If it is None, because no recipient is
+        configured, alerts are only logged.
     """
 
     def __init__(

@@ -1,7 +1,8 @@
 """Detects a running shop, so that ``cartnet restore`` does not replace it by accident.
 
-A replica that starts on a restored file makes every older replica that it contacts give
-up its data. One restored host would therefore take down a healthy cluster.
+When a replica starts on a restored file, every replica that it contacts gives up any
+data from before that restore. One restored host would therefore take down a healthy
+cluster.
 """
 
 from __future__ import annotations

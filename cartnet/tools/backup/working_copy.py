@@ -115,7 +115,7 @@ class ShopCopy(ExitStack):
         self.groups: dict[str, GroupCopy] = {}
 
     def add(self, opener: AbstractContextManager[GroupCopy]) -> GroupCopy:
-        """Open a group's copy, and keep it open until the shop is closed."""
+        """Open a group's copy, and keep it open until this ``ShopCopy`` is closed."""
         copy = self.enter_context(opener)
         self.groups[copy.group.name] = copy
         return copy

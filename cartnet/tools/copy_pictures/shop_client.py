@@ -35,7 +35,10 @@ seconds to process.
 
 
 class ShopClient:
-    """The operator's session with a web server. Every request must be repeatable."""
+    """A client that calls the shop's web server, logged in as the operator.
+
+    It retries after transient errors, so every request must be safe to repeat.
+    """
 
     def __init__(self, reactor: Any, url: str, password: str) -> None:
         self._clock = reactor
@@ -66,7 +69,7 @@ class ShopClient:
     async def upload(self, data: bytes) -> str:
         """Upload a picture, and return its name.
 
-        :raises NotCopied: if the shop finds fault with the picture.
+        :raises NotCopied: if the shop rejects this picture, or reports it as damaged.
         :raises ToolError: if it refuses all uploads, or stays unavailable.
         """
         try:

@@ -1,4 +1,4 @@
-"""``cartnet init``: writes a shop's missing files, and prints the next steps."""
+"""``cartnet init``: writes any missing deployment files, and prints the next steps."""
 
 from __future__ import annotations
 
@@ -105,17 +105,18 @@ def _read(file: Path) -> str:
 
 
 def _check(configuration: Configuration, hosts: tuple[str, ...]) -> None:
-    """Raise ToolError if an existing configuration does not suit the other files."""
+    """Raise ToolError if an existing cartnet.ini has relative paths or other hosts."""
     if not (configuration.data.is_absolute() and configuration.logs.is_absolute()):
         raise ToolError(
-            f"{configuration.source} has relative paths, where the service cannot"
-            " write. Name an empty folder, or set [cluster] data = /var/lib/cartnet and"
-            " logs = /var/log/cartnet."
+            f"{configuration.source} has relative paths for its data or logs, and the"
+            " service cannot write there. Run cartnet init on an empty folder, or set"
+            " [cluster] data = /var/lib/cartnet and logs = /var/log/cartnet."
         )
     if hosts and hosts != service.hosts_of(configuration):
         raise ToolError(
-            f"The folder already has a {FILE_NAME} for other hosts. Name an empty"
-            " folder. To keep the settings of one server, add --from FILE."
+            f"The folder already has a {FILE_NAME} for other hosts. Run cartnet init"
+            " on an empty folder. To reuse a single-server shop's settings, add"
+            " --from FILE with its configuration file."
         )
 
 
@@ -178,7 +179,7 @@ def _write_hosts(
 
 
 def _write_missing(folder: Path, files: Mapping[str, bytes]) -> None:
-    """Create the files that a folder lacks, for only their owner to read."""
+    """Create those ``files`` that the folder lacks, readable only by their owner."""
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
     kept = [name for name in files if os.path.lexists(folder / name)]
     missing = [name for name in files if name not in kept]
@@ -271,7 +272,10 @@ def _print_distribution(folder: Path, hosts: Iterable[str]) -> None:
             ]
         )
     print(f"Repeat these commands whenever you have changed {folder / FILE_NAME}.")
-    print(f"Keep {folder / 'certs'} off the hosts: it can issue their certificates.")
+    print(
+        f"Keep {folder / 'certs'} off the hosts: it holds the key that signs their"
+        " certificates."
+    )
 
 
 def _print_commands(commands: Iterable[str]) -> None:

@@ -1,5 +1,6 @@
-"""Checks a live check's final orders, stock and replica states against the recorded
-calls.
+"""Checks the shop's state at the end of a live check (a test of a running cluster).
+
+The final orders, stock and replica states must agree with the recorded calls.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
 
 
 def check_orders(observations: Observations) -> list[TimedStep]:
-    """Check that the final orders are exactly the acknowledged ones.
+    """Check that the shop ends with exactly the orders that it confirmed to clients.
 
     This covers guarantees S1, S8 and S10. Each checkout with an unknown outcome may
     account for one more order.

@@ -33,10 +33,15 @@ shipping and cancelling.
 """
 
 PURCHASE_FRACTION: Final = 0.25
-"""The fraction of operations that buy an item at once, if an owner saves settings."""
+"""The fraction of operations that add an item and check out at once.
+
+It applies only to workloads in which a simulated owner changes the shop's settings.
+"""
 
 FORM_FRACTION: Final = 0.9
-"""The fraction of checkouts that follow a quote, if an owner saves settings.
+"""The fraction of checkouts that first request a price quote.
+
+It applies only to workloads in which a simulated owner changes the shop's settings.
 
 The other checkouts skip the quote, like clients written for earlier releases.
 """

@@ -1,7 +1,8 @@
-"""Sends a period's journal and its tax report as CSV files.
+"""Sends a period's journal of invoices and credit notes, and its tax report, as CSV.
 
-Summing the column Net or Tax must give the same result in both files. Test documents
-are therefore left out, and the amounts of lost documents have columns of their own.
+Summing the column Net or Tax must give the same result in both files. Documents for
+test payments are therefore left out. The amounts of documents that were lost when a
+backup was restored go into separate columns.
 """
 
 from __future__ import annotations
@@ -60,7 +61,10 @@ T = TypeVar("T")
 
 
 class BooksExport:
-    """Serves both files, and holds at most one page of the journal in memory."""
+    """Serves the bookkeeping journal and the tax report as CSV files.
+
+    It holds at most one page of the journal in memory.
+    """
 
     def __init__(
         self, calls: CallDispatcher, clock: IReactorTime, logger: Logger
@@ -126,7 +130,7 @@ class BooksExport:
 
 
 def _journal_rows(page: LedgerPage, csv_format: CsvFormat) -> Iterator[list[str]]:
-    """Yield one row for each document and rate."""
+    """Yield one CSV row for each tax rate of each invoice or credit note."""
     for entry in page.documents:
         if entry.test:
             continue

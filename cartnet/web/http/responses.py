@@ -54,7 +54,7 @@ def headers_for(request_id: str, *, secure: bool) -> dict[str, str]:
 
 
 def encode_headers(headers: Headers) -> bytes:
-    """Serialise a response's headers, and each security header that they lack."""
+    """Serialise a response's headers, adding any missing security headers."""
     lines = _SECURITY_LINES.copy()
     for name, values in headers.getAllRawHeaders():
         lines[name] = b"".join([b"%s: %s\r\n" % (name, value) for value in values])

@@ -1,9 +1,9 @@
-"""The lease under which a web server serves pages without reading the catalogue.
+"""A short lease that lets a web server serve cached pages without a catalogue read.
 
 While pages are being requested, the web server polls the inventory's leader. Each reply
 renews the lease, counted from the time at which the poll was sent. If the reply reports
-a change that pages show, a new generation begins, and everything that is cached becomes
-outdated.
+a change to data that appears on pages, a new cache generation begins, and everything
+that is cached becomes outdated.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ change. This refreshes the results that pages fall back on during an outage.
 """
 
 SHARED_RESPONSES_BYTES_MAX: Final = 4 * 1024 * 1024
-"""The total size of the responses that a web server shares between its pages."""
+"""The most bytes of API responses that a web server caches for rendering pages."""
 
 STAFF_WRITES: Final = frozenset(
     name
@@ -60,10 +60,12 @@ STAFF_WRITES: Final = frozenset(
 
 
 class Response(NamedTuple):
-    """The response to one of a page's calls.
+    """The response to an API call that was made to render a page.
 
-    :ivar revision: the catalogue's revision that it has reached, or -1 if not known.
-    :ivar is_current: whether it is known to be valid for the page's whole generation.
+    :ivar revision: the catalogue revision that the response reflects, or -1 if not
+        known.
+    :ivar is_current: whether the response is known to stay valid until the data shown
+        on pages next changes, which ends the current :class:`Generation`.
     """
 
     body: bytes
@@ -74,7 +76,8 @@ class Response(NamedTuple):
 class Generation:
     """A period during which the data shown on pages stays the same.
 
-    :ivar shown_at: the revision that a response must have reached to be current.
+    :ivar shown_at: a response is current if it reflects this catalogue revision or a
+        later one.
     :ivar responses: the current responses, by call and arguments.
     :ivar waiters: the pages that wait for each call in flight, by the same keys.
     """
@@ -90,7 +93,9 @@ class Generation:
 
 
 class PageLease:
-    """Polls the inventory on demand, and tells which generation is current.
+    """Polls the inventory on demand, to learn whether cached pages are still valid.
+
+    Each reply grants a short lease, during which cached pages may be served.
 
     There is no lease while the inventory has no leader, or runs release 0.6.0.
     """
@@ -117,7 +122,7 @@ class PageLease:
         settings.listen(self._on_settings_change)
 
     def current(self) -> Generation | None:
-        """Return the current generation, or None if there is no lease."""
+        """Return the page cache's current generation, or None if there is no lease."""
         now = self._clock.seconds()
         age = now - self._granted_at
         if age >= PAGE_LEASE_SECONDS:
@@ -152,7 +157,7 @@ class PageLease:
             self._revoke()
 
     def _on_items_change(self, _: object) -> None:
-        """End the lease early if the item cache has seen a change that pages show.
+        """End the lease early if an item has changed in a way that is visible on pages.
 
         Cached pages then rarely lag behind the live updates that browsers receive.
         """

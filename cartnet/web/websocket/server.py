@@ -193,7 +193,7 @@ class WebSocketServer:
         return new_request_id(self._token_bytes)
 
     def on_session_changed(self, socket: WebSocketConnection) -> None:
-        """Count a connection towards its new session, after a login or a logout."""
+        """Update the number of WebSockets per session, after a login or a logout."""
         if socket in self._sockets:
             decrement(self._by_session, socket.counted_session)
             self._by_session[socket.session] += 1

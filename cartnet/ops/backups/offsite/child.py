@@ -54,9 +54,9 @@ _decode = msgspec.json.Decoder(UploadProgress).decode
 
 
 class UploaderProcess:
-    """Starts, watches and stops the child, and keeps its latest status.
+    """Runs the child process that uploads the backup, and keeps its latest status.
 
-    :raises StartError: if the bucket's keys or its library are missing.
+    :raises StartError: if the bucket's access keys or the S3 library are missing.
     """
 
     def __init__(

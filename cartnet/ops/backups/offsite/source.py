@@ -15,16 +15,19 @@ if TYPE_CHECKING:
 
 
 class Source(Protocol):
-    """A shop on replicas or in PostgreSQL. Methods raise ApiError or ToolError."""
+    """Reads a shop's data for the off-site backup, from replicas or PostgreSQL.
+
+    On failure, the methods raise ApiError or ToolError.
+    """
 
     async def shop_id(self) -> str:
         """Return the inventory's group id."""
 
     def log_reader(self) -> LogReader | None:
-        """Return a log reader for a new backup, or None without Raft logs."""
+        """Return a Raft log reader for a new backup, or None on PostgreSQL."""
 
     async def copy(self, writer: BackupWriter, logs: LogReader | None) -> None:
-        """Write all groups, and add each of them to ``logs``."""
+        """Write each group's tables to ``writer``, and have ``logs`` follow its log."""
 
     async def picture_names(self) -> set[str]: ...
 

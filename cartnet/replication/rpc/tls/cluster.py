@@ -74,7 +74,7 @@ class Credentials:
         self._load()
 
     def _load(self) -> None:
-        """Read the files, and use them only if all of them are good.
+        """Read the certificate, key and CA files, and use them if all are valid.
 
         :raises OSError: a file cannot be read.
         :raises TypeError: the key has a password.
@@ -93,10 +93,11 @@ class Credentials:
         }
 
     def _renew(self) -> None:
-        """Reload the files if they have changed, keeping the old ones on an error.
+        """Reload the certificate, key and CA files if they have changed.
 
-        The renewal may be incomplete. A lasting error is reported by the daily check in
-        :mod:`cartnet.supervisor.certificate_expiry`.
+        On an error, the old credentials stay in use, because a renewal may have
+        replaced only some of the files so far. A lasting error is reported by the daily
+        check in :mod:`cartnet.supervisor.certificate_expiry`.
         """
         if (current := contents(self._paths)) != self._contents:
             self._contents = current
@@ -104,7 +105,7 @@ class Credentials:
                 self._load()
 
     def client_options(self, name: str) -> Any:
-        """Return the TLS options for connecting to the holder of ``name``."""
+        """Return the TLS options for a server whose certificate names ``name``."""
         return self._connection_creator(name)
 
     def server_options(self) -> Any:

@@ -86,7 +86,7 @@ def _count_rare_moments(model: InventoryModel, index: int, tally: Tally) -> None
 
 
 def check_reads(model: InventoryModel, workload: Workload, tally: Tally) -> None:
-    """Check the items in every response and event against their revision."""
+    """Check that each response and event has the model's items for its revision."""
     for watcher in workload.watchers:
         for read in watcher.states:
             tally.require(

@@ -25,7 +25,7 @@ class CommittedLog:
     :ivar committed: the term and command of each committed entry, by index.
     :ivar admitted: the database id that each replica last registered with the group. An
         id counts as soon as its registration is committed, even before the replica
-        knows.
+        learns of that commit.
     :ivar upgrades: the new format version of each upgrade entry, by index.
     :ivar applied_index: the highest index that any replica has applied.
     :ivar configuration: the last committed cluster configuration, if any.

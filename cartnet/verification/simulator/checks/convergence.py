@@ -57,7 +57,7 @@ def stock_holds(cluster: SimulatedCluster) -> str | None:
 
 
 def stripe_tasks(cluster: SimulatedCluster) -> str | None:
-    """Describe an open session, a pending refund or an undelivered webhook, if any.
+    """Describe an open Stripe session, pending refund or undelivered webhook, if any.
 
     During a dispute or after a server error, a refund may wait for ever.
     """

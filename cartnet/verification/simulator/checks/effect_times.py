@@ -1,4 +1,4 @@
-"""Records when log entries took effect, in the logical time of client calls."""
+"""Records when log entries took effect, on the logical clock used for client calls."""
 
 from __future__ import annotations
 

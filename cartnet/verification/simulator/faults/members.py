@@ -25,7 +25,7 @@ ELECTION_SECONDS_MAX: Final = 2.0
 class MemberChanges:
     """Sends membership changes to any replica that believes it is the leader.
 
-    Most hosts' configuration files are deliberately left out of date.
+    After a change, most hosts' configuration files deliberately keep the old members.
     """
 
     def __init__(

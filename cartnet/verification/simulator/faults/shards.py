@@ -27,10 +27,11 @@ POLL_SECONDS: Final = 0.1
 
 
 class ShardChanges:
-    """An operator who changes the shard map, but no existing host's configuration.
+    """A simulated operator who adds, closes and reopens shards.
 
-    Requests go to any balancer that believes it is the leader. As soon as a shard
-    opens, it gets a shopper, although most processes may not have heard of it yet.
+    The existing hosts' configuration files are not updated. Requests go to any balancer
+    that believes it is the leader. As soon as a shard opens, a new shopper uses it,
+    although most processes may not know of the shard yet.
     """
 
     def __init__(

@@ -91,9 +91,11 @@ class Parent:
 class Child:
     """A simulated ``cartnet backup --upload``, and the parent's transport to it.
 
-    It goes on while its parent is paused, or cut off from the other replicas.
+    This child process keeps running while its parent replica is paused, or is cut off
+    from the other replicas.
 
-    :ivar host: stands for the process. It has its parent's wall clock.
+    :ivar host: the simulated host that represents the child process. It has its
+        parent's wall clock.
     """
 
     def __init__(self, parent: Parent, protocol: ProcessProtocol) -> None:
