@@ -65,7 +65,10 @@ class AdminConnection:
         return self.read_reply()
 
     def read_reply(self) -> str:
-        """Read up to the next prompt, or to the end after ``quit`` and ``exit``."""
+        """Read until the next prompt, or until the server closes the connection.
+
+        The server closes it after the commands ``quit`` and ``exit``.
+        """
         reply = b""
         while not (reply == PROMPT or reply.endswith(b"\n" + PROMPT)):
             try:

@@ -1,13 +1,13 @@
-"""The SQL for the catalogue's revisions and the order feed, with the backlog.
+"""SQL for the catalogue's revisions and the order feed that allows for the backlog.
 
 The catalogue's revision is the highest stored revision plus the number of stock changes
 in the backlog (:mod:`cartnet.postgres.backlog`). Each stock change therefore raises the
 revision as it commits, without a lock, and a revision still stands for one state of the
 items.
 
-Draining the backlog stores the current revision for each item in it, so the catalogue's
-revision does not change. These revisions go into the table ``stock_revisions``, because
-checkouts lock the rows of ``items``.
+Draining the backlog stores the current revision for each item that had a change there,
+so the catalogue's revision does not change. These revisions go into the table
+``stock_revisions``, because checkouts lock the rows of ``items``.
 
 Once older releases may no longer write, changes by staff also store their revisions in
 ``stock_revisions``. An older process reads only ``items.revision``. If it found a new
@@ -63,7 +63,7 @@ INSERT INTO {_IT}.stock_revisions
 SELECT unnest(?::text[]), revision FROM {_IT}.counters WHERE {IS_IN_USE}
 ON CONFLICT (item) DO UPDATE SET revision = excluded.revision
 """
-"""The statement that records the counter's current revision for some items.
+"""The statement that stores the revision counter's value as some items' revision.
 
 It runs after the items' rows have been written.
 """
@@ -85,4 +85,4 @@ SELECT * FROM items WHERE item = ANY(ARRAY(
   WHERE place > $1 ORDER BY place LIMIT $2)
 ORDER BY place LIMIT $2""",
 }
-"""PostgreSQL's replacement for each query of the state machine that needs one."""
+"""Maps state machine queries to the SQL that replaces them on PostgreSQL."""

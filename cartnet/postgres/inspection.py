@@ -1,4 +1,4 @@
-"""Finds out whether a shop could run on a database, without changing it."""
+"""Finds out whether a shop could run on a database, without writing to it."""
 
 from __future__ import annotations
 
@@ -36,7 +36,8 @@ class DatabaseUnusable(Exception):
 class DatabaseState(NamedTuple):
     """A usable database.
 
-    :ivar unsafe_settings: the settings that must be on for commits to be durable.
+    :ivar unsafe_settings: the PostgreSQL settings, such as ``fsync``, that are off but
+        must be on for commits to be durable.
     """
 
     version: str

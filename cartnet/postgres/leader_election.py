@@ -45,7 +45,9 @@ The leader steps down sooner than that, so two processes never lead at once.
 """
 
 _NAME: Final = "application_name = 'cartnet jobs'"
-"""The name of a candidate's connection. Releases before 0.6.0 call it ``cartnet``."""
+"""The setting that names the connection with which a process competes for leadership.
+Releases before 0.6.0 use the name ``cartnet``.
+"""
 
 _TRY_IN_SESSION: Final = (
     (f"SET {_NAME}".encode(), ()),

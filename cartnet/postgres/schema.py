@@ -26,8 +26,8 @@ _TYPES: Final = {"TEXT": "text", "BIGINT": "bigint"}
 _BYTEWISE: Final = 'COLLATE "C"'
 
 _PAGED_BY_KEY: Final = ("import_rows",)
-"""The tables that are read in the order of their primary key, which must therefore sort
-text by its bytes.
+"""The tables that are read in the order of their primary key. The text columns of those
+keys must sort by their bytes.
 """
 
 _LOCK: Final = b"SELECT pg_advisory_xact_lock(%d)" % int.from_bytes(b"cartnetS")

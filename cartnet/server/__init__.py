@@ -1,4 +1,4 @@
-"""Assembles a process.
+"""Assembles a server process from its replicas, clients and other services.
 
 This is the only package that connects all the others.
 

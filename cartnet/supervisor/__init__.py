@@ -4,12 +4,12 @@ Read in this order::
 
     interfaces.py          the Supervisor and HostedReplica protocols
     in_process.py          runs replicas in this process's reactor
-    health.py              adds the state of a process to its statuses
+    health.py              adds a process's health to its replicas' statuses
     certificate_expiry.py  warns before certificates expire
     disk_space.py          measures the free space on a disk
-    maintenance.py         merges all hosts' backups and certificates
+    maintenance.py         merges all hosts' reports on backups and certificates
     problems.py            the list of problems, derived from the statuses
-    alerts/                mails the problems, and pings while there are none
+    alerts/                mails the problems, or pings a monitor if there are none
     shop_section_check.py  warns while the hosts' [shop] sections differ
     child_processes.py     runs each replica in a child process
     child.py               the entry point of a child process

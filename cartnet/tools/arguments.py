@@ -52,8 +52,8 @@ than the backup. If it has other addresses, it must list every shard in the back
 the files to their replicas' hosts before you start any replica. First stop all replicas
 of the former cluster, including removed ones, or use another [cluster] name or secret.
 
-FILE may be the address of the off-site backup, such as s3://NAME/PREFIX. Its keys come
-from [backup] in the configuration.
+FILE may be the address of the off-site backup, such as s3://NAME/PREFIX. The keys to
+access and decrypt that backup come from [backup] in the configuration.
 """
 
 RECOVER_DESCRIPTION = """\
@@ -182,8 +182,8 @@ def make_parser() -> argparse.ArgumentParser:
     tool.add_argument(
         "--share-pictures",
         action="store_true",
-        help="keep the pictures in the folder 'pictures' beside FILE, and copy only "
-        "the new ones",
+        help="store the pictures in the folder 'pictures' beside FILE, and copy only "
+        "those that are not there yet",
     )
     instead = tool.add_mutually_exclusive_group()
     instead.add_argument(
@@ -281,7 +281,7 @@ def make_parser() -> argparse.ArgumentParser:
     tool = tools.add_parser(
         "copy-pictures",
         parents=[common, data, console],
-        help="copy the pictures that items link to into the shop",
+        help="download the pictures that items link to, and store them in the shop",
         description=picture_options.DESCRIPTION,
     )
     picture_options.add_options(tool)
@@ -325,8 +325,8 @@ def make_parser() -> argparse.ArgumentParser:
         parents=[common, data, console],
         help="load a sample catalogue with pictures",
         description="Load a sample catalogue through the shop's web server. Your own "
-        "products stay as they are. In a new shop, it replaces the demo items "
-        "A, B and C.",
+        "products stay as they are. In a new shop, the sample replaces the demo "
+        "items A, B and C.",
     )
     tool.add_argument(
         "--remove", action="store_true", help="remove the sample catalogue instead"

@@ -1,4 +1,7 @@
-"""Checks that every withdrawal is acknowledged, or listed as undelivered (W1)."""
+"""Checks guarantee W1, about customers who withdraw from a purchase.
+
+Each of them gets an acknowledgement by mail, or that mail is listed as undelivered.
+"""
 
 from __future__ import annotations
 

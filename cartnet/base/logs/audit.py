@@ -18,8 +18,8 @@ class AuditRecord(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar who: a username or the name of an API token; None if unauthenticated.
     :ivar outcome: ``ok``, or an error code.
     :ivar session: identifies the login session, but cannot be used to authenticate.
-    :ivar left_out: the number of records that this port has dropped since it last wrote
-        a record.
+    :ivar left_out: the number of audit records from the same port that were dropped
+        between the last written record and this one.
     """
 
     who: str | None

@@ -46,7 +46,10 @@ class Latencies:
         return ended / (now - since) if ended else 0.0
 
     def quantile(self, now: float, share: float) -> float | None:
-        """Return the ``share`` quantile in seconds, or None without samples."""
+        """Return a quantile of the durations in seconds, or None if there are none.
+
+        ``share`` selects the quantile: 0.5 is the median.
+        """
         total: dict[int, int] = {}
         for counts in self._since(int(now) - LATENCY_WINDOW_SECONDS + 1):
             for bucket, count in counts.items():

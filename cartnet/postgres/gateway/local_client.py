@@ -47,8 +47,8 @@ class LocalClient:
     """Implements the group client's interface by calling the handlers directly.
 
     :ivar group: the group that is called.
-    :ivar calls: the group's call handlers. If they need this client themselves, pass
-        None and set them before the first call.
+    :ivar calls: the group's call handlers. If the handlers need this client themselves,
+        pass None and set this attribute before the first call.
     """
 
     def __init__(

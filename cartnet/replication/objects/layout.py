@@ -74,7 +74,7 @@ class Table:
     log entry or a snapshot, only append columns, so the column order is the same in all
     databases.
 
-    :ivar key: the columns that identify a row.
+    :ivar key: the columns by which a row is looked up.
     :ivar primary: the primary key, which may differ from ``key``.
     """
 
@@ -236,7 +236,8 @@ class Layout:
         safe only if clients cannot invent keys, because they could otherwise fill the
         cache.
     :ivar cached_max: the most objects of this type to cache, if it has its own limit.
-    :ivar line: the struct type of the object's lines, which are stored in ``lines``.
+    :ivar line: the struct type of the object's child rows, such as a cart's lines. They
+        are stored in the child table ``lines``.
     """
 
     kind: Any

@@ -29,8 +29,9 @@ is used first.
 _LOAD_KEYS_MAX: Final = 500
 
 _MERGED_OBJECTS_MAX: Final = 256
-"""A read that loads more objects of one type than this counts as a scan, and they are
-not cached. This applies only to types that have their own cache limit.
+"""If a read loads more than this many objects of one type, it counts as a scan, and
+those objects are not cached. This applies only to types that have their own cache
+limit.
 """
 
 S = TypeVar("S", bound=msgspec.Struct)
@@ -49,16 +50,17 @@ class NotInMemory(Exception):
 class Tables:
     """The objects in one connection's tables, including unflushed changes.
 
-    The writer's cache survives between transactions for types whose layout is ``kept``,
-    so nothing else may write to the tables.
+    On the connection that writes, objects stay cached between transactions if their
+    type has ``Layout.kept`` set. Nothing else may therefore write to the tables.
 
     :ivar cursor: the cursor for searches. It sees only flushed changes.
     :ivar digest_delta: the amount by which flushes have changed the tables' digest
         since it was last saved.
     :ivar notes: values that a state machine derives from its tables. They are cleared
         with the cache. Set them with :meth:`note`.
-    :ivar keys_used: notes on each user's idempotency keys, by username.
-    :ivar extra_size: the approximate number of cached lines and notes.
+    :ivar keys_used: a cached summary of each user's idempotency keys, by username.
+    :ivar extra_size: the approximate number of cached child rows (such as a cart's
+        lines) plus the size, in rows, of the summaries in ``keys_used``.
     :ivar generation: the number of times that objects have been evicted.
     :ivar is_long_lived: whether later commands use this cache, so that preloading pays.
     """

@@ -39,7 +39,8 @@ class Progress:
     :ivar acked_round: the highest heartbeat round that the follower has acknowledged.
     :ivar reachable_peers: the peers that the follower reports being connected to.
     :ivar fetching: whether entries are being read from disk for the follower.
-    :ivar ticks_deferred: the ticks for which new entries may still be held back.
+    :ivar ticks_deferred: the ticks for which the leader may still hold back new
+        entries, so as to send this follower fewer, larger batches.
     """
 
     def __init__(self, next_index: int) -> None:

@@ -4,9 +4,9 @@ See the Raft dissertation, ch. 4.
 
 Adding a replica takes three log entries: one makes it a learner, one registers its
 database file with the group (an "admission"), and one promotes it to a voter. An
-operator requests the first, and the current leader appends the others automatically.
-Removing a replica takes one entry. A member that has lost its database needs only the
-admission of its new one.
+operator requests the first entry, and the current leader appends the others
+automatically. Removing a replica takes one entry. A member that has lost its database
+also takes one entry, which registers its new database file.
 """
 
 from __future__ import annotations
@@ -245,7 +245,7 @@ class Reconfiguration:
         )
 
     def _has_caught_up(self, name: str) -> bool:
-        """Return whether a member has what was committed one heartbeat ago.
+        """Return whether a member's log reaches the commit index of a heartbeat ago.
 
         Requiring the newest entry would be too strict: under load, a member that is not
         needed for commits may always be slightly behind.
@@ -267,8 +267,8 @@ class Reconfiguration:
     def _has_durable_admission(self, name: str) -> bool:
         """Return whether a learner has durably committed its own registration entry.
 
-        If it were promoted earlier, then after a power cut the learner would not know
-        that it may vote, and its vote may be needed to elect a leader. If the
+        If the learner were promoted before that, then after a power cut it would not
+        know that it may vote, and its vote may be needed to elect a leader. If the
         registration is not durable yet, propose a no-op entry, because storing that
         entry also stores the commit index.
         """

@@ -27,7 +27,7 @@ def is_text(beginning: bytes) -> bool:
 
 
 def is_http(line: bytes) -> bool:
-    """Return whether a line starts an HTTP request. No JSON object matches."""
+    """Return whether a line starts an HTTP request. A JSON line never does."""
     return line[:1] != b"{" and _HTTP.match(line) is not None
 
 

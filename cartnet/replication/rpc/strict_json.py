@@ -1,8 +1,8 @@
-"""A strict JSON parser (RFC 8259) that limits size and depth and names each fault.
+"""A strict JSON parser (RFC 8259) that limits size and depth and reports violations.
 
-It reads HTTP bodies, and the few lines that the faster msgspec decoder rejects or
-cannot fully check. Parsing continues after a fault, so the error reply can carry the
-request's id.
+It reads HTTP bodies, and the few lines of the TCP protocol that the faster msgspec
+decoder rejects or cannot fully check. Parsing continues after a fault, so the error
+reply can carry the request's id.
 """
 
 from __future__ import annotations
@@ -169,8 +169,9 @@ def has_invalid_characters(value: object) -> bool:
 def _truncate_depth(text: str, depth_max: int) -> str | None:
     """Return the JSON text with everything deeper than ``depth_max`` set to null.
 
-    Return None if nothing is that deep. This does not recurse, because the sender
-    chooses the depth. Unbalanced text stays invalid.
+    Return None if nothing is that deep. This does not recurse, because a sender could
+    nest deeply enough to overflow the stack. A text with unbalanced brackets stays
+    invalid.
     """
     depth = 0
     kept: list[str] = []

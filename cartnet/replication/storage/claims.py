@@ -75,7 +75,10 @@ def claim(path: Path, claimant: Owner) -> FileLock:
 
 
 def discard_if_unformed(path: Path, claimant: Owner) -> None:
-    """Delete a database that :func:`claim` would reject with ``UnformedError``."""
+    """Delete a database that was created for other members and never joined a group.
+
+    It holds no data, and :func:`claim` would reject it with ``UnformedError``.
+    """
     with suppress(StartError, OSError):  # The replica's own claim reports these.
         try:
             claim(path, claimant).release()

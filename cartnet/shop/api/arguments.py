@@ -18,7 +18,7 @@ class NoArguments(Arguments, frozen=True):
 
 
 def list_of(count_max: int, noun: str, count_min: int = 1) -> Meta:
-    """Return the bounds of a list, with their description."""
+    """Return an annotation that limits a list's length, and describes that limit."""
     description = f"a list of {count_min} to {count_max} {noun}"
     return Meta(min_length=count_min, max_length=count_max, description=description)
 
@@ -40,7 +40,10 @@ def element_of(field_type: Any) -> Any:
 
 
 def describe_type(field_type: Any) -> str:
-    """Describe a field type's valid values, using its outermost annotation's text."""
+    """Describe a field type's valid values in words.
+
+    If several nested annotations have a ``description``, the outermost one is used.
+    """
     if get_origin(field_type) is Annotated:
         for meta in field_type.__metadata__:
             if isinstance(meta, Meta) and meta.description is not None:

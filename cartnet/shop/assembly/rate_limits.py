@@ -100,7 +100,10 @@ def _admit(
     calls: Iterable[str],
     caller: Caller,
 ) -> None:
-    """Count calls towards each key's limits, unless one of those has been reached."""
+    """Count calls towards the limits of each key (a client address or account).
+
+    If any of these limits has been reached, nothing is counted.
+    """
     names = (*calls, *(() if isinstance(caller, FollowUpCaller) else (ALL_CALLS,)))
     counted = [
         (limits[name], key) for limits, key in keys for name in names if name in limits

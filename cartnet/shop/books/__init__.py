@@ -4,8 +4,8 @@ Invoices and credit notes are called documents. The shards store them, and the i
 group stores the ledger.
 
 A shard writes each document without a number. A job then asks the inventory for the
-number, and stores it in the shard. Each of its steps can be repeated, so a failover
-leaves no gap in the numbers.
+number, and stores it in the shard. Each of the job's steps can be repeated, so a
+failover leaves no gap in the numbers.
 
 Read in this order::
 
@@ -13,7 +13,7 @@ Read in this order::
     results.py         ledger entries, series and the tax report
     tables.py          the inventory's ledger and series
     commands.py        the commands of the inventory and of the shards
-    series.py          starts series, and draws their numbers
+    series.py          starts series of invoice numbers, and picks one per document
     ledger.py          numbers documents, and repairs the ledger after data was lost
     shard_rules.py     a shard's side: lists, finishes and erases documents
     machine.py         lists the tables, and passes each command to its rule

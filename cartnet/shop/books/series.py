@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from cartnet.shop.books.commands import StartInvoiceSeries
 
 FIRST_PREFIX: Final = "INV-"
-"""The prefix of a new shop, until its owner starts another series."""
+"""The prefix of a new shop's invoice numbers, until its owner starts another series."""
 
 _TEST_PREFIX: Final = "TEST-"
 _RESERVED: Final = (LEGACY_SERIES, TEST_SERIES, _TEST_PREFIX)
@@ -56,7 +56,7 @@ def prefix_of(series: str) -> str:
 def start(
     tables: Tables, now: int, command: StartInvoiceSeries
 ) -> CommandRejected | None:
-    """Start the series that the owner has chosen."""
+    """Start a series of invoice numbers with the prefix that the owner has chosen."""
     prefix, first = command.prefix, command.first
     if _may_collide(tables, prefix):
         return PREFIX_USED
@@ -72,7 +72,7 @@ def _may_collide(tables: Tables, prefix: str) -> bool:
     """Return whether a new prefix could repeat the numbers of another series.
 
     That is the case if it equals a used or reserved prefix, or if the two differ only
-    by digits at the end of the longer one.
+    by digits at the end of the longer one, as ``INV-`` and ``INV-2`` do.
     """
     used = [row.series for row in tables.select(SeriesRow, "TRUE")]
     for other in (*used, *_RESERVED):
@@ -83,7 +83,10 @@ def _may_collide(tables: Tables, prefix: str) -> bool:
 
 
 def _may_repeat_order_numbers(tables: Tables, prefix: str, first: int) -> bool:
-    """Return whether a series could repeat a number of the series ``legacy``."""
+    """Return whether a new series could repeat a number of the series ``legacy``.
+
+    That series holds the older documents, which were numbered after their orders.
+    """
     is_new_shop = versions.BOOKS.is_available(group.first_version(tables))
     if is_new_shop or not _LIKE_ORDER_NUMBER.fullmatch(prefix):
         return False
@@ -102,7 +105,7 @@ def interrupt(tables: Tables, at: int) -> None:
 
 
 def end_if_misdated(tables: Tables, now: int, today: str) -> str | None:
-    """End the current series if a wrong clock has dated it in the future.
+    """End the current series if a wrong clock gave its last document a future date.
 
     Return the prefix of the series that was ended, or None.
 
@@ -138,7 +141,7 @@ def open_current(tables: Tables, now: int) -> SeriesRow:
 
 
 def open_test(tables: Tables, now: int) -> SeriesRow:
-    """Return the series of the documents of test payments."""
+    """Return the series that numbers the invoices and credit notes of test payments."""
     new = SeriesRow(TEST_SERIES, TEST_SERIES, group.to_wall_time(tables, now), 1, 0)
     return tables.get(SeriesRow, TEST_SERIES) or new
 

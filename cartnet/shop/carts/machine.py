@@ -43,9 +43,9 @@ def known_result(
 ) -> CommandResult | None:
     """Return the result of a command if it is known without applying the command.
 
-    Such a result is ``unauthenticated``, or the outcome stored for the command's
-    idempotency key. Return None if the command has no key or a new one. Nothing is
-    written. ``now`` is in Unix seconds.
+    Such a result is the error ``unauthenticated`` for an invalid session, or the
+    outcome stored for the command's idempotency key. Return None if the command has no
+    key or a new one. Nothing is written. ``now`` is in Unix seconds.
     """
     username = session_user(tables, command.session, now)
     if username is None:

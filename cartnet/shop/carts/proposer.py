@@ -88,7 +88,9 @@ class CartProposer:
         command: C,
         look_up: Callable[[Tables, C, int], CommandResult | None],
     ) -> CommandResult | None:
-        """Return a command's result if it is known in advance, as it is for a retry.
+        """Return a command's result without proposing it, or None if it is not known.
+
+        The result is known, for example, if the command is a retry.
 
         :param look_up: The state machine's ``known_result`` function for this command.
         """

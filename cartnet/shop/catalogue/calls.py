@@ -95,7 +95,9 @@ class ItemIdsArgs(Arguments, frozen=True):
 class WatchInventoryArgs(Arguments, frozen=True):
     """The arguments of ``watch_inventory``.
 
-    Balancers set ``reloads``, which lets them follow a large catalogue too.
+    ``reloads`` says that the subscriber understands ``reload`` events, and so need not
+    be sent the whole catalogue. Balancers set it, so that they can also follow a large
+    catalogue.
     """
 
     from_revision: Revision | None = None
@@ -137,8 +139,8 @@ class PutItemArgs(ChangeItemArgs, frozen=True):
 class SharedChangeArgs(ItemDetails, frozen=True):
     """The arguments of ``change_item``, for all the items in ``ids``.
 
-    :ivar quantity_change: The amount to add to each item's stock. A negative result
-        becomes 0.
+    :ivar quantity_change: The amount to add to each item's stock. Stock that would fall
+        below 0 is set to 0.
     """
 
     ids: Logged[ItemIds]
@@ -381,7 +383,7 @@ LIST_ITEMS: Final = Call(
     ListItemsArgs,
     "staff",
     "List all items with their descriptions, one page at a time. It includes"
-    " hidden items. `after` is an item id",
+    " hidden items. The page starts after the item id in `after`",
     DescribedItems,
     http="GET /items",
     right="catalogue",
@@ -423,8 +425,8 @@ BEGIN_IMPORT: Final = Call(
     BeginImportArgs,
     "staff",
     "Start an import job of any size. `replace` removes the items that are not in"
-    " the import, and `total` announces its number of items. While another job"
-    " runs, the call fails with `conflict`",
+    " the import, and `total` is the number of items that will be uploaded. While"
+    " another job runs, the call fails with `conflict`",
     ImportStatus,
     http="PUT /imports/{batch}",
     errors=("conflict", "too_large"),
@@ -455,7 +457,7 @@ COMMIT_IMPORT: Final = Call(
     "commit_import",
     CommitImportArgs,
     "staff",
-    "Apply an import job atomically, provided that it has `count` items",
+    "Apply an import job atomically, provided that exactly `count` items were uploaded",
     ImportStatus,
     http="POST /imports/{batch}/commit",
     errors=("not_found", "conflict", "too_large"),
@@ -481,7 +483,7 @@ GET_IMPORT: Final = Call(
     "get_import",
     GetImportArgs,
     "staff",
-    "Get the progress of an import job. Without `batch`, the latest job is used",
+    "Get the progress of the import job with the id `batch`, by default the latest job",
     ImportStatus,
     http="GET /imports",
     errors=("not_found",),

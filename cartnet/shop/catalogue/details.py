@@ -45,7 +45,7 @@ _V6_PRICE_MAX: Final = 90_000_000
 class ItemDetails(Arguments, frozen=True, kw_only=True):
     """The optional fields that are stored in an item's row.
 
-    Add new fields at the end. Stored idempotency keys depend on the order.
+    Add new fields at the end. Stored idempotency keys depend on the fields' order.
     """
 
     category: Category | None = None
@@ -112,7 +112,7 @@ class Detail(NamedTuple):
 
     @property
     def empty(self) -> Any:
-        """The value with which a change restores the default."""
+        """The value, such as "" or 0, that resets this field in an ``ItemChange``."""
         return self.type() if self.default is None else self.default
 
 

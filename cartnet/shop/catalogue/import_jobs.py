@@ -103,7 +103,7 @@ def apply(
 
 
 def status(tables: Tables, batch: str | None) -> ImportStatus:
-    """Return the status of a job, or of the latest one.
+    """Return the status of the job ``batch``, or of the latest job if that is None.
 
     :raises ApiError: ``not_found``.
     """
@@ -231,7 +231,7 @@ def duplicate(item: str) -> CommandRejected:
 
 
 def incomplete(item: str) -> CommandRejected:
-    """Return the rejection for an import that cannot create an item."""
+    """Return the rejection for an import whose new item lacks a name or a price."""
     message = f"There is no item {item}: a new one needs a name and a price."
     return CommandRejected("not_found", message, {"item": item})
 
@@ -320,7 +320,10 @@ Work = Literal["merge", "expire", "discard", "wait"]
 
 
 def next_work(tables: Tables, now: int) -> Work | None:
-    """Return what :func:`step` would do. ``wait`` means that a job may expire later."""
+    """Return the kind of background work that :func:`step` would do, if any.
+
+    The result ``wait`` means that nothing is due now, but a job may expire later.
+    """
     job = _latest(tables)
     if job is None:
         return None

@@ -21,7 +21,9 @@ IDLE_SECONDS: Final = 1.0
 
 
 class ImportMerger:
-    """Proposes one step at a time while there is work. The log holds the progress.
+    """Proposes the background steps of import jobs, one at a time.
+
+    The progress is stored in the replicated log, so a new leader can continue.
 
     After each step it pauses for as long as the step took, which leaves at least half
     of the group's time to checkouts. On PostgreSQL every process acts as a leader, so a

@@ -221,7 +221,7 @@ def _sets_description(change: ItemChange) -> bool:
 
 
 def set_description(tables: Tables, item: str, row: DescriptionRow | None) -> None:
-    """Store an item's description. Without a row, delete it."""
+    """Store an item's description. If ``row`` is None, delete the description."""
     if row is not None:
         tables.put(row)
     elif (stored := tables.get(DescriptionRow, item)) is not None:
@@ -231,7 +231,7 @@ def set_description(tables: Tables, item: str, row: DescriptionRow | None) -> No
 def set_stock(
     tables: Tables, index: int, item: Item, stock: int
 ) -> CommandRejected | None:
-    """Set the stock of an existing item, and count the difference as a staff change.
+    """Set an existing item's stock, and record the difference as made by staff.
 
     This has no effect on an item whose stock is not tracked.
     """
@@ -255,14 +255,14 @@ def set_stock(
 
 
 def remove(tables: Tables, index: int, item: str) -> None:
-    """Mark an item as removed, and write its stock off as a staff change."""
+    """Mark an item as removed, and record its remaining stock as taken out by staff."""
     old = _existing_row(tables, item)
     write(tables, old, fields.removed(old, index))
     set_description(tables, item, None)
 
 
 def reset(tables: Tables, index: int) -> None:
-    """Restore the demo items of a small catalogue, and remove all others."""
+    """Restore the demo items, and remove all others. The catalogue must be small."""
     initial = {item.id: item for item in INITIAL_ITEMS}
     present = {item.id: item for item in items(tables).items}
     for item in sorted(present.keys() - initial.keys()):

@@ -11,11 +11,12 @@ from cartnet.shop.pricing.results import Choice
 
 
 class CheckoutBegun(msgspec.Struct, frozen=True):
-    """A pending order that awaits the inventory group's decision.
+    """A pending order that waits for the inventory group to allocate its stock.
 
     :ivar order: The order id.
     :ivar index: The log index of its ``begin_checkout``.
-    :ivar itemised: Whether it was begun at format version 7 or later.
+    :ivar itemised: Whether the shard can decode a breakdown of the order's amounts.
+        That is so if the checkout began at format version 7 or later.
     """
 
     order: str
@@ -40,6 +41,9 @@ class RestockBegun(msgspec.Struct, frozen=True):
 
 
 class BatchDecided(msgspec.Struct, frozen=True):
-    """The decision for each order of a batch; null if its command was rejected."""
+    """The inventory group's stock allocation decision for each order of a batch.
+
+    A decision is null if that order's command was rejected.
+    """
 
     decisions: tuple[Decision | None, ...]

@@ -101,7 +101,7 @@ def remove(tables: Tables, command: RemoveDiscount) -> CommandRejected | None:
 
 
 def count_use(tables: Tables, code: str, change: int) -> None:
-    """Add ``change`` to a code's use count: 1 for an order, or -1 for its restock."""
+    """Add ``change`` to a code's use count: 1 for an order, -1 if it is restocked."""
     row = tables.get(DiscountRow, code)
     if row is not None:  # A restored backup may lack the code.
         tables.put(replace(row, used=row.used + change))

@@ -12,13 +12,14 @@ from cartnet.shop.settings.model import PaymentMethod, Seller
 DocumentKind = Literal["invoice", "credit_note"]
 
 LEGACY_SERIES: Final = "legacy"
-"""The series of the documents that browsers generated before the shop stored any.
+"""The number series of old invoices and credit notes, which were generated in the
+browser before the shop began to store them.
 
 Their numbers are taken from their orders, so the series has gaps.
 """
 
 TEST_SERIES: Final = "test"
-"""The series of the orders that were paid in Stripe's test mode."""
+"""The number series for documents of orders that were paid in Stripe's test mode."""
 
 
 class RateTotal(msgspec.Struct, frozen=True, gc=False):
@@ -34,7 +35,7 @@ class RateTotal(msgspec.Struct, frozen=True, gc=False):
 
 
 class DocumentLine(msgspec.Struct, frozen=True, omit_defaults=True):
-    """Some units of an item that are sold or refunded.
+    """One line of an invoice or credit note: an item, its quantity and its amounts.
 
     :ivar price: The catalogue price of one unit.
     :ivar total: The amount for all units, after the discount and with tax.
@@ -91,7 +92,7 @@ class DocumentSummary(msgspec.Struct, frozen=True, omit_defaults=True):
 class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """An invoice or a credit note, with all that is needed to print it.
 
-    Once it has a ``date``, it never changes, except that ``buyer`` is erased. The
+    Once it has a ``date``, it never changes, except that ``buyer`` can be erased. The
     amounts of a credit note are positive too.
 
     :ivar written_at: The time of the payment, shipment or refund that caused it.
@@ -105,13 +106,15 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     :ivar test: Whether the order was paid in Stripe's test mode.
     :ivar invoice: The invoice that a credit note corrects.
     :ivar cancellation: The reason why a credit note cancels its invoice instead of
-        recording a refund: the invoice is ``replaced``, or its order ended ``unpaid``.
+        recording a refund: ``replaced`` (by a new invoice) or ``unpaid`` (the order
+        ended without payment).
     :ivar replaces: The cancelled invoice whose place an invoice takes.
     :ivar buyer: Null if the order had no contact details, or they have been erased.
     :ivar series: The prefix of ``number``, or else ``legacy`` or ``test``.
     :ivar timezone: The zone in which its times are printed as dates.
     :ivar note: The shop's note for all documents.
-    :ivar untaxed_note: The reason why a part is not taxed, if there is such a part.
+    :ivar untaxed_note: The reason why part of ``total`` is not taxed, if any is
+        untaxed.
     """
 
     id: str

@@ -1,4 +1,4 @@
-"""A shard's table of documents, and the inventory's record that books are kept."""
+"""A shard's table of invoices and credit notes, and the inventory's numbering state."""
 
 from __future__ import annotations
 
@@ -23,13 +23,14 @@ class DocumentRow(msgspec.Struct, frozen=True, gc=False):
     :ivar log_index: The log index of the command that wrote it. A restore skips
         indexes, so no key is ever used twice. A document of the series ``legacy`` has
         the index of its order or refund.
-    :ivar part: 0 or 1, because one command can write two documents.
+    :ivar part: 0 or 1. It tells apart two documents that one command wrote.
     :ivar content: The document as JSON, without its buyer.
     :ivar buyer: The buyer as JSON, or null.
-    :ivar written_by_change: The order shows the document once its ``changes`` has
-        reached this value, so that the order at a past event always reads the same.
-    :ivar numbered_by_change: The order shows the document's number and date once its
-        ``changes`` has reached this value.
+    :ivar written_by_change: The value of the order's counter ``changes`` from which the
+        order lists this document. A view of the order at an earlier event therefore
+        never changes.
+    :ivar numbered_by_change: The value of that counter from which the order also shows
+        the document's number and date.
     :ivar day: Its date as YYYYMMDD; null until it is numbered.
     """
 
@@ -45,11 +46,12 @@ class DocumentRow(msgspec.Struct, frozen=True, gc=False):
 
 @stored("books", "id", kept=True, caches_absence=True)
 class BooksRow(msgspec.Struct, frozen=True, gc=False):
-    """The state of the books, in the inventory.
+    """The state of invoice numbering, which the inventory group stores.
 
-    :ivar series: The prefix of the series in use; null before the first.
-    :ivar interrupted_at: The time of a restore or recovery that may have lost numbers.
-        While it is set, the next document starts a new series.
+    :ivar series: The prefix of the series in use; null until a series is started.
+    :ivar interrupted_at: The time of a restore or recovery that may have lost the
+        record of some issued invoice numbers. While it is set, the next document starts
+        a new series.
     """
 
     id: int = 1

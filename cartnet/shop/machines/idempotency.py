@@ -187,7 +187,7 @@ def store_checkout_rejection(
     order_index: int,
     rejection: CommandRejected,
 ) -> None:
-    """Store a failed checkout's rejection under its key, in place of the order."""
+    """Replace the order stored for a checkout's idempotency key with its rejection."""
     found = tables.get(IdempotencyKeyRow, (username, key))
     if found is not None and found.order_index == order_index:
         undone = msgspec.structs.replace(

@@ -17,9 +17,9 @@ class NoResult(msgspec.Struct, frozen=True):
 
 
 NEEDS_VERSION: Final = "needs_version"
-"""The name of the error detail by which a rejection asks for a format version.
+"""The key in a rejection's ``details`` for the format version that the command needs.
 
 The command can succeed once the processes of older releases are shut out. A balancer
-does that through :mod:`cartnet.shop.shards.release_gate`, and then retries. Such a
+shuts them out through :mod:`cartnet.shop.shards.release_gate`, and then retries. Such a
 rejection is therefore not stored under the idempotency key.
 """

@@ -25,7 +25,7 @@ def document_mail(
 ) -> MailMessage:
     """Return a mail with a document's PDF file, if there is one, and a link to it.
 
-    :raises MailRejected: The mail would have neither.
+    :raises MailRejected: Neither a PDF file nor a link is available.
     """
     page = f"/#/orders/{document.order}/documents/{document.id}"
     if to.access_key:
@@ -40,7 +40,8 @@ def document_mail(
     links = list(shop_link(shop, title, page))
     if pdf is None and not links:
         why = (
-            "the server lacks the extra 'invoices' for a PDF, and [shop] url for a link"
+            "the mail needs a PDF file or a link: install cartnet with the extra"
+            " 'invoices', or set [shop] url"
         )
         raise MailRejected(why, permanent=True)
     blocks: list[Block] = [text % {"number": document.order_number or document.order}]

@@ -65,15 +65,15 @@ limit.
 POLL_SECONDS: Final = 2.0
 
 UNRECORDED_SECONDS_MAX: Final = 15 * 60
-"""The longest that a deferred mail may block others during an upgrade, while the
-group's format version cannot record undelivered mails yet.
+"""The longest that a temporarily rejected mail may hold up later mails. This applies
+only during an upgrade, until the format version can record undelivered mails.
 """
 
 HELD_BACK: Final = (
     "held back to prevent spam, because this address got "
     f"{mail_limit.UNPAID_MAILS_PER_HOUR_MAX} emails about unpaid orders within an hour"
 )
-"""The reason that is recorded for a mail beyond its mailbox's hourly limit."""
+"""The reason that is recorded for a mail whose recipient has hit the hourly limit."""
 
 _ORDER: Final = msgspec.json.Decoder(Order | None)
 
@@ -210,7 +210,9 @@ class MailQueue:
         return None
 
     async def _admit(self, cursor: str, order: Order, address: str) -> bool:
-        """Count a mail if the hourly limit applies, and return whether it may go.
+        """Return whether the recipient's hourly limit allows a mail to be sent.
+
+        If the limit applies to this mail, the mail is counted towards it.
 
         :raises MailRejected: the mailbox is at its limit, and the order cannot be read
             to check whether the limit still applies.

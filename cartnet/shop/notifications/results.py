@@ -11,8 +11,8 @@ class ReceiverState(msgspec.Struct):
     """The delivery status of a subscriber to the order feed: a webhook or a mail queue.
 
     :ivar waiting: The number of events that it has not received yet.
-    :ivar failing_since: The time of the first attempt to deliver the event that is
-        failing. If no event is failing, the oldest deferred mail counts instead. It is
+    :ivar failing_since: The time of the first attempt to deliver the event that keeps
+        failing or, without such an event, the oldest mail that awaits a retry. It is
         null if there is neither.
     :ivar why: The error of the last attempt.
     :ivar stopped: Whether delivery is suspended until ``resume_receiver`` is called.
@@ -68,7 +68,7 @@ class MailCheck(msgspec.Struct, frozen=True):
 
     :ivar state: ``accepted`` by the mail server, ``failed``, or still ``sending``.
     :ivar why: The error or the mail server's reply, if it failed.
-    :ivar advice: What that means and what to do about it, in plain words.
+    :ivar advice: An explanation of ``why`` in plain words, with what to do about it.
     """
 
     to: str

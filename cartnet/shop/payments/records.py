@@ -122,7 +122,10 @@ class PaymentRecords:
     # --- Payments that arrive --------------------------------------------------------
 
     async def accept(self, payment: Payment) -> None:
-        """Record a provider's payment with its order, or else as unmatched."""
+        """Apply a provider's payment to its order.
+
+        A payment that cannot be applied is recorded as unmatched, to be refunded.
+        """
         order = await self.find_order(payment.order)
         if order is None:
             # The shard may be unknown to this process, so look again with a fresh map.
@@ -173,7 +176,10 @@ class PaymentRecords:
         )
 
     async def resolve(self, order: str, reference: str, by: str) -> None:
-        """Record that an unmatched payment needs no refund. Ignore other payments."""
+        """Record that an unmatched payment no longer needs a refund.
+
+        Do nothing if the payment is not recorded as unmatched.
+        """
         try:
             await self.call(
                 self._inventory,
@@ -202,8 +208,8 @@ class PaymentRecords:
         """Return the unmatched payments that still have to be refunded.
 
         A provider may correct a wrong amount by confirming the same reference again.
-        Such payments are resolved here, so that ordinary confirmations need no call to
-        the inventory group.
+        This method finds such corrected payments and marks them as resolved, so that
+        ordinary confirmations need no call to the inventory group.
         """
         listed = await self.call(self._inventory, "list_unmatched_payments")
         due = []

@@ -17,7 +17,7 @@ class PaymentPage(msgspec.Struct, frozen=True):
 class UnmatchedPayment(msgspec.Struct, frozen=True):
     """A payment that could not be applied to its order, and so has to be refunded.
 
-    :ivar order: The id of the order that the payment named. It may not exist.
+    :ivar order: The order id that the payment named. There may be no such order.
     :ivar currency: The ISO 4217 code of ``amount``; null if it is not known.
     :ivar provider: ``stripe``, or null if ``confirm_payment`` reported the payment.
     :ivar reason: ``wrong_amount``, ``already_paid`` or ``unknown_order``.
@@ -112,7 +112,7 @@ class StripeTask(msgspec.Struct, frozen=True):
 
 
 class StripeTasks(msgspec.Struct, frozen=True):
-    """A page of a shard's tasks.
+    """A page of a shard's sessions and refunds that need a call to Stripe.
 
     :ivar next: The value of ``after`` for the next page, or null on the last page.
     :ivar disputed: The refunds that a dispute holds up. They are kept out of ``tasks``,

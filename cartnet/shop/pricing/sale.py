@@ -121,7 +121,10 @@ def quote_cart(
     settings: Settings,
     choice: Choice,
 ) -> Quote | Declined:
-    """Price pairs of item id and quantity. Items that are not for sale are left out."""
+    """Return a price quote for a cart, given as (item id, quantity) pairs.
+
+    Items that are not for sale are left out.
+    """
     lines = [
         (item, quantity)
         for item_id, quantity in cart
@@ -191,7 +194,8 @@ def _payment_methods_for(total: int, settings: Settings) -> list[PaymentMethod]:
 def _offered(settings: Settings) -> list[PaymentMethod]:
     """Return the shop's payment methods, with Stripe's ``dashboard`` flag filled in.
 
-    Quotes show the methods in this form, and orders store them in it.
+    The flag is set if the ways to pay are chosen in Stripe's dashboard. Quotes and
+    stored orders both include it.
     """
     has_dashboard = settings.stripe_methods == "dashboard"
     return [
@@ -205,7 +209,9 @@ def _choose_payment(
 ) -> PaymentMethod | Declined | None:
     """Return the method by which an order is paid, or None if it needs none.
 
-    The default is the outside provider, which clients of earlier releases expect.
+    If ``wanted`` is None, prefer the method ``outside`` (an external payment provider),
+    which clients of earlier releases expect. If the shop does not offer it, choose the
+    first usable method.
     """
     offered = {method.id: method for method in _offered(settings)}
     if total == 0 or (wanted is None and not offered):

@@ -28,10 +28,10 @@ if TYPE_CHECKING:
 class LocalRates:
     """The tax rates that apply in one place.
 
-    A region's rates replace those of its country.
+    If a region has rates of its own, they replace those of its country.
 
-    :ivar country: None if the place is unknown, in which case only the flat rate can
-        apply.
+    :ivar country: The place's country, or None if the place is unknown, in which case
+        only the flat rate can apply.
     """
 
     def __init__(

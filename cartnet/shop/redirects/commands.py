@@ -14,9 +14,10 @@ from cartnet.shop.machines.locks import Lock
 
 
 class PutRedirects(KeyedCommand, frozen=True, tag="put_redirects"):
-    """Store redirects, replacing any whose source has the same digest (hash).
+    """Store redirects. Each replaces any stored redirect with the same digest.
 
-    :ivar redirects: The digest, source and target of each.
+    :ivar redirects: For each redirect: the digest (hash) of its old address, the old
+        address, and the new address.
     """
 
     since = versions.V8
@@ -34,7 +35,7 @@ class PutRedirects(KeyedCommand, frozen=True, tag="put_redirects"):
 
 
 class RemoveRedirect(KeyedCommand, frozen=True, tag="remove_redirect"):
-    """Remove the redirect whose source has a given digest."""
+    """Remove the redirect whose old address has a given digest (hash)."""
 
     since = versions.V8
     call = "remove_redirect"

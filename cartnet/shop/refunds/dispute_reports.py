@@ -1,9 +1,10 @@
 """Applies reports about Stripe's disputes to an order, in a shard's state machine.
 
-While a dispute is open, the order's unpaid refunds are ``pending``, and are not sent.
-Once no dispute is open, the money that the customer got back through lost disputes
-counts towards those refunds. A refund that is still owed is then sent to Stripe. If
-Stripe has already refused it, it becomes ``due`` instead, for staff to pay.
+While a dispute is open, the order's unpaid refunds have the status ``pending``, and are
+not sent to Stripe. Once no dispute is open, the money that the customer got back
+through lost disputes counts towards those refunds. A refund that is still owed is then
+sent to Stripe. If Stripe has already refused it, it gets the status ``due`` instead,
+which means that staff must pay it.
 """
 
 from __future__ import annotations
@@ -66,7 +67,7 @@ def apply(
 
 
 def hold_due_refunds(tables: Tables, order: OrderRow) -> bool:
-    """Put due refunds on hold if the bank may pay them through a dispute.
+    """Put the refunds that staff owe on hold, if a dispute may repay the customer.
 
     Return whether any refund was put on hold.
 
@@ -129,7 +130,8 @@ def _settle(
 def _release(tables: Tables, order: OrderRow) -> None:
     """Release the refunds that a dispute held up but did not settle.
 
-    They become due, or done if the payment was only a test.
+    Their status becomes ``due`` (staff must pay them), or ``done`` if the payment was
+    only a test.
     """
     payment = tables.get(PaymentRow, order.log_index)
     assert payment is not None, "the order is paid through Stripe"

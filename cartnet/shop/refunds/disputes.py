@@ -1,7 +1,7 @@
 """Reads the disputes (chargebacks) of an order's payment.
 
-A dispute is a refund that the customer's bank makes, so its money must not be refunded
-again, or listed as due (guarantee P7).
+A dispute can make the customer's bank return the payment. The shop must not refund that
+money again, or tell staff to refund it (guarantee P7).
 """
 
 from __future__ import annotations
@@ -125,7 +125,7 @@ def _held(refund: Refund) -> Refund:
 
 
 def remove_disputes(order: Order) -> Order:
-    """Return an order without its disputes and their events, for its customer."""
+    """Return the customer's view of an order, which omits disputes and their events."""
     if not order.disputes:
         return order
     changes = [each for each in order.changes or () if each.what not in EVENT_KINDS]

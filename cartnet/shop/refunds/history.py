@@ -112,7 +112,8 @@ def after_changes(
 ) -> tuple[list[Refund], list[Change]]:
     """Return an order's refunds as they were after the given part of its history.
 
-    :return: The refunds, and the changes with the id of the refund that each concerns.
+    :return: The refunds, and a copy of ``changes`` in which each change that concerns a
+        refund has that refund's id.
     """
     refunds, named = [], list(changes)
     for row in rows_of(tables, order):

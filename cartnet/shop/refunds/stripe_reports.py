@@ -3,9 +3,10 @@
 Reports can repeat and arrive in any order. At Stripe, a refund goes from pending to
 succeeded, and can fail in either state. A failure is final.
 
-All money that Stripe has refunded is recorded as ``done`` refunds with Stripe's refund
-id, so staff are never told to pay it again. Since format version 8, staff are also not
-told to pay a failed refund if the payment is disputed, or was only a test.
+All money that Stripe has refunded is recorded as refunds with the status ``done`` and
+Stripe's refund id, so staff are never told to pay it again. Since format version 8,
+staff are also not told to pay a failed refund if the payment is disputed, or was only a
+test.
 """
 
 from __future__ import annotations
@@ -74,8 +75,8 @@ def _is_unsent(row: RefundRow) -> bool:
 def _record_delay(tables: Tables, row: RefundRow, report: UpdateRefund) -> None:
     """Store the error that delays an unsent refund.
 
-    An earlier server error of Stripe's is not overwritten, because that request may
-    still lead to a refund.
+    If Stripe answered an earlier request with a server error, that error is kept,
+    because Stripe may still carry out the earlier request.
     """
     keeps_failures = versions.REFUND_FAILURES.is_available(group.version(tables))
     if keeps_failures and not is_indeterminate(row.failure):
@@ -83,7 +84,10 @@ def _record_delay(tables: Tables, row: RefundRow, report: UpdateRefund) -> None:
 
 
 def _is_disputed(tables: Tables, order: OrderRow, report: UpdateRefund) -> bool:
-    """Return whether a dispute holds up a refund, but did not cause its failure."""
+    """Return whether a dispute holds up the order's refunds.
+
+    Return False if ``report`` already names a dispute as the cause of its failure.
+    """
     known = disputes.rows_of(tables, order.log_index)
     rows = history.rows_of(tables, order)
     return not is_dispute(report.failure) and disputes.holds_refunds(known, rows)
@@ -187,7 +191,7 @@ def _should_cancel(tables: Tables, order: OrderRow, unrefunded: int) -> bool:
 def _refunds_paid_by(
     report: UpdateRefund, rows: Sequence[RefundRow], unrefunded: int
 ) -> list[RefundRow]:
-    """Choose which of the order's refunds are paid by one made directly at Stripe.
+    """Return the order's recorded refunds that a refund made directly at Stripe covers.
 
     The last of them may be covered only in part.
 

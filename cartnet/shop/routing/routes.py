@@ -83,7 +83,7 @@ class Routes:
         )
 
     async def require_right(self, context: RequestContext) -> CallerRights:
-        """Check that the caller has the right which the call's definition names."""
+        """Check that the caller has the staff right that the call requires."""
         right = context.call.right
         assert right is not None, f"{context.call.name} names no right"
         return await self.rights.require(

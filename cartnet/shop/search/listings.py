@@ -20,7 +20,7 @@ IDS_PER_PART: Final = 5_000
 """The sitemap is split into parts that average at most this many item ids."""
 
 IDS_PER_PAGE_MAX: Final = 2_000
-"""The most item ids in one page of a part of the sitemap."""
+"""The most item ids that one call returns when it lists a sitemap file's items."""
 
 _HASHES: Final = 2**32
 
@@ -50,7 +50,7 @@ def categories(sql: Sql, args: ListCategoriesArgs) -> Categories:
 def stock_summary(sql: Sql, threshold: int) -> tuple[StockSummary, list[str]]:
     """Return the stock totals, and the ids of the items with the least stock.
 
-    The caller uses the ids to fill in the summary's ``lowest``.
+    The caller looks these items up, to fill in the summary's field ``lowest``.
     """
     state = read_state(sql)
     tracked = f"FROM search_items WHERE {STOCK_MATTERS}"

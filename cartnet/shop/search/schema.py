@@ -1,4 +1,4 @@
-"""The tables of the index, and the interfaces that its two engines implement."""
+"""The search index's tables, and its interfaces to SQLite and PostgreSQL."""
 
 from __future__ import annotations
 
@@ -49,11 +49,11 @@ TABLES: Final = {
         " visible {integer}, PRIMARY KEY (path)"
     ),
 }
-"""The columns of each table. An engine fills in its types."""
+"""The columns of each table. Each database engine fills in its own SQL types."""
 
 
 class Availability(IntEnum):
-    """An item's state of sale. A product takes the lowest value of its variants."""
+    """Whether an item can be bought. A product has the lowest value of its variants."""
 
     IN_STOCK = 0
     SOLD_OUT = 1
@@ -95,10 +95,11 @@ INDEXES: Final = (
 class State(msgspec.Struct):
     """The index's progress and totals. It is written with each change to the index.
 
-    :ivar origin: The id of the inventory group that it was derived from.
-    :ivar history: The inventory group's id and the catalogue's last reload. If this
-        value changes, the whole catalogue must be compared with the index.
-    :ivar revision: The catalogue's revision up to which it has followed the changes.
+    :ivar origin: The id of the inventory group that the index was built from.
+    :ivar history: The inventory group's id and the revision of the catalogue's last
+        reload. If this value changes, the whole catalogue must be compared with the
+        index.
+    :ivar revision: The catalogue's revision up to which the index includes the changes.
     :ivar pass_after: During a pass over the whole catalogue, the last id compared.
     :ivar is_ready: Whether a pass has ever been completed.
     :ivar last_number: The number of the newest item row. Numbers are never reused.
@@ -123,14 +124,14 @@ class IndexDamaged(Exception):
 
 
 class DiskFull(IndexDamaged):
-    """A write has failed for lack of space, or with an error that may mean the same."""
+    """A write to the index has failed because the disk is full, or may be full."""
 
 
 class Text(msgspec.Struct, frozen=True):
     """The searchable text of an item, or the part of it that a search asks for.
 
-    :ivar title: Its folded name and group. Its product's title, if it has one, follows
-        on a second line.
+    :ivar title: The item's name and group, folded (normalised for matching). The title
+        of its product, if there is one, follows on a second line.
     :ivar words: All its folded words.
     :ivar category: The path of its category, or "".
     """
@@ -177,10 +178,10 @@ class Draft(Protocol):
         """Start a file with empty tables, and without ``INDEXES``."""
 
     async def write(self, job: Callable[[Sql], T], *, sync: bool = False) -> T:
-        """Run a job, and with ``sync`` wait until the whole file is on the disk."""
+        """Run ``job`` on the new file. If ``sync`` is set, sync the whole file too."""
 
     async def install(self) -> None:
-        """Make the file the index. Reads of the index wait meanwhile.
+        """Replace the index with this file. Reads of the index wait meanwhile.
 
         The index is open afterwards, even if this fails.
         """
@@ -223,7 +224,7 @@ class Index(Protocol):
 
 
 def too_much_work() -> ApiError:
-    """Return the error for a search that an engine has stopped."""
+    """Return the error for a search that was aborted because it took too long."""
     return ApiError(
         "too_large", "this search takes too long: add a word or choose a category"
     )

@@ -23,7 +23,7 @@ def _argument(name: str, accepted: Any) -> tuple[str, Any, UnsetType]:
     """Return the name, type and default of the argument that changes a setting."""
     if since := upgrade.NEWER_SETTINGS.get(name):
         # The argument can be left out of calls to older peers. As long as any of them
-        # runs, the release gate lets only the setting's default value through.
+        # runs, the release gate rejects every value of this setting but its default.
         accepted = Annotated[accepted, Omittable(since)]
     return name, accepted | UnsetType | None, UNSET
 
@@ -68,7 +68,8 @@ class FileDifferences(msgspec.Struct, frozen=True):
     """The differences between one process's ``[shop]`` section and the others'.
 
     :ivar keys: The settings for which another process has another value.
-    :ivar processes: Each such process's host, and its first replica or its port.
+    :ivar processes: The processes whose values differ. Each is named by its host, and
+        by its first replica or its port.
     """
 
     keys: tuple[str, ...]

@@ -34,9 +34,10 @@ _MINIMUM_HUNDREDTHS: Final = {
 def is_supported(currency: Currency) -> bool:
     """Return whether Stripe can charge every amount in a currency without rounding.
 
-    Stripe never charges a third decimal, or a fraction of an Icelandic krona. It
-    documents UGX both with and without decimals, and a wrong guess would charge a
-    hundred times too much. Only Stripe knows whether an account may use a currency.
+    Stripe never charges a third decimal, or a fraction of an Icelandic krona. Ugandan
+    shillings are not supported: Stripe documents them both with and without decimals,
+    and a wrong guess would charge a hundred times too much. Only Stripe knows whether
+    an account may use a currency.
     """
     if currency.code in (None, "UGX"):
         return False

@@ -24,13 +24,16 @@ POLL_SECONDS: Final = 1.0
 
 
 class ShardJob(ABC):
-    """A task of the inventory's leader, with one loop for each shard.
+    """A job that runs on the inventory group's leader, with a polling loop per shard.
 
-    A shard that is down delays no other. A job must not keep state in memory that the
-    next leader would need. It must also be safe for two leaders to run it at once.
+    A shard that is down does not delay the other shards. A job must not keep state in
+    memory that the next leader would need. It must also be safe for two leaders to run
+    it at once.
 
-    :param action: Completes the warning "cannot ... of shard s1".
-    :param shards: The clients of the shards, by name. It may grow and shrink.
+    :param action: A phrase that describes the job's work. It fills the gap in the
+        logged warning "cannot ... of shard s1".
+    :param shards: The clients of the shards, by name. Shards may be added to this
+        mapping, or removed from it, while the job runs.
     """
 
     def __init__(

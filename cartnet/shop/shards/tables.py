@@ -15,7 +15,7 @@ State = Literal["joining", "open", "closed", "lost"]
 - ``joining``: its group has not responded yet, or it is returning after it was lost.
 - ``open``: it gets new accounts and guests.
 - ``closed``: it serves the users that it has, and gets no new ones.
-- ``lost``: the operator has given its data up, so nothing waits for it.
+- ``lost``: the operator has declared its data lost, so nothing waits for the shard.
 """
 
 

@@ -1,4 +1,4 @@
-"""The background job that carries out the tasks for withdrawals."""
+"""The background job that processes customers' notices of withdrawal from purchases."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ time since the task was first due.
 """
 
 GIVE_UP_SECONDS: Final = 5 * 24 * 3600
-"""A mail that is still deferred after this long has failed (RFC 5321, 4.5.4.1)."""
+"""A mail is given up if it is still deferred after this long (RFC 5321, 4.5.4.1)."""
 
 _NO_MAIL: Final = "cartnet.ini has no [mail] section"
 
@@ -48,12 +48,12 @@ T = TypeVar("T")
 
 
 class WithdrawalsJob(ShardJob):
-    """Mails each statement to the customer and the owner, and finds its order.
+    """Mails each withdrawal notice to the customer and owner, and finds its order.
 
     Tasks run side by side, so a slow mail delays no other.
 
-    :param send_mail: Makes one attempt to send a message with an id; None if the shop
-        sends no mail.
+    :param send_mail: A function that takes a mail and its id, and tries once to send
+        the mail. It is None if the shop sends no mail.
     :param owner: The address of the shop's owner, if one is configured.
     """
 
@@ -189,7 +189,7 @@ class WithdrawalsJob(ShardJob):
         return Outcome()
 
     async def _match(self, task: Task) -> Outcome:
-        """Find the order that a statement names: by its id, or else by its number."""
+        """Find the order that a withdrawal names, by order id or else by number."""
         withdrawal = task.withdrawal
         try:
             found = []

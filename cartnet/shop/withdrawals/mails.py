@@ -1,4 +1,4 @@
-"""The mails about a statement of withdrawal."""
+"""The mails that are sent when a customer withdraws from a purchase."""
 
 from __future__ import annotations
 

@@ -82,7 +82,8 @@ def file_destination(
     :param token_bytes: the source of random bytes for the files' ids and the epoch.
     :param prefix: the beginning of the temporary folder's name.
     :param now: the current time in Unix seconds.
-    :param source_epoch: the greatest epoch recorded in the shop's source.
+    :param source_epoch: the greatest epoch (generation number) recorded in the data
+        that the shop is copied from.
     :param pictures: the shop's pictures, with their names.
     :raises ToolError: if a file already exists, or another process holds its lock.
     """
@@ -111,9 +112,9 @@ def _write_pictures(
     pictures: Iterable[tuple[str, bytes]],
     progress: Progress,
 ) -> Iterator[None]:
-    """Give each inventory replica the pictures.
+    """Write the pictures into a folder for each replica of the inventory group.
 
-    If the block fails, the folders that this created are deleted again.
+    If the ``with`` block fails, the newly created folders are deleted again.
     """
     folders, is_written = replica_folders(configuration), False
     with ExitStack() as undo:

@@ -1,4 +1,4 @@
-"""Gives the files that root creates in a service's folders to the service's user."""
+"""Makes a service's user the owner of the files that root creates in its folders."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 @contextmanager
 def keeping_owners(*folders: Path) -> Iterator[None]:
-    """When the block ends, give root's files in each folder to the folder's owner.
+    """On exit, chown the root-owned files in each folder to that folder's owner.
 
     Otherwise the service could not open what root has restored. systemd does not help:
     it corrects the owners of the files only if the folder itself has the wrong owner.

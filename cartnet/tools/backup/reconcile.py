@@ -175,7 +175,7 @@ def _skip_order_numbers(
 
 
 def _request_reload(inventory: GroupCopy) -> None:
-    """Make every cache of the catalogue and every subscriber reload it."""
+    """Make all caches and subscribers reload the catalogue."""
     objects = inventory.objects
     if size.may_be_large(objects):
         objects.put(ReloadRow(1, inventory.index))
@@ -203,7 +203,8 @@ def _reconcile_orders(
 ) -> tuple[list[str], list[Withdrawal]]:
     """Make the stock allocations match the shards' orders exactly.
 
-    :return: a note on each lost order, and the units of the reallocated orders.
+    :return: a note on each order that the shards have lost, and the units taken from
+        stock for each placed order whose allocation the inventory had lost.
     """
     notes: list[str] = []
     withdrawals: list[Withdrawal] = []

@@ -47,7 +47,11 @@ if TYPE_CHECKING:
 
 
 def with_added_shard(configuration: Configuration, name: str) -> Configuration:
-    """Add the shard map's shards to the configuration, if it lacks the named group."""
+    """Return the configuration, extended if it does not list the group ``name``.
+
+    That group may be a shard that was added later, so the shards in the cluster's
+    stored shard map are then added.
+    """
     if any(group.name == name for group in configuration.topology.groups):
         return configuration
     return with_shards(configuration, read_shard_map(configuration))
@@ -207,7 +211,7 @@ def _describe_losses(
 ) -> Iterator[str]:
     yield (
         f"{group.name} would be recovered from {chosen.path.name}, with "
-        f"{chosen.replica} as its only voter. That whole log would be "
+        f"{chosen.replica} as its only voter. That file's whole log would be "
         f"committed, up to entry {chosen.last}."
     )
     for file in files:

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
 
 _ADDRESSES_MAX: Final = 4
-"""The most IP addresses of the name that are tried."""
+"""The most IP addresses that are checked for the shop's domain name."""
 
 _GATEWAY_ERRORS: Final = (502, 503, 504)
 
@@ -49,7 +49,7 @@ _UNTRUSTED: Final = (
 
 
 class _Site(NamedTuple):
-    """The parts of ``[shop] url``. ``host`` includes any port but the default."""
+    """The parts of ``[shop] url``. ``host`` includes the port, if non-default."""
 
     scheme: str
     name: str
@@ -129,7 +129,7 @@ def check_address(configuration: Configuration) -> Iterator[Finding]:
 def _check_server(
     configuration: Configuration, site: _Site, server: WebServer, ip: str, ips: int
 ) -> Generator[Finding, None, ConnectionInfo | None]:
-    """Check the shop at the address ``ip``, and return how the request arrived.
+    """Check the shop at the address ``ip``, and return its view of the connection.
 
     Return None if cartnet does not answer there. ``ips`` is the number of the domain's
     addresses.
@@ -193,7 +193,7 @@ def _explain_error(
         return warning(
             "address",
             f"{where} cannot be tried, because this machine has no IPv6. Remove the"
-            " name's AAAA record, unless another server answers there.",
+            " domain's AAAA record, unless another server answers there.",
         )
     return failed(
         "address",
@@ -228,8 +228,8 @@ def _explain_response(
         )
     else:
         text = (
-            f"Something else answers (status {status}). Point the name to this server,"
-            " and make the proxy forward all paths to cartnet."
+            f"Something else answers (status {status}). Point the domain name to this"
+            " server, and make the proxy forward all paths to cartnet."
         )
     return failed("address", f"{where} does not reach cartnet. {text}")
 
@@ -243,7 +243,7 @@ def _check_identity(
     has_one_host = configuration.engine is None and all(
         is_loopback(split(member.address)[0]) for member in members
     )
-    fix = "Point the name and the proxy to this server."
+    fix = "Point the domain name and the proxy to this server."
     if ours and theirs and ours.server == theirs.server:
         return ok("address", f"{where} reaches this shop.")
     if not (ours and ours.shop and theirs and theirs.shop):

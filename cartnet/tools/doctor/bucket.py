@@ -1,4 +1,4 @@
-"""Checks the off-site backup. It writes and deletes only an object of its own."""
+"""Checks the off-site backup. The check writes and deletes only a test object."""
 
 from __future__ import annotations
 
@@ -132,7 +132,7 @@ def _check_newest(reader: BucketReader, hours: int) -> Finding:
         f" {format_time(chain.last_time)}."
     )
     if time.time() - made_at > 2 * hours * 3600:
-        advice = "A newer one is overdue. Start the shop, or look at its log."
+        advice = "The next backup is overdue. Start the shop, or look at its log."
         return warning("backup", f"{text} {advice}")
     if len(newest) > 1:
         text += f" The bucket has {len(newest)} shops: see cartnet backup --list."

@@ -1,6 +1,7 @@
 """Makes requests to one address of a web server, with the standard library.
 
-Unlike Twisted's client, it says why a certificate is not valid.
+Unlike Twisted's HTTP client, the standard library's says why a certificate is not
+valid.
 """
 
 from __future__ import annotations
@@ -83,6 +84,6 @@ def connect_unix(path: str) -> socket.socket:
 
 
 def describe(error: OSError) -> str:
-    """Return the cause of an error, without its number."""
+    """Return the cause of an error, without its errno."""
     text = error.strerror or str(error) or type(error).__name__
     return f"{text[:1].lower()}{text[1:]}"

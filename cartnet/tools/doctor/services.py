@@ -87,8 +87,9 @@ def check_stripe(configuration: Configuration, reactor: Any) -> Iterator[Finding
     if settings.webhook_secret is None:
         yield warning(
             "stripe",
-            "Without a webhook, payments and refunds may show up to ten minutes late."
-            " Add one in Stripe's dashboard, and set [stripe] webhook_secret.",
+            "Without a webhook, payments and refunds may be recorded up to ten minutes"
+            " late. Add a webhook in Stripe's dashboard, and set [stripe]"
+            " webhook_secret.",
         )
 
 

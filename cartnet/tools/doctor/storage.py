@@ -54,7 +54,7 @@ def check_folder(use: str, folder: Path) -> Iterator[Finding]:
             )
             yield warning("disk", f"{name} does not exist yet. {advice}")
         else:
-            advice = "Run this check as the shop's user, and let that user own it."
+            advice = "Run this check as the shop's user, who must own the folder."
             yield failed("disk", f"This user may not write to {name}. {advice}")
     except OSError as error:
         advice = "Check its path, and how its disk is mounted."

@@ -52,8 +52,8 @@ class LinkLayer:
     :ivar processes: each host's process. Nothing is delivered to a paused process.
     :ivar user_timeout: the TCP user timeout (RFC 5482), in seconds. The connecting side
         closes a connection whose writes stay unacknowledged or unread for this long.
-        None simulates a system without it, where the connection waits until the link is
-        healed.
+        None simulates a system without this timeout, where the connection waits until
+        the link is healed.
     :ivar heal_count: the number of calls to :meth:`heal`.
     :ivar before_write: hooks by host, called before each of its writes. A hook may
         crash the host. Code that adds a hook must also remove it.

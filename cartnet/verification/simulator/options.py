@@ -91,12 +91,13 @@ UPGRADE_PROBABILITY: Final = 1 / 3
 """The probability that a simulation starts on an older release, if one is available."""
 
 SETTINGS_PROBABILITY: Final = 0.7
-"""The probability that an owner saves settings, if the simulation pays and cancels
-orders and has no flash sale.
+"""The probability that a simulated owner changes the shop's settings. It applies only
+to simulations that pay and cancel orders and have no flash sale.
 """
 
 BOOKS_PROBABILITY: Final = 0.7
-"""The probability that an accountant works, if the simulation pays and cancels orders.
+"""The probability that the workload includes a simulated accountant. It applies only to
+simulations that pay and cancel orders.
 """
 
 IMPORTS_PROBABILITY: Final = 0.8
@@ -152,8 +153,9 @@ class SimulationOptions:
     :ivar shard_changes: whether shards are added, closed and reopened.
     :ivar sale: see :class:`LoadProfile`, also for ``roaming``, ``following``,
         ``terms``, ``settings``, ``books`` and ``bulk_edits``.
-    :ivar catalogue: the catalogue's limits if import jobs run, or None.
-    :ivar offsite: the limits and faults of the off-site backup, or None for none.
+    :ivar catalogue: the catalogue's limits, or None if the run has no import jobs.
+    :ivar offsite: the limits and faults of the off-site backup, or None if the run has
+        no off-site backup.
     """
 
     sizes: dict[str, int]

@@ -60,7 +60,8 @@ class ReleaseAdapter:
     ) -> Replica:
         """Build a replica from the text of a configuration file.
 
-        :param shop: its terms and URL override those of the file.
+        :param shop: a shop configuration whose terms of sale and URL override those in
+            the file.
         """
         parsed = self._parse(configuration)
         terms = _copy_fields(shop.terms, self._module("config.shop").Terms)

@@ -52,7 +52,7 @@ The last value is long enough for the payment to race with the order's deadline.
 """
 
 FAULT_PROBABILITY: Final = 0.2
-"""The probability that a webhook is lost, and also that it is sent twice."""
+"""The probability of each of two faults: losing a webhook, and sending it twice."""
 
 REFUND_FAILURE_PROBABILITY: Final = 0.35
 """The probability that a refund fails in the end, even after faults are healed."""
@@ -78,7 +78,7 @@ a session expires after this time, and none of its webhooks is lost.
 
 
 class SimulatedStripe:
-    """Stripe's own books, against which the shop's payments are checked.
+    """A simulated Stripe account. The shop's payments are checked against it.
 
     :ivar sessions: all Checkout Sessions, by id.
     :ivar refunds: the refunds of each payment, by their id.
@@ -189,7 +189,7 @@ class SimulatedStripe:
         return self._random.expovariate(1 / LATENCY_SECONDS)
 
     def once(self, key: str, action: Callable[..., T], *args: object) -> T:
-        """Attempt a request, or repeat the response or error saved under its key."""
+        """Attempt a request, or replay the outcome saved for its idempotency key."""
         if key not in self._responses:
             try:
                 self._responses[key] = args, self.attempt(action, *args)

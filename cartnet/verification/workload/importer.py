@@ -14,7 +14,9 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.load_profile import LoadProfile
 
 EXTRA_ITEMS: Final = ("0", "F", "G")
-"""The items that nobody buys. Their ids sort before and after those of the others."""
+"""Imported items that no shopper buys. Their ids are chosen so that some sort before
+the shoppers' items, and some after.
+"""
 
 UNTRACKED_PROBABILITY: Final = 0.15
 """The probability that an imported item switches the tracking of its stock off."""
@@ -130,5 +132,8 @@ class Importer(InventoryOperator):
         return True
 
     async def _call_job(self, call: str, batch: str, **args: object) -> Operation:
-        """Make a call without a key, because the batch id makes it safe to repeat."""
+        """Make a call about an import job.
+
+        It needs no idempotency key, because the batch id makes it safe to repeat.
+        """
         return await self.call(NAME, call, {"batch": batch, **args})

@@ -70,8 +70,8 @@ class InventoryOperator(WorkloadClient):
     def _is_remembered(self, operation: Operation) -> bool:
         """Return whether the shop is sure to remember the operation's idempotency key.
 
-        In a shared shop it is not: other users of the operator account may have evicted
-        the key.
+        This is false if the workload shares the shop with other clients: other users of
+        the operator account may have evicted the key.
         """
         return self.scope.exclusive and super()._is_remembered(operation)
 

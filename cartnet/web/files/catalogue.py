@@ -70,7 +70,7 @@ _REPEATABLE: Final = frozenset(
 )
 
 PROGRESS_TYPE: Final = "application/x-ndjson"
-"""The media type of a response with lines of progress."""
+"""The media type of a response that streams an import's progress as JSON lines."""
 
 IMPORT_PROGRESS_SECONDS: Final = 1.0
 """The interval between the lines of progress in the response to an import."""
@@ -170,7 +170,8 @@ class CatalogueFileHandlers:
         """Respond with the catalogue as CSV, page by page as the client reads it.
 
         :raises ApiError: only before anything was sent. A later error aborts the
-            connection, so that the client cannot take the file for complete.
+            connection, so that the client cannot mistake a partial file for a complete
+            one.
         """
         from cartnet.shop.catalogue.spreadsheets.writer import (
             DECIMALS,

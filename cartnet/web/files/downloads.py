@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def name_with_period(stem: str, query: Mapping[str, str]) -> str:
-    """Append the days ``since`` and ``until`` to a file's name."""
+    """Append the query's ``since`` and ``until`` dates, if given, to a file's name."""
     days = dict.fromkeys(query[day] for day in ("since", "until") if day in query)
     return "-".join([stem, *days])
 

@@ -37,14 +37,14 @@ COLUMNS: Final = (
     *(f"{title} {n + 1}" for n in range(RATES_PER_ROW) for title in _RATE_COLUMNS),
     "Test payment",
 )
-"""The header row, which is followed by the labels of any further contact fields. Add
-new columns at the end, because other programs read the file.
+"""The titles of the fixed columns. Any further contact fields get columns after these.
+Add new columns at the end, because other programs read the file.
 """
 
 
 @dataclass(frozen=True)
 class OrderCsvFormat(CsvFormat):
-    """The format of the orders' file.
+    """The format of the CSV export of orders.
 
     :ivar timezone: the time zone for order dates and times.
     :ivar decimals: the number of decimals for orders that did not record their own.
@@ -101,7 +101,7 @@ class OrderCsvFormat(CsvFormat):
         )
 
     def _rate_cells(self, order: Order, money: _MoneyFormat) -> list[str]:
-        """Return the net amount and the tax, sold and refunded, at each rate."""
+        """Return each tax rate's cells: net amount and tax, for sales and refunds."""
         credited = [each for refund in order.refunds for each in refund.taxes]
         # A cancelled order counts as a sale only if it has refunds that offset it.
         is_sale = order.status != "cancelled" or bool(order.refunds)

@@ -38,7 +38,7 @@ WORKBOOK_SECONDS_MAX: Final = 60.0
 """A workbook is rejected if opening it takes longer than this."""
 
 WORKBOOK_MEMORY_BYTES_MAX: Final = 768 * 1024**2
-"""The address space of the process that reads a file, including Python itself."""
+"""The address space limit of the process that reads an import, including Python."""
 
 IMPORT_IN_PROCESS_BYTES_MAX: Final = 128 * 1024
 """The largest CSV file that is read without starting a child process."""
@@ -56,13 +56,14 @@ def needs_child(file: IO[bytes]) -> bool:
 
 
 class PlanHost:
-    """Holds the plan for one file, in this process or in a child.
+    """Holds the import plan for one file, in this process or in a child process.
 
     Implements :class:`~cartnet.shop.catalogue.spreadsheets.importer.PlanRunner`.
 
-    :param file: must stay open, and be a file on disk if :func:`needs_child` is true.
-    :param today: the date that decides which sales are running.
-    :param in_thread: calls a function that blocks.
+    :param file: the file to import. It must stay open, and be a file on disk if
+        :func:`needs_child` is true.
+    :param today: the date that decides which sale prices are in effect.
+    :param in_thread: runs a blocking function in a thread.
     """
 
     def __init__(

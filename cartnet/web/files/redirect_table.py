@@ -34,8 +34,9 @@ _FORBIDDEN: Final = re.compile(r"[\x00-\x1f\x7f-\x9f\\]")
 class TableRow(NamedTuple):
     """One redirect of a file.
 
-    :ivar source: a percent-encoded path, or the cell's text if there is a ``problem``.
-    :ivar digest: the digest of the source.
+    :ivar source: the old address as a percent-encoded path, or the cell's text if there
+        is a ``problem``.
+    :ivar digest: the hash of the old address, which identifies the redirect.
     :ivar problem: the reason why the row cannot be used.
     """
 
@@ -49,7 +50,8 @@ class TableRow(NamedTuple):
 class _Cells(NamedTuple):
     """The cells of a row that describe a redirect.
 
-    :ivar marks: the (column title, value) pairs that mark it as disabled or a pattern.
+    :ivar marks: the (column title, value) pairs that mark the redirect as disabled, or
+        its old address as a pattern.
     """
 
     row: int
@@ -63,10 +65,10 @@ class _BadRow(Exception):
 
 
 def read_redirects(data: bytes, own_hosts: Collection[str]) -> list[TableRow]:
-    """Return the rows of a file's visible sheets.
+    """Return the redirects in a file's visible sheets, one for each row.
 
-    :param own_hosts: the names of this shop. A target may be a full URL on one of
-        these, or on a host of the file's sources.
+    :param own_hosts: the host names of this shop. A redirect's new address may be a
+        full URL if its host is one of these, or occurs among the file's old addresses.
     :raises UnreadableFile: if the file cannot be read, or has no redirects.
     """
     all_cells = (

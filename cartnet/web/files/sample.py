@@ -67,7 +67,7 @@ class SampleHandlers:
         return respond(request, msgspec.json.encode(SampleStatus(len(samples))))
 
     async def load(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        """Import the sample items whose ids are free, in the shop's language."""
+        """Import the sample items in the shop's language, skipping ids in use."""
         from cartnet.shop.catalogue.spreadsheets.writer import CsvExport
 
         shop, taken, samples = await self._look_up(request)
@@ -107,7 +107,8 @@ class SampleHandlers:
     ) -> tuple[StaffShop, set[str], list[str]]:
         """Check the user's permission, and find the sample's ids in the shop.
 
-        :return: the shop, the ids that are in use, and those used by sample items.
+        :return: a client for the shop; the sample's ids that exist in the shop; and
+            those among them whose items are still samples, not the owner's.
         """
         reject_cross_origin(request)
         clock = self._environment.clock

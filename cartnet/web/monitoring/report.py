@@ -50,8 +50,8 @@ class GroupReport(msgspec.Struct, frozen=True):
     :ivar awaited: the members that block the next format version, each with the reason.
         They need to be restarted with the new release.
     :ivar silence: why the group cannot serve this web server's calls, or None if it
-        can. It has ``no leader``, its leader is ``out of reach`` from here, or it has
-        ``stopped`` until an operator repairs it.
+        can. The values are ``no leader``, ``out of reach`` (this server cannot reach
+        the leader) and ``stopped`` (an operator must repair the group).
     :ivar ahead_seconds: how far the replicated clock (the latest timestamp in the log)
         is ahead of the members' clocks. Sessions and idempotency keys expire by the
         replicated clock.
@@ -92,9 +92,9 @@ class ReplicaReport(Status, frozen=True):
 
 
 class Conservation(msgspec.Struct, frozen=True):
-    """Whether the stock of every item adds up. ``conserved`` is null if unknown.
+    """The result of checking that every unit of every item's stock is accounted for.
 
-    This is guarantee S7.
+    This is guarantee S7. ``conserved`` is null if the result is unknown.
 
     :ivar items: the number of items ever created, including removed ones.
     :ivar revision: the inventory revision at which the check was made.
@@ -106,7 +106,7 @@ class Conservation(msgspec.Struct, frozen=True):
 
 
 class LoadReport(msgspec.Struct, frozen=True):
-    """The recent load on this console.
+    """The recent load on this console (web server).
 
     :ivar errors_per_second: the rate of calls that failed through the server's fault.
     :ivar loop_delay_ms: the longest recent delay of a due timer.
@@ -148,12 +148,15 @@ class ClusterReport(msgspec.Struct, frozen=True):
         events and updated ones, which keep their id.
     :ivar not_ready: the reasons, other than unavailable groups, why this console should
         get no traffic.
-    :ivar backups: None if no reachable process makes scheduled backups.
-    :ivar offsite: None if no reachable process uploads to a bucket.
+    :ivar backups: the state of the scheduled backups, or None if no reachable process
+        makes any.
+    :ivar offsite: the state of the off-site backup, or None if no reachable process
+        uploads to a bucket.
     :ivar certificates: the certificates of all reachable processes, ordered by expiry.
     :ivar shards: every shard; none on PostgreSQL. A lost shard is not in ``groups``.
     :ivar shop_differences: how other processes' ``[shop]`` sections differ from this
-        console's. None if they agree, or if the settings have been saved.
+        console's. None if they agree, or once the owner has saved the shop's settings
+        in the cluster.
     :ivar problems: everything that needs the operator's attention at this moment.
     """
 
@@ -175,7 +178,7 @@ class ClusterReport(msgspec.Struct, frozen=True):
 
 
 class ShardsReport(msgspec.Struct, frozen=True):
-    """The shop's shards, and a suggestion for the next one."""
+    """The shop's shards, and a suggestion for the next shard to add."""
 
     shards: tuple[ShardSummary, ...]
     next: ShardSuggestion

@@ -1,4 +1,4 @@
-"""Redirects the addresses of a previous shop that would otherwise get a 404."""
+"""Redirects requests for a previous shop's URLs, instead of answering with a 404."""
 
 from __future__ import annotations
 

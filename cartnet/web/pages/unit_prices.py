@@ -1,4 +1,4 @@
-"""The price per kilogram, litre or other unit, which follows from a net content.
+"""Calculates an item's price per kilogram, litre or other unit from its net content.
 
 The base units are those of Directive 98/6/EC, article 2(b), and the piece.
 ``js/shop/unit_prices.js`` writes the same texts when a price changes.
@@ -21,7 +21,10 @@ if TYPE_CHECKING:
 
 
 class Unit(NamedTuple):
-    """A unit of net contents. ``per_base`` of them make up the unit ``base``."""
+    """A unit in which an item's net content is given, such as the gram.
+
+    ``per_base`` of them make up the unit ``base``, as 1000 grams make a kilogram.
+    """
 
     symbol: str
     base: str

@@ -12,6 +12,6 @@ Read in this order::
     fonts.py        chooses fonts for them, and replaces missing characters
     net_amounts.py  divides each rate's net amount among the lines
     e_invoice.py    writes the XML of EN 16931
-    xml_nodes.py    its elements for texts, dates and parties
+    xml_nodes.py    the XML elements for texts, dates and parties
     archive.py      combines pages, XML and metadata into PDF/A-3
 """

@@ -1,4 +1,4 @@
-"""Checks for the libraries of the extra ``invoices``, without importing them."""
+"""Checks that the optional PDF libraries are installed, without importing them."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ def can_make_pdfs() -> bool:
 
 
 def require_pdfs() -> None:
-    """Raise ``not_found`` unless the extra is installed."""
+    """Raise ``not_found`` unless cartnet was installed with the extra ``invoices``."""
     if not can_make_pdfs():
         raise ApiError(
             "not_found",

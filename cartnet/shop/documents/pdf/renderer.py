@@ -1,7 +1,7 @@
 """Makes PDF files in a child process with limits on memory and time.
 
-A file takes a tenth of a second of pure Python, and a long one takes seconds. In a
-thread, that would delay the replicas that share the process.
+Rendering runs pure Python code for a tenth of a second, or for seconds if the document
+is long. In a thread, that would delay the replicas that share the process.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ PDF_SECONDS_MAX: Final = 30
 """The longest that making one PDF file may take."""
 
 PDF_MEMORY_BYTES_MAX: Final = 1024**3
-"""The address space of the child process that makes PDF files, including Python."""
+"""The address space limit of the process that makes PDF files, including Python."""
 
 PDF_TYPE: Final = "application/pdf"
 
@@ -49,7 +49,7 @@ def file_stem(document: Document) -> str:
 
 
 class PdfRenderer(WorkerProcess):
-    """Makes one file at a time. It needs the extra ``invoices``.
+    """Makes one PDF file at a time. ``cartnet[invoices]`` must be installed.
 
     :param fonts: Further font files, for characters that Noto Sans lacks.
     :param translations: The folder of the owner's ``.po`` files.

@@ -57,8 +57,9 @@ class StripeRefunds:
     async def send(self, order_id: str) -> None:
         """Send an order's new refunds to Stripe, and record the state of the others.
 
-        Stripe's refunds are listed first, because Stripe forgets idempotency keys and a
-        restored shop forgets refunds.
+        To avoid refunding twice, first ask Stripe which refunds it already has. Stripe
+        forgets old idempotency keys, and a shop that was restored from a backup may
+        have lost its records of refunds.
         """
         order = await self._records.find_order(order_id)
         if order is None or order.payment is None:
@@ -170,7 +171,7 @@ class StripeRefunds:
                 await self._record_failure(order, refund, "failed", _describe(refusal))
 
     async def _record_delay(self, order: Order, refund: Refund, failure: str) -> None:
-        """Show staff why a refund is still pending."""
+        """Record why a refund is still pending, so that staff can see the reason."""
         if refund.failure != _shorten(failure) and not is_indeterminate(refund.failure):
             await self._record_failure(order, refund, "pending", failure)
 

@@ -47,9 +47,9 @@ def list_tasks(tables: Tables, now: int, after: int) -> StripeTasks:
     """Return a page of the tasks for the orders whose log index exceeds ``after``.
 
     A session must end when its order's deadline has passed, or the order is no longer
-    unpaid. One whose payment is clearing is listed at once. A page may cut off some of
-    its last order's refunds, which does no harm, because one task handles all the
-    refunds of its order.
+    unpaid. A session whose payment is still clearing is listed even before that. A page
+    may cut off some of its last order's refunds, which does no harm, because one task
+    handles all the refunds of its order.
     """
     now = group.time_at(tables, now)
     sessions = tables.select(

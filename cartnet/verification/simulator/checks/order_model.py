@@ -76,7 +76,8 @@ class OrderModel:
         payment; 0 if a restock is due; None if no stock is held.
     :ivar should_restock: whether the order's cancellation must put its items back into
         stock. It is False if a refund restocks them instead.
-    :ivar has_saved_settings: whether the order was sold under saved settings.
+    :ivar has_saved_settings: whether the order was sold under settings that the owner
+        had saved, instead of those in the configuration file.
     :ivar has_refunds: whether the shard stores refunds for the order.
     :ivar pays_on_delivery: whether the customer chose to pay on delivery.
     :ivar is_clearing: whether a payment that takes days is under way.
@@ -131,7 +132,7 @@ class ShardOrdersModel:
 
     :ivar known: the orders that were not rejected, by id, oldest first.
     :ivar begun: all orders, including the rejected ones.
-    :ivar events: the events in order, numbered from 1.
+    :ivar events: the events, oldest first, numbered from 1.
     :ivar before_events: the orders placed before the format version that has events.
     """
 
@@ -159,7 +160,7 @@ class ShardOrdersModel:
         *,
         has_events: bool,
     ) -> None:
-        """Place a pending order, or drop it if no stock was allocated.
+        """End a pending order's checkout. Drop the order if no stock was allocated.
 
         :param ends_at: the payment deadline, or None if no payment is required.
         :param has_events: whether the shard's format version records order events.
