@@ -19,7 +19,7 @@ Read in this order::
     parsed_file.py  the result of reading a file
     item_table.py   the items of a file, kept on disk with unique ids
     scratch.py      collections that are kept in a temporary database
-    copied_pictures.py  replaces links with the copies that the shop has of them
+    copied_pictures.py  replaces picture links with the shop's own copies
     comparison.py   compares a file's items with the catalogue
     changes.py      finds the fields of an item that differ from the shop's
     newer_fields.py the fields that an import leaves out during an upgrade

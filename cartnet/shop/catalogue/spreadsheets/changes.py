@@ -75,7 +75,7 @@ def is_markdown_outdated(old: DescribedItem | None, new: StagedItem) -> bool:
 
 
 def is_stock_ignored(old: DescribedItem | None, new: StagedItem) -> bool:
-    """Return whether the file gives a stock for an item that is left untracked."""
+    """Return whether the file's stock is ignored because the item is not tracked."""
     # An export gives STOCK_MAX as the stock of an item whose stock is not tracked.
     if new.stock in (None, STOCK_MAX):
         return False

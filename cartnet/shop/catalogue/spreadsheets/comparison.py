@@ -58,10 +58,11 @@ _encode = msgspec.json.Encoder().encode
 
 
 class Query(NamedTuple):
-    """The shop's items that the comparison needs next.
+    """A request for the catalogue items that the comparison needs next.
 
     :ivar after: the cursor of a page, or None for the first page.
-    :ivar ids: the ids of some items, which are cheaper to look up than that page.
+    :ivar ids: the ids of items to look up instead of fetching that page, if that is
+        cheaper.
     :ivar compared: the number of the file's items that have been compared so far.
     :ivar is_past_end: whether the end of the catalogue has been reached, so that there
         is nothing to fetch.
@@ -78,10 +79,11 @@ class Summary(NamedTuple):
 
     :ivar counts: the expected changes. ``removed`` is known only for a dry run.
     :ivar to_send: the number of items that the import must upload.
-    :ivar replaces: whether it removes the items that are not in the file.
+    :ivar replaces: whether the import removes the items that are not in the file.
     :ivar is_first: whether it replaces the catalogue because the shop holds only the
         demo items.
-    :ivar field_versions: the format versions of the newer fields that it sets, sorted.
+    :ivar field_versions: the format versions that the imported fields require, sorted.
+        See ``newer_fields.py``.
     :ivar exceeds_old_limits: whether the import needs format version 7 for its large
         values or its number of items, even if it sets no newer field.
     """
@@ -177,7 +179,10 @@ class Comparison:
     def _adopt_former_ids(self, first_page: DescribedItems) -> None:
         names = {item.id: item.name for item in first_page.items}
         if self._parsed.table.adopt_former_ids(names):
-            text = "The ids from an earlier import were kept, in place of the SKUs."
+            text = (
+                "The ids from an earlier import were kept, so the file's SKUs were not"
+                " used as ids."
+            )
             self._parsed.add_notices(Notice(text))
 
     def add_items(self, found: list[DescribedItem]) -> Query | None:
@@ -348,21 +353,22 @@ class Comparison:
             )
         if self._untracked.count:
             yield Notice(
-                "The stock was left out for these items, which never sell out: "
-                f"{self._list(self._untracked)}. To track their stock, set track_stock"
-                " to yes."
+                "The file's stock was left out for these items, because they are set"
+                f" to never sell out: {self._list(self._untracked)}. To track their"
+                " stock, set the column track_stock to yes."
             )
         if self._still_tracked.count:
             yield Notice(
-                "These items keep their stock, because this shop tracks it already: "
-                f"{self._list(self._still_tracked)}. To stop tracking it, set"
-                " track_stock to no."
+                "The file gives these items unlimited stock, but they keep their"
+                " stock, because this shop tracks it already:"
+                f" {self._list(self._still_tracked)}. To stop tracking it, set the"
+                " column track_stock to no."
             )
         if self._repriced_by_name.count:
             yield Notice(
-                "These rows have no SKU, and change the price of the shop's product of"
-                f" the same name: {self._list(self._repriced_by_name)}. If they are"
-                " other products, give them SKUs or other names.",
+                "These rows have no SKU, so each changes the price of the shop's"
+                f" product of the same name: {self._list(self._repriced_by_name)}. If"
+                " they are other products, give them SKUs or other names.",
                 warning=True,
             )
         if self._renamed_demo_items.count:
@@ -383,8 +389,9 @@ class Comparison:
         if self._outdated_markdown.count:
             yield Notice(
                 "The pages of these items will not show their new description, because"
-                f" their Markdown is unchanged: {self._list(self._outdated_markdown)}."
-                " Change or empty the column description_markdown too.",
+                " they show the formatted (Markdown) description, which is unchanged:"
+                f" {self._list(self._outdated_markdown)}. Change or empty the column"
+                " description_markdown too.",
                 warning=True,
             )
         if self._picture_hosts and not has_errors:

@@ -164,7 +164,10 @@ class ImportPlan:
             self._notices.insert(0, notice)
 
     def begin_parts(self, for_job: bool) -> None:
-        """Start handing out the changes, for an import job or for a small import."""
+        """Start splitting the changed items into parts, one for each upload request.
+
+        :param for_job: whether the parts are for an import job, not a small import.
+        """
         changes = self._comparison.changes()
         if self._dropped_fields:
             items = (msgspec.json.decode(each, type=StagedItem) for each in changes)
@@ -207,7 +210,8 @@ class ImportPlan:
             notices.append(Notice(text, {"skip_bad_rows": "true"}))
         if parsed.has_repeated_ids:
             text = (
-                "If rows with the same SKU are different products, you can keep them."
+                "If rows with the same SKU are different products, you can import them"
+                " as separate products."
             )
             notices.append(Notice(text, {"keep_repeats": "true"}))
         outcomes: Sequence[Outcome] = ()

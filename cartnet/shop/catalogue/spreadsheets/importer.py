@@ -37,7 +37,7 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 IMPORT_WINDOW_PARTS: Final = 2
-"""The most parts of an import in flight. A checkout may have to wait for them all."""
+"""The most parts of an import in flight. A shopper's checkout may wait behind them."""
 
 IMPORT_WAIT_SECONDS: Final = 1.0
 """The interval at which an import asks whether an earlier import job has finished."""
@@ -48,7 +48,8 @@ _RUNNING: Final = ("staging", "merging")
 class Progress(msgspec.Struct, frozen=True):
     """The progress of an import.
 
-    :ivar step: ``waiting`` means that an earlier import is still running.
+    :ivar step: the current step. The value ``waiting`` means that an earlier import is
+        still running.
     :ivar total: the amount of work in this step, or 0 if it is unknown.
     """
 
@@ -189,7 +190,10 @@ class Importer:
         return await self._call("list_items", {} if after is None else {"after": after})
 
     async def _look_up(self, ids: Sequence[str]) -> list[bytes] | None:
-        """Return those items that exist, or None if an answer may be out of date."""
+        """Fetch items from the shop by id, and return those that exist.
+
+        Return None if any of the shop's responses may be out of date.
+        """
         arguments = [{"item": item, "all": True} for item in ids]
         found = []
         for response in await self._shop.call_all("get_item", arguments):

@@ -225,7 +225,7 @@ class ItemTable:
         return None if found is None else str(found[0])
 
     def find(self, item_id: str) -> StagedItem | None:
-        """Return the item with an id, unless there is none or its row is invalid."""
+        """Return the item with this id, or None if it is missing or invalid."""
         query = "SELECT item FROM items WHERE id = ? AND item IS NOT NULL"
         found = self._execute(query, (item_id,)).fetchone()
         return None if found is None else _decode(found[0])

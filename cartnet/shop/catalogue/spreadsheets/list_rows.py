@@ -93,48 +93,57 @@ _A_TOTAL: Final = "it is a total"
 _NO_PRICE: Final = "it has no price"
 _NO_NAME: Final = "it has a price, but no name"
 _OTHER_HEADER: Final = Note(
-    "Another header with other columns was left out, and the rows below it were read"
-    " like those above it. Check them, or import that table separately",
+    "Another header row with different column titles was ignored, so the rows below it"
+    " were read with the first header's columns. Check those products, or import their"
+    " table separately. The ignored header is",
     is_warning=True,
 )
-_CONTINUED: Final = Note("Named after the row above, because they have no name")
+_CONTINUED: Final = Note(
+    "These rows have no name, so they were named after the row above"
+)
 _MAY_CONTINUE: Final = Note(
     "Some rows have a price, but no name. If they are further sizes of the product"
     " above, add the column with the size to the name. If their names are in another"
-    " column, import the file again with that one as the name. Left out",
+    " column, import the file again with that column as the name. These rows were left"
+    " out",
     is_warning=True,
     option=("columns", "name_suffix=TITLE"),
 )
 _LIKE_A_TOTAL: Final = Note(
-    "Imported as products, although they may be totals", is_warning=True
+    "These rows were imported as products, although they may be totals", is_warning=True
 )
 _REPEATED: Final = Note("A ditto mark was replaced by the cell above it")
 _PARTLY_REPEATED: Final = Note(
-    "Their names begin with a ditto mark, which was kept", is_warning=True
+    "The names of these products begin with a ditto mark (meaning 'same as above'),"
+    " which was kept as part of the name",
+    is_warning=True,
 )
 _MARKED_UNAVAILABLE: Final = Note(
-    "Imported like the others, although the list says that they are not available",
+    "These products were imported like the others, although the list says that they"
+    " are not available",
     is_warning=True,
 )
 _PERCENTAGE: Final = Note(
-    "Their unit is %, but their number was imported as a price. If they are surcharges"
-    " or discounts, leave out their rows",
+    "In these rows the unit is %, but the number was imported as a price. If they are"
+    " surcharges or discounts, leave them out",
     is_warning=True,
     option=("omit_rows", "N"),
 )
 _NAMED_BY_NEIGHBOUR: Final = Note(
-    "Their name cell is empty, so the text beside it was taken as the name. Check that"
-    " they are products",
+    "In these rows the name cell is empty, so the text beside it was taken as the"
+    " name. Check that they are products",
     is_warning=True,
 )
 _NAME_WITHOUT_LETTERS: Final = Note(
-    "Their names are only numbers, which may make sense only under their heading",
+    "The names of these products are only numbers, which may make sense only under"
+    " their heading",
     is_warning=True,
     option=("heading_names", "true"),
 )
 _MERGED_PRICE: Final = Note(
-    "Imported as products, although they have only a name, and a price that is merged"
-    " with the one above. Check that they do not just describe the product above",
+    "These rows were imported as products, although they have only a name, and their"
+    " price cell is merged with the one above. Check that they do not just describe"
+    " the product above",
     is_warning=True,
 )
 _HEADING: Final = "Left out as headings or notes, or as products without a price"
@@ -144,10 +153,12 @@ _CATEGORY: Final = Note("These rows have no price, and were read as headings")
 class ListRows:
     """Parses the rows of a price list, and skips those that are not products.
 
-    :param first_heading: the heading of the rows that have none above them.
+    :param first_heading: the section heading for the rows that come before the list's
+        first heading row.
     :param reason_to_omit: takes a row's number, and returns the reason if the user has
         chosen to leave that row out.
-    :ivar legend: a warning about the first remark that gives colours a meaning.
+    :ivar legend: a warning that the import cannot see colours. It quotes the sheet's
+        first colour legend, such as "Grey rows: sold out".
     """
 
     def __init__(
@@ -356,7 +367,10 @@ class ListRows:
         return words[0] if is_heading else ""
 
     def _is_header(self, row: ProductRow, cells: Row) -> bool:
-        """Skip a row that repeats or continues the header, or starts a new table."""
+        """Return whether a row is a further header row, and if so mark it as skipped.
+
+        Such a row repeats or continues the sheet's header, or starts a new table.
+        """
         header, titles = self._header, read_titles(cells)
         if header.subtitles and tuple(cells) == self._subtitles:
             row.skip_reason = "it belongs to the header"
@@ -545,4 +559,4 @@ def _without(cells: Row, columns: set[int]) -> Row:
 def _leave_out(row: ProductRow, reason: str) -> None:
     """Skip a row and warn about it, because the owner may expect it to be imported."""
     row.skip_reason = reason
-    row.note(f"Left out, because {reason}", is_warning=True)
+    row.note(f"Each of these rows was left out, because {reason}", is_warning=True)

@@ -43,10 +43,10 @@ def with_layout(
     omit_rows: Sequence[str] = (),
     corrections: Sequence[str] = (),
 ) -> ImportOptions:
-    """Return ``options`` with the user's choices of what the file means added.
+    """Return ``options`` with the user's choices of sheets, rows and columns added.
 
     ``header_rows``, ``columns`` and ``omit_rows`` each have one value for all sheets,
-    or one for each. An empty value leaves the choice to the import.
+    or one for each sheet. An empty value leaves the choice to the import.
 
     :raises UnreadableFile: if an option is invalid. The message starts with the
         option's name.

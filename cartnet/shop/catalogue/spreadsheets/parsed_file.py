@@ -84,7 +84,7 @@ class ParsedFile:
         self._notes: dict[Note, Sample[tuple[int, str]]] = {}
 
     def position(self, index: int, row: int, variant: int = 0) -> int:
-        """Return the position of a row of the table with the given index."""
+        """Convert a row number in sheet ``index`` to a position in the whole file."""
         return (index * _ROWS_PER_SHEET + row) * self._prices_per_row + variant
 
     def remark(self, position: int, name: str | None, reason: str) -> Remark:
@@ -141,7 +141,10 @@ class ParsedFile:
             names.append(quoted(table.sheet.name))
 
     def add_note(self, note: Note, position: int, name: str = "") -> None:
-        """Record a decision about a row. ``name`` is shown if the row has no item."""
+        """Add the row at ``position`` to those that the report lists under a note.
+
+        :param name: the text to list the row by, if it produced no item.
+        """
         if note not in self._notes and len(self._notes) < _NOTES_MAX:
             self._notes[note] = Sample()
         if note in self._notes:

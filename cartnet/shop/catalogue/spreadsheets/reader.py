@@ -32,11 +32,12 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
 
 _RENAMED: Final = Note(
-    "Given ids of their own, because they share a SKU or a similar name"
+    "These products were given ids of their own, because they share a SKU or a similar"
+    " name"
 )
 _NUMBERED: Final = Note(
-    "Numbered in the order of their rows, because nothing else tells them apart; remove"
-    " any duplicates, or give them SKUs",
+    "The ids of these products were numbered in the order of their rows, because"
+    " nothing else tells them apart. Remove any duplicates, or give them SKUs",
     is_warning=True,
 )
 _SAME_NAME: Final = Note(
@@ -47,7 +48,7 @@ _SAME_NAME: Final = Note(
 )
 _SAME_NAME_WITHOUT_SKU: Final = _SAME_NAME._replace(
     text=f"{_SAME_NAME.text}. Without SKUs of their own, their ids may change with the"
-    " next list"
+    " next list that you import"
 )
 _SEPARATED: Final = Note(
     "These rows are not all variants of one product, because their brands differ or a"

@@ -67,8 +67,8 @@ class Remark(msgspec.Struct, frozen=True, omit_defaults=True):
 class Notice(msgspec.Struct, frozen=True):
     """Something that the user should check before importing the file.
 
-    :ivar options: if the file is ambiguous, the import options that select the other
-        reading.
+    :ivar options: if the file can be read in two ways, the import options that select
+        the way that was not used.
     :ivar warning: whether it concerns prices or what is for sale, and may need action.
     """
 
@@ -172,7 +172,7 @@ class Sample(Generic[T]):
 
 
 def abbreviate(names: Iterable[str], count: int) -> str:
-    """List the first few of ``count`` items, and count the rest."""
+    """Join the first few of ``count`` names, and say how many more there are."""
     shown = list(islice(names, _NAMES_SHOWN))
     more = f" and {count - len(shown)} more" if count > len(shown) else ""
     return f"{', '.join(shown)}{more}"

@@ -39,7 +39,8 @@ class Table:
 
     :ivar options: the import's options, with this sheet's rows and columns.
     :ivar top: the sheet's first rows, each with its number.
-    :ivar is_recognised: whether known titles led to the header, and not just a guess.
+    :ivar is_recognised: whether the header row was found by its known column titles,
+        rather than guessed.
     :ivar error: the reason why ``top`` ends early, if it does.
     """
 
@@ -191,5 +192,5 @@ def _columns(table: Table) -> str:
 
 
 def _is_named(sheet: Sheet, name: str) -> bool:
-    """Return whether a sheet has a name, ignoring letter case as spreadsheets do."""
+    """Return whether a sheet is called ``name``, ignoring case as spreadsheets do."""
     return sheet.name is not None and sheet.name.casefold() == name.casefold()

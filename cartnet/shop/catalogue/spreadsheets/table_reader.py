@@ -60,9 +60,10 @@ _NUMBER: Final = re.compile(r"\d+(\.\d+)?")
 
 _COPY: Final = Note("Listed more than once, and imported once")
 _INEXACT_COPY: Final = Note(
-    "Listed more than once with the same SKU, and imported once, although their rows"
-    " differ in ignored columns. If they are different products, add such a column to"
-    " the name, and then import the rows with the same SKU as separate products",
+    "These products are listed more than once with the same SKU, and were imported"
+    " once, although their rows differ in ignored columns. If they are different"
+    " products, add such a column to the name, and then import the rows with the same"
+    " SKU as separate products",
     is_warning=True,
     option=("columns", "name_suffix=TITLE"),
 )
@@ -83,8 +84,9 @@ _FREE: Final = Note(
     option=("omit_zero_prices", "true"),
 )
 _FREE_OMITTED: Final = Note(
-    "Left out, because their price is 0. If they are in the shop, they keep their"
-    " price, or are removed if the file replaces the catalogue",
+    "These products were left out, because their price is 0. If they are already in"
+    " the shop, they keep their price, or are removed if the file replaces the"
+    " catalogue",
     is_warning=True,
 )
 _GROUP_WITHOUT_OPTION: Final = Note(
@@ -99,14 +101,14 @@ _HIDDEN: Final = Note(
     option=("omit_hidden_rows", "true"),
 )
 _STRUCK: Final = Note(
-    "Imported, although their name or price is struck out in the workbook. If they are"
-    " not for sale, leave out their rows",
+    "These products were imported, although their name or price is struck out in the"
+    " workbook. If they are not for sale, leave out their rows",
     is_warning=True,
     option=("omit_rows", "N"),
 )
 _ABOVE_HEADER: Final = Note(
-    "Left out, because they are above the header row; if they are products, choose"
-    " another header row",
+    "These rows were left out, because they are above the header row. If they are"
+    " products, choose another header row",
     is_warning=True,
 )
 
@@ -114,8 +116,8 @@ _ABOVE_HEADER: Final = Note(
 class TableReader:
     """Reads one of a file's tables in short steps.
 
-    :param parsed: takes the items, the errors and the notices.
-    :param index: the table's index among the file's.
+    :param parsed: the result to which the items, errors and notices are added.
+    :param index: the index of this table in ``parsed.tables``.
     :param today: the date that decides which sales are running.
     """
 
@@ -185,9 +187,9 @@ class TableReader:
     def _notices(self) -> Iterator[Notice]:
         if self._header.variants:
             yield Notice(
-                "Each price gives a variant, which is named after its column. Stock,"
-                " GTINs and sale prices are not read, because a row does not say which"
-                " variant they belong to."
+                "Each price in a row becomes a variant of that row's product, named"
+                " after its column. Stock, GTINs and sale prices are not read, because"
+                " a row does not say which variant they belong to."
             )
         elif self._header.source is None and (text := explain_matrix(self._table.top)):
             yield Notice(f"The sheet {text}.", warning=True)

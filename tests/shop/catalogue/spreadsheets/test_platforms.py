@@ -264,7 +264,7 @@ def test_doubtful_visibility_is_reported() -> None:
 
     assert list(prices(woocommerce)) == ["ink-r", "wax", "nib"]
     assert "sells them only by link: wax" in notices(woocommerce)
-    assert "no parent row was found: nib" in notices(woocommerce)
+    assert "main product) was found: nib" in notices(woocommerce)
     assert "ink" in prices(magento)
     assert '"Katalog, Suche" in visibility was not understood' in notices(magento)
     assert "without a parent in the file: cap" in notices(magento)

@@ -61,7 +61,7 @@ def test_headings_totals_and_notes_are_left_out():
     notice, total, nameless, doubt = parsed.notices
     assert doubt.text.endswith("they may be totals: Total care wick (row 4)")
     assert total.text.endswith("a total: Subtotal: (row 5)")
-    assert nameless.text.endswith("Left out: row 8")
+    assert nameless.text.endswith("left out: row 8")
     assert "Candles (row 2), Holders (row 6), * Prices" in notice.text
     assert notice.options == {"heading_categories": "true"}
 
@@ -130,7 +130,7 @@ def test_hidden_row_gets_a_warning():
     ("text", "warning"),
     [
         ("Name,Pack,Price\nMug,1 box,1.00\nJug,1 box,\n", "no price: Jug (row 3)"),
-        ("Name,Pack,Price\nMug,small,1.00\n,large,2.00\n", "Left out: row 3"),
+        ("Name,Pack,Price\nMug,small,1.00\n,large,2.00\n", "left out: row 3"),
         ("Name,Price\nMug,0.00\nJug,1.00\n", "price of these items is 0: Mug (row 2)"),
         ("Name,Price\nMug,1.00\nMug,2.00\n", "have the same name"),
         ("Name,Prefix,Price\nMug,,1.00\nJug,od,2.00\n", 'says "od" in row 3'),

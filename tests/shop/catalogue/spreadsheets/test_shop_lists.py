@@ -208,7 +208,7 @@ def test_ordinary_lists_get_no_warning(text):
         ),
         ("Producto;Precio;Obs\nPan;800;SIN STOCK\nSal;90;\n", "not available: Pan"),
         ("Producto;Precio\nPan (agotado);800\n", "not available: Pan"),
-        ("Producto;Precio\nCola;800\nidem light;900\n", "ditto mark, which was kept"),
+        ("Producto;Precio\nCola;800\nidem light;900\n", "begin with a ditto mark"),
         ("Artículo;Detalle;Precio\n101;Pan;800\n102;Sal;90\n", "like article numbers"),
     ],
 )

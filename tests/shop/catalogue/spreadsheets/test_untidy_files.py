@@ -251,8 +251,9 @@ def test_products_that_are_left_out_get_a_warning() -> None:
     )
 
     assert notices(text, warning=True).splitlines() == [
-        "Left out, because it has no price: Jug (row 2)",
-        "Left out, because the file has none of its variants: Cap (row 3)",
+        "Each of these rows was left out, because it has no price: Jug (row 2)",
+        "Each of these rows was left out, because the file has none of its"
+        " variants: Cap (row 3)",
         "The price of these items is 0: 3",
     ]
 

@@ -45,7 +45,7 @@ def locate_columns(
     width: int | None,
     platform: Platform,
 ) -> list[int] | None:
-    """Find a field's columns.
+    """Return the positions of the columns that the user chose for a field, or None.
 
     ``name_suffix`` and a price list's ``price`` can have several columns, as in
     ``Size+D``.

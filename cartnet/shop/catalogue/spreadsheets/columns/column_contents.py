@@ -60,7 +60,7 @@ _CODE: Final = re.compile(r"(?=.*\d\d)[A-Z\d./_-]+")
 
 @dataclass
 class _Column:
-    """The cells of a column, by the numbers of their rows."""
+    """The cells of one column, keyed by row number."""
 
     texts: dict[int, str] = field(default_factory=dict)
     numbers: dict[int, Decimal] = field(default_factory=dict)
@@ -77,7 +77,7 @@ class _Column:
 
 
 class _Pair(NamedTuple):
-    """The positions of the names and the prices of one table."""
+    """The positions of one table's name column and price column."""
 
     name: int
     price: int
@@ -293,9 +293,9 @@ class ColumnContents:
         listed = "; ".join(map(self._describe, tables, ends))
         return Notice(
             f"The sheet seems to have {len(tables)} tables side by side, and {read}."
-            " Import it once for each table, without removing other products: choose"
-            " that table's name and price, and ignore the other tables' columns. The"
-            f" tables are in {listed}.",
+            " Import it once for each table, without removing other products. Each"
+            " time, choose that table's name and price columns, and ignore the other"
+            f" tables' columns. The tables are in {listed}.",
             warning=True,
         )
 
@@ -366,7 +366,8 @@ class ColumnContents:
             text = (
                 f"Only the prices in {self._label(self._own.price)} were read, and"
                 f" similar amounts were ignored in {labels}. If they are the prices of"
-                " other sizes or versions, choose each as the price of a variant."
+                " other sizes or versions, choose each of those columns as the price"
+                " of a variant."
             )
             yield Notice(text, {"columns": "price=TITLE+TITLE"}, warning=True), {*found}
 

@@ -57,8 +57,10 @@ EXTRA_FIELDS: Final = (
     *FIELDS[FIELDS.index("tax_class") : FIELDS.index("title")],
     "sale_price",
 )
-"""The fields that are recognised only as cartnet spells them, because other programs
-use titles such as "Tax class" for values of their own.
+"""The fields whose column title must be spelt as in cartnet's export.
+
+For example, ``tax_class`` is recognised but "Tax class" is not, because other programs
+use that title for values of their own.
 """
 
 _NEWER_IDS: Final = "idprod|id prodotto|id producto"
@@ -205,7 +207,7 @@ LIST_ROLES: Final = frozenset(
         *("option name", "option value", "option list", "titled option"),
     )
 )
-"""The roles that take the cells of several columns as a list."""
+"""The column roles that several columns can share. Their cells form a list."""
 
 _TITLE_CHARACTERS_MAX: Final = 200
 """The number of characters of a title that are compared. No known title is longer."""

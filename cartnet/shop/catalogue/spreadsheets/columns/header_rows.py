@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 class HeaderFinder:
     """Finds the header among the first rows of a sheet.
 
-    :param top: those rows, each with its number.
+    :param top: the sheet's first rows, each with its row number.
     :param column_map: the columns that the user has chosen for some fields.
     :param currency: the shop's ISO 4217 code, which selects among price columns.
     """
@@ -78,7 +78,7 @@ class HeaderFinder:
         return best
 
     def header(self, number: int) -> Header:
-        """Read the row with the given number as the header. 0 means none."""
+        """Parse row ``number`` as the header. Pass 0 if the sheet has no header."""
         return self._parse(number, max((len(row) for _, row in self._top), default=0))
 
     def _parse(self, number: int, width: int | None) -> Header:

@@ -82,10 +82,10 @@ class Header:
     :ivar positions: the indexes of the used columns, by role.
     :ivar platform: the shop software that exported the file, or the plain price list.
     :ivar price_titles: the titles of all columns that could supply the price.
-    :ivar unknown: the indexes of the columns that neither cartnet nor the user has
-        accounted for, each with its normalised title.
-    :ivar variants: the name of the variant whose price each price column holds, if the
-        user has chosen several of them.
+    :ivar unknown: the indexes of the columns that cartnet did not recognise and the
+        user did not choose, each with its normalised title.
+    :ivar variants: a variant name for each price column, if the user has chosen several
+        price columns, such as one for each size.
     """
 
     row: int
@@ -203,7 +203,8 @@ def parse_header(
     :param below: the next row that is not empty.
     :param column_map: the titles or letters of the columns that the user has chosen.
     :param currency: the shop's ISO 4217 code, which selects among price columns.
-    :param width: the number of columns in the sheet, or None to disregard letters.
+    :param width: the number of columns in the sheet, or None to match the columns in
+        ``column_map`` only by title, and not by letter.
     :param platform: the file's platform, if its format has revealed it.
     """
     titles = known_titles = first_titles = read_titles(row)
@@ -277,7 +278,11 @@ def _variant_names(titles: Mapping[int, str]) -> tuple[str, ...]:
 def _assign_roles(
     titles: list[str], known_titles: list[str], currency: str | None, platform: Platform
 ) -> tuple[dict[str, list[int]], dict[int, int], dict[int, str]]:
-    """Return each role's columns, the ranks of all prices, and the unknown columns."""
+    """Assign a role to each column whose title is recognised.
+
+    Return the positions of each role's columns, the rank of each possible price column,
+    and the unrecognised columns.
+    """
     names = [normalise_title(title) for title in known_titles]
     ignored = {
         at for at, name in enumerate(names) if _rank(platform.ignored, name) >= 0
@@ -310,7 +315,10 @@ def _assign_roles(
 def _recognise(
     titles: list[str], below: Row, column_map: Mapping[Field, str]
 ) -> tuple[Platform, list[str]]:
-    """Return a file's platform and its titles, in English for WooCommerce."""
+    """Return the platform that exported a file, and the file's column titles.
+
+    WooCommerce's titles are translated to English.
+    """
     names = spellings(titles)
     for platform in PLATFORMS:
         if any(names >= set(each.split("|")) for each in platform.signatures):

@@ -64,25 +64,30 @@ class Platform:
     :ivar product_role: the role of the cell that all rows of a product share.
     :ivar continued_without: a role. If its cell is empty, the row only adds values,
         such as pictures, to the row above it.
-    :ivar kinds: the words of the ``kind`` column. Other words mean ``item``.
+    :ivar kinds: maps each word in the ``kind`` column to a :data:`RowKind`. Any other
+        word means ``item``.
     :ivar option_pattern: finds each ``name`` and ``value`` in an ``option list`` cell.
-    :ivar keeps_names: the name of a variant already includes its options.
-    :ivar has_sku_lists: a SKU cell with commas lists the SKUs of several variants.
+    :ivar keeps_names: whether the name of a variant already includes its options.
+    :ivar has_sku_lists: whether a SKU cell with commas lists the SKUs of several
+        variants.
     :ivar untracked: the words of the ``tracker`` column for unlimited stock.
-    :ivar ignores_untracked_stock: an untracked item's quantity is never a limit.
-    :ivar untracks_empty_stock: an empty stock cell means unlimited stock.
+    :ivar ignores_untracked_stock: whether an item that the platform does not track gets
+        unlimited stock even if its row gives a quantity.
+    :ivar untracks_empty_stock: whether an empty stock cell means unlimited stock.
     :ivar shared_stock: the words with which a variant's stock cell, or its product's
         tracker, says that the variants draw on the product's stock.
     :ivar hidden: further words for "not for sale" in a visibility column; ``shown`` has
         those for the opposite.
     :ivar listed: the words of the ``listing`` column for a product that shoppers can
         find; ``unlisted`` has those for a product that they cannot find.
-    :ivar picture_prefix: turns the name of a picture into its URL.
+    :ivar picture_prefix: the text to put before a picture's file name to make its URL.
     :ivar weight_unit: the usual unit of weights. None means the shop's local unit.
-    :ivar may_use_cents: whole numbers may be meant as cents, so the report asks the
-        user which unit is right.
-    :ivar has_addresses: the ``handle`` column names each product's page.
-    :ivar refusal: the reason why such a file is not a catalogue.
+    :ivar may_use_cents: whether prices without decimals may be in cents. If so, the
+        report asks the user which unit is right.
+    :ivar has_addresses: whether the ``handle`` column holds the name that each product
+        had in the old shop's URLs.
+    :ivar refusal: the error message to reject the file with, if this kind of export
+        lists something other than products.
     """
 
     name: str | None

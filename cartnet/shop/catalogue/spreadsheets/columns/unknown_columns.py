@@ -28,7 +28,9 @@ _NOTHING: Final = re.compile(r"\W*0*([.,]0+)?\W*|no?|false", re.IGNORECASE)
 
 
 class UnknownColumns:
-    """Finds an example cell for the warning about each ignored column that matters.
+    """Warns of ignored columns that may affect prices or what is for sale.
+
+    It watches the rows for an example cell to quote from each such column.
 
     :param named: the fields whose columns the user has chosen.
     """

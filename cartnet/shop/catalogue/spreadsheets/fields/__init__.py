@@ -9,7 +9,7 @@ Read in this order::
     sales.py           decides from its dates whether a sale is running
     stock.py           reads the stock, and decides whether it is tracked
     visibility.py      decides which items are hidden
-    legends.py         recognises a remark that gives colours a meaning
+    legends.py         recognises a colour legend, such as "Grey rows: sold out"
     options.py         reads the options of a variant
     pictures.py        reads the addresses of pictures
     shipping.py        reads the weight, and whether an item needs shipping

@@ -43,8 +43,9 @@ class ImportOptions:
     :ivar columns: the title or the letters of the column to use for each field. An
         empty title skips the field.
     :ivar stock: the default stock for new items that have none in the file.
-    :ivar prices: whether integers are major or minor units.
-    :ivar weights: the unit of an export's weights, if it does not name one.
+    :ivar prices: whether prices without decimals are in major units (euros) or minor
+        units (cents).
+    :ivar weights: the unit of the weights, if the file does not name one.
     :ivar skip_bad_rows: whether to import the other rows if some have errors.
     :ivar sheets: the sheets to import. If empty, all recognised sheets are imported.
     :ivar header_row: the number of the row with the titles, or 0 if there is none.
@@ -57,7 +58,7 @@ class ImportOptions:
     :ivar omit_rows: the rows to leave out.
     :ivar omit_hidden_rows: whether to leave out the rows that a workbook hides.
     :ivar omit_zero_prices: whether to leave out the rows whose price is 0.
-    :ivar corrections: the cells to read with another text.
+    :ivar corrections: the user's replacements for the text of certain cells.
     :ivar preview: whether the report or the error is to show the file's first rows.
     """
 

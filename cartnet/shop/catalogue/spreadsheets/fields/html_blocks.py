@@ -41,7 +41,7 @@ class Run(NamedTuple):
 
 @dataclass(eq=False)
 class HtmlList:
-    """A list, and the number of its next item."""
+    """An HTML list that is being read, and the number of its next item."""
 
     is_ordered: bool
     number: int = 1
@@ -59,7 +59,8 @@ class ListItem:
 class Table:
     """A table, and the position of the cell that is being read.
 
-    :ivar is_layout: whether it only arranges other blocks, which Markdown cannot do.
+    :ivar is_layout: whether the table is used for page layout rather than data.
+        Markdown cannot express such a table.
     :ivar free_from: for each column, the first row that no cell above reaches into.
     """
 

@@ -1,4 +1,4 @@
-"""Recognises a remark that gives colours a meaning, such as "Grey rows: sold out"."""
+"""Recognises a colour legend in a sheet, such as "Grey rows: sold out"."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ _LEGEND: Final = re.compile(
     rf"|\b(in|en|em|na) {_COLOUR}\b|\b{_COLOUR}( {_PART}\b| ?=| ?[:–-] \w)"
     rf"|\b{_PART} {_COLOUR}\b"
 )
-"""Matches a remark that gives a colour a meaning, such as "Grey rows: sold out".
+"""Matches a colour legend, such as "Grey rows: sold out".
 
 A colour alone does not match, since "Red wines" is an ordinary heading.
 """
@@ -52,8 +52,8 @@ def legend_warning(number: int, cells: Iterable[Cell]) -> Notice | None:
             shown = printable(shorten(text, _CHARACTERS_QUOTED))
             return Notice(
                 f'Row {number} says "{shown}", but the import cannot see colours or'
-                " highlighting, and read all rows alike. If they mark products that are"
-                " not for sale, leave out those rows.",
+                " highlighting, and read all rows alike. If colours or highlighting"
+                " mark products that are not for sale, leave out those rows.",
                 warning=True,
             )
     return None

@@ -17,7 +17,7 @@ IntegerUnit = Literal["whole", "cents"]
 """The meaning of an integer in a price column: 50 is either 50.00 or 0.50."""
 
 _PLAIN: Final = re.compile(r"[0-9]{1,15}(?:([.,])[0-9]{2})?")
-"""The notation of almost all cells, which is recognised first for speed."""
+"""Matches a plain number such as 12 or 12.50. It is tried first, for speed."""
 
 _SPACES: Final = re.compile(r"(?<=\d)[\s'’`´_٬](?=\d{3}(?!\d))")
 _EQUALS_AS_POINT: Final = re.compile(r"(?<=\d)=(?=\d\d(?!\d))")

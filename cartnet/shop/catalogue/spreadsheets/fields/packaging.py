@@ -63,7 +63,7 @@ _CONTENT: Final = re.compile(
 
 
 def read_gtin(row: ProductRow, header: Header) -> str | None:
-    """Return the GTIN; an empty text for an empty cell, and None for an invalid one."""
+    """Return a row's GTIN, or "" if its cell is empty, or None if it is invalid."""
     text = row.text("gtin")
     if header.is_own_export and is_valid(text, Gtin):
         # Do not verify the check digit. The shop accepts GTINs with a wrong check

@@ -60,7 +60,10 @@ _REMARKS: Final = tuple(
         ),
     )
 )
-"""The remarks, in the order in which they are removed, and the warning for each."""
+"""Patterns for the words around a price, such as "from", each with its warning.
+
+They are removed from a price cell in this order.
+"""
 
 _SIGN_AS_POINT: Final = re.compile(
     r"\A(\d[\d ]*?) ?(€|:|руб\.?|р\.|грн\.?) ?(\d\d)(?: ?коп\.?| ?kr\.?)?\Z"
@@ -83,7 +86,10 @@ _CHANGES_AMOUNT: Final = re.compile(
     r"|\d[oо]+\b|\b[oо]+\d|[<>]",  # The letter O may have been typed for a zero.
     re.IGNORECASE,
 )
-"""Matches a percentage, a multiplier, a measure, a coin or a currency's name."""
+"""Matches text beside a price that may change its meaning, and so must be kept.
+
+That is a percentage, a multiplier, a measure, a coin or a currency's name.
+"""
 
 
 class RemarkedPrice(NamedTuple):

@@ -221,9 +221,10 @@ class PriceReader:
         if value * 1000 > self._highest * _PRICE_SPREAD_MAX:
             return None
         return Notice(
-            f"{quoted(text)} in row {row} is far below the whole prices in this list."
-            " If it means thousands, a spreadsheet has taken the thousands separator"
-            " for a decimal point: correct such prices in the file.",
+            f"{quoted(text)} in row {row} is far below the prices without decimals in"
+            " this list. If it means thousands (as in 1.200 for 1200), a spreadsheet"
+            " has taken the thousands separator for a decimal point: correct such"
+            " prices in the file.",
             warning=True,
         )
 
@@ -321,10 +322,16 @@ class PriceReader:
             if sale < price:
                 price, former = sale, price
             else:
-                text = "Their sale price is above the regular price, and was left out"
+                text = (
+                    "The sale price of these products was ignored, because it is above"
+                    " their regular price"
+                )
                 row.note(text, is_warning=True)
         if former is not None and former > price:
-            text = "On sale, and an imported sale does not end by itself"
+            text = (
+                "These products stay on sale until you change their price, because an"
+                " imported sale does not end by itself"
+            )
             row.note(text, is_warning=True)
         return price, former
 
@@ -378,7 +385,10 @@ class PriceReader:
         return any(can_mean(label, code) for label in self._first_row_of_currency)
 
     def _is_confirmed(self) -> bool:
-        """Return whether the user has accepted the amounts by naming their column."""
+        """Return whether the user has chosen the price column explicitly.
+
+        That accepts its amounts even if they are in a foreign currency.
+        """
         return "price" in self._options.columns
 
     def _amount(self, row: ProductRow, role: str) -> int | None:
@@ -452,7 +462,10 @@ class PriceReader:
             text = "these look like prices without tax, and no tax was added to them."
             yield Notice(f"{net[0]}: {text}", warning=True)
         elif self._tax_remark:
-            text = f"The list says {quoted(self._tax_remark)}, and no tax was added."
+            text = (
+                f"The list says {quoted(self._tax_remark)}, and no tax was added to"
+                " its prices."
+            )
             yield Notice(text, warning=True)
         if (
             self._header.source is None

@@ -28,7 +28,10 @@ def is_sale_running(row: ProductRow, today: date) -> bool:
     flag = row.texts.get("on sale", "yes")
     if not yes_or_no(flag):
         if flag and yes_or_no(flag) is None:
-            text = f"{quoted(flag)} is neither yes nor no, so their sale was left out"
+            text = (
+                "The sale prices of these products were not imported, because their"
+                f" 'on sale' column says {quoted(flag)}, which is neither yes nor no"
+            )
             row.note(text, is_warning=True)
         return False
     period = row.text("sale period")
@@ -38,16 +41,19 @@ def is_sale_running(row: ProductRow, today: date) -> bool:
     starts = _readings(row.text("sale start") or start.strip(), date.min)
     ends = _readings(row.text("sale end") or end.strip(), date.max)
     if ends and max(ends) < today:
-        row.note("Their sale has ended, so the regular price applies")
+        row.note("These products get their regular price, because their sale has ended")
     elif starts and min(starts) > today:
-        text = "Their sale has not begun, and will not begin by itself"
+        text = (
+            "These products get their regular price, because their sale has not begun."
+            " It will not begin by itself, so import the file again on its first day"
+        )
         row.note(text, is_warning=True)
     elif starts and ends and max(starts) <= today <= min(ends):
         return True
     else:
         row.note(
-            "The dates of their sale are unclear, so the regular price applies; write"
-            " dates as 2030-12-31",
+            "These products get their regular price, because the dates of their sale"
+            " are unclear (write dates as 2030-12-31)",
             is_warning=True,
         )
     return False

@@ -108,7 +108,10 @@ def read_stock(item: ItemRow, context: Context) -> Stock:
         is_unlimited = not units or header.platform.ignores_untracked_stock
         if not is_unlimited:
             source = header.source
-            row.note(f"Stock is tracked here, although {source} does not track it")
+            row.note(
+                "These products can sell out here, because the file gives their stock,"
+                f" although {source} does not track it"
+            )
     if is_unlimited:
         # The stock is unlimited, so drop the notes about its quantity.
         del row.notes[earlier_notes:]
@@ -119,7 +122,9 @@ def read_stock(item: ItemRow, context: Context) -> Stock:
     backorders = row.word("backorders")
     if yes_or_no(backorders) or backorders in _ALLOWS_BACKORDERS:
         text = (
-            "These can sell out" if units else "These cannot be ordered without stock"
+            "These products can sell out"
+            if units
+            else "These products cannot be ordered without stock"
         )
         row.note(f"{text}, because cartnet takes no backorders", is_warning=not units)
     return Stock(units, True if units is not None or row.text("tracker") else None)
@@ -162,7 +167,8 @@ def _share(item: ItemRow, context: Context) -> tuple[int | None, bool]:
     share, rest = divmod(units, item.product.sharing)
     if units and item.product.sharing > 1:
         text = (
-            "These variants share one stock in the file, which was divided among them"
+            "These variants share one stock in the file, so that quantity was divided"
+            " among them"
         )
         row.note(text, is_warning=True)
     return share + (row.share < rest), False
@@ -173,7 +179,7 @@ def _quantity(
 ) -> tuple[int | None, bool]:
     """Return the stock that the row ``source`` gives, and whether it is unlimited.
 
-    :param row: the row that gets the notes.
+    :param row: the row on which to record any notes for the import report.
     """
     header = context.header
     role = "location stock" if "location stock" in header.positions else "stock"
@@ -204,8 +210,10 @@ def _quantity(
         try:
             units = _parse_units(cell, row, context)
         except ValueError as error:
+            # For a column titled "stock", keep the short message that programs expect.
+            needs_hint = header.source or header.title_of(role) != "stock"
             raise InvalidCell(
-                role, f"{error}; {_HINT}" if header.source else str(error)
+                role, f"{error}; {_HINT}" if needs_hint else str(error)
             ) from None
         total, count = total + units, count + bool(units)
     if count > 1:
@@ -213,7 +221,7 @@ def _quantity(
     if total < 0:
         row.note("Negative stock was imported as 0")
     elif total != int(total):
-        row.note("Fractions of a unit in stock were left out")
+        row.note("The stock of these products was rounded down to a whole number")
     if total > STOCK_MAX and header.is_platform_export:
         return None, True
     return max(0, int(total)), False

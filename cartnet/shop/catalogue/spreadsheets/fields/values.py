@@ -160,7 +160,10 @@ def _options(item: ItemRow, header: Header) -> dict[str, str] | None:
     if not item.label or "" in options or len(options) < len(item.options):
         return None
     if len(options) > ITEM_OPTIONS_MAX:
-        item.row.note(f"More than {ITEM_OPTIONS_MAX} options were joined into one")
+        item.row.note(
+            f"These items have more than {ITEM_OPTIONS_MAX} options (such as size or"
+            " colour), so their options were joined into one"
+        )
         return None
     return options or None
 

@@ -50,7 +50,10 @@ def is_hidden(item: ItemRow, header: Header) -> bool | None:
             )
             item.row.note(text, is_warning=True)
         if item.row.kind == "variant" and not item.parents:
-            text = "Check whether these should be for sale, as no parent row was found"
+            text = (
+                "Check whether these variants should be for sale, because no parent"
+                " row (the row of their main product) was found"
+            )
             item.row.note(text, is_warning=True)
     return hidden
 
@@ -103,7 +106,9 @@ def _is_unlisted(row: ProductRow, item: ItemRow, header: Header) -> bool:
         # Magento translates these words, so an unknown one is not an error.
         title = header.title_of("listing")
         text = f"{quoted(row.text('listing'))} in {title} was not understood"
-        item.row.note(f"{text}, so these are listed", is_warning=True)
+        item.row.note(
+            f"{text}, so these products are shown in the shop", is_warning=True
+        )
     return word in platform.unlisted
 
 

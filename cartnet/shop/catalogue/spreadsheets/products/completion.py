@@ -1,4 +1,7 @@
-"""Completes a row from its product, and gives its item an id, a name and a group."""
+"""Fills in the cells that a variant's row inherits from its product's row.
+
+It also gives each row's item an id, a name and a group.
+"""
 
 from __future__ import annotations
 
@@ -84,7 +87,10 @@ class ItemRow(msgspec.Struct):
 
 
 class RowCompleter:
-    """Completes rows. All of them must be passed to :meth:`survey` first."""
+    """Turns rows into items, adding the values that each inherits from its product.
+
+    Pass all rows to :meth:`survey` before calling :meth:`complete`.
+    """
 
     def __init__(self, header: Header, scratch: Connection) -> None:
         self._header = header
@@ -125,9 +131,9 @@ class RowCompleter:
         elif not row.error and is_on_request(row.text("price")):
             row.skip_reason = "it has no price, or only one on request"
             row.note(
-                "Left out, because their price is missing or on request. If they are in"
-                " the shop, they keep their price, or are removed if the file replaces"
-                " the catalogue",
+                "These products were left out, because their price is missing or on"
+                " request. If they are already in the shop, they keep their price, or"
+                " are removed if the file replaces the catalogue",
                 is_warning=True,
             )
         return None if row.skip_reason else item
@@ -198,7 +204,10 @@ class RowCompleter:
             if parent.word("sale_price") not in ("", "0") and not row.text(
                 "sale_price"
             ):
-                text = "These keep their own price, although their product is on sale"
+                text = (
+                    "These variants keep their own price, although their product is on"
+                    " sale"
+                )
                 row.note(text, is_warning=True)
         for role, text in parent.texts.items():
             if role not in own_roles and not row.text(role):
@@ -270,7 +279,10 @@ class RowCompleter:
             return structure != "reference" or bool(item.parents)
         has_choices = product.has_choices or any(row.lists.get("choices", ()))
         if has_choices or (labels and structure == "position"):
-            text = "Imported as one item, since its options have no rows of their own"
+            text = (
+                "Each of these products was imported as one item without variants,"
+                " because its options have no rows of their own"
+            )
             row.note(text, is_warning=True)
             return False
         if self._platform.keeps_names:
@@ -354,7 +366,7 @@ def _is_negative(cell: str) -> bool:
 def _leave_out(row: ProductRow, reason: str) -> None:
     """Skip a row and warn about it, because the owner may expect it to be imported."""
     row.skip_reason, row.notes = reason, []
-    row.note(f"Left out, because {reason}", is_warning=True)
+    row.note(f"Each of these rows was left out, because {reason}", is_warning=True)
 
 
 def derive_id(text: str) -> str:

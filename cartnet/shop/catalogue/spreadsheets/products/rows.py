@@ -33,7 +33,9 @@ class StoredNumber(str):
 
 
 class Note(NamedTuple):
-    """A decision about an item. The report lists the affected items after the text.
+    """A message for the import report about a decision that the import made.
+
+    The report follows the text with a colon and a list of the affected items.
 
     :ivar is_warning: whether the decision may cost money or sell the wrong things.
     :ivar option: the name and value of an import option that changes the decision.
@@ -52,10 +54,12 @@ class ProductRow(msgspec.Struct):
     :ivar product: the key of the product that the row belongs to, if it has one.
     :ivar share: its index among the variants that draw on their product's stock.
     :ivar skip_reason: why the row is not imported, or an empty string.
-    :ivar error: why the row's cells cannot be told apart, or an empty string.
+    :ivar error: why the row's cells cannot be matched to the header's columns, or an
+        empty string.
     :ivar inherited_fields: the item fields that it takes from the row above in a price
         list, although it has an id of its own.
-    :ivar variant: the index among the price columns, if it is one variant of a row.
+    :ivar variant: the index of its price column, if it was split from a row that has a
+        price for each variant.
     :ivar ignored_hash: a hash of its ignored cells, if it is in a price list.
     :ivar ignored_words: the ignored cells that are not numbers, if the list has no ids.
     """

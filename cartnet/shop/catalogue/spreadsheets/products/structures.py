@@ -61,7 +61,7 @@ class Product(msgspec.Struct):
     """The facts about a product that are spread over its rows.
 
     :ivar variants: the number of its rows that are for sale in their own right.
-    :ivar sharing: the number of those that draw on the product's stock.
+    :ivar sharing: the number of its variants that share the product's stock.
     :ivar name_prefix: the text with which the names of all variants begin.
     :ivar first_options: the option cells of the first variant.
     :ivar has_options: whether any variant's option cells differ from ``first_options``.
@@ -154,7 +154,7 @@ class RowStructure(ABC):
 
 
 class _SharedHandle(RowStructure):
-    """All rows of a product have the same handle, and each of them is a variant."""
+    """Treats the rows that have the same handle as the variants of one product."""
 
     @override
     def add(self, row: ProductRow) -> None:
@@ -192,7 +192,7 @@ class _SharedHandle(RowStructure):
 
 
 class _Locations(RowStructure):
-    """A variant has a row for the stock at each location, as in Shopify's inventory."""
+    """Links a variant's rows in Shopify's inventory export: one for each location."""
 
     def __init__(self, header: Header, scratch: Connection) -> None:
         super().__init__(header, scratch)
@@ -216,7 +216,7 @@ class _Locations(RowStructure):
 
 
 class _Continuation(RowStructure):
-    """A row without a name is a further variant of the product above it."""
+    """Treats a row without a name as a further variant of the product above it."""
 
     _above = ""
 
@@ -230,7 +230,7 @@ class _Continuation(RowStructure):
 
 
 class _Position(RowStructure):
-    """A product's row is followed by rows for its variants and pictures."""
+    """Links rows by position: variant and picture rows follow their product's row."""
 
     own_roles = _OWN_ROLES
     _above = ""
@@ -260,7 +260,7 @@ class _Position(RowStructure):
 
 
 class _Reference(RowStructure):
-    """A variation names its product by SKU, or by id as in ``id:12``."""
+    """Links rows where a variant names its product by SKU, or by id (``id:12``)."""
 
     @override
     def add(self, row: ProductRow) -> None:

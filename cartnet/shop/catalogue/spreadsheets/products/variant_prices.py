@@ -20,13 +20,14 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.spreadsheets.products.rows import ProductRow
 
 _WITHOUT_PRICES: Final = Note(
-    "Left out, because they have no prices. If such a row has new titles for the"
-    " columns, leave out the rows from there on, and import them afterwards with that"
-    " row as the header row",
+    "These rows were left out, because they have no prices. If one of them holds the"
+    " column titles of a new table, leave out that table's rows for now. Then import"
+    " them separately, with that row as the header row",
     is_warning=True,
 )
 _NOT_A_PRICE: Final = Note(
-    "These variants were left out, because their cell holds no amount", is_warning=True
+    "These variants were left out, because their price cell holds no amount",
+    is_warning=True,
 )
 _NOT_OFFERED: Final = re.compile(r"[-–—/ ]*|n[./]?a\.?", re.IGNORECASE)
 _FLOAT_ID: Final = re.compile(r"\A(\d+)\.0\Z")

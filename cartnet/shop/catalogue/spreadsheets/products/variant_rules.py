@@ -22,7 +22,8 @@ _AMOUNT: Final = re.compile(r"\[(FIXED|ADD|REMOVE)\](.*)", re.IGNORECASE)
 class Rule(msgspec.Struct):
     """A rule's row, which selects variants by their SKU or by their options.
 
-    :ivar options: a variant must have one of these for each option name.
+    :ivar options: the option values that the rule applies to. For each option name
+        here, a variant must have one of the listed values.
     """
 
     row: ProductRow
