@@ -28,7 +28,7 @@ VARIABLES: Final = {
     "secret_key": "CARTNET_BACKUP_SECRET_KEY",
     "encryption_key": "CARTNET_BACKUP_ENCRYPTION_KEY",
 }
-"""The environment variable that supplies each secret that the file omits."""
+"""For each secret, the environment variable to read if the configuration omits it."""
 
 BUCKET_URL: Final = r"s3://[A-Za-z0-9][\w.-]*(/\w[\w.-]*)*/?|file:///[^\x00-\x1f]+"
 
@@ -53,7 +53,7 @@ def _encryption_key(section: Section, key: str) -> bytes:
 
 @dataclass(frozen=True)
 class Backups:
-    """The folder, interval and number of scheduled backups."""
+    """The folder and interval of scheduled backups, and how many of them to keep."""
 
     folder: Annotated[Path, PATH]
     hours: Annotated[int, _HOURS] = 24

@@ -2,9 +2,9 @@
 
 Each command declares its locks; see :mod:`cartnet.shop.machines.locks`. The invoice
 counters are locked first, then accounts and API tokens, the terms of sale, the
-catalogue, a discount code, and items sorted by id. The counters come last: a shard's
-event numbers, the catalogue's revision and the last feed offset. Order changes avoid
-the counters if they can (:mod:`cartnet.postgres.backlog`).
+catalogue, a discount code, and items sorted by id. The other counters come last: a
+shard's event numbers, the catalogue's revision and the last feed offset. Order changes
+avoid these three counters if they can (:mod:`cartnet.postgres.backlog`).
 """
 
 from __future__ import annotations
@@ -316,7 +316,8 @@ def _queue_order(tables: TransactionObjects, order: str) -> list[Callable[[], ob
     """Queue the reads of an order's rows, and return the functions that cache them.
 
     Otherwise the state machine would search for events, refunds and documents. A search
-    flushes first, which would lock the event counter before the items.
+    first flushes the pending writes, which would lock the event counter before the
+    items.
     """
     index = parse_log_index(order)
     if index is None:

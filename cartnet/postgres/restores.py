@@ -72,7 +72,7 @@ def queue_next_index(cursor: GroupCursor, group: str) -> Callable[[], int]:
 def check(
     topology: Topology, transaction: Transaction, *, lossless_failover: bool
 ) -> int:
-    """Record a heartbeat. If commits may have been lost, advance the id counters.
+    """Update the heartbeat row, and advance the id counters if commits may be lost.
 
     :param lossless_failover: the operator's promise that a crash or a failover keeps
         every commit.
@@ -118,8 +118,8 @@ def _skip_revisions(inventory: GroupCursor, now: int) -> None:
     """Advance the catalogue's revision, so that every subscriber reloads it.
 
     Older releases notice a change only if an item's own revision rises. While they may
-    still write, every item is therefore updated. The catalogue cannot be large at that
-    stage.
+    still write, every item is therefore updated. That is affordable, because a
+    catalogue cannot be large until those releases are shut out.
     """
     minimum = _fetch_value(inventory, "SELECT minimum_version FROM machine")
     rewrites_items = minimum < versions.V7

@@ -142,11 +142,11 @@ class DatabaseStore:
         return self._pool.not_ready_reason
 
     def versions(self) -> Versions:
-        """Return the group's version. Other processes are not known here."""
+        """Return the group's format version. Other processes' versions are unknown."""
         return Versions(self.version)
 
     def require_version(self, version: int) -> Deferred[None]:
-        """Make the database reject the writes of older processes."""
+        """Make the database reject writes by releases older than format ``version``."""
         body = partial(older_releases.require_version, self.group.name, version)
         job = partial(self._run_transaction, BEGIN_WRITE, body)
         return self._run_with_timeout(job, idempotent=True, writes=True)
@@ -181,9 +181,10 @@ class DatabaseStore:
         return result
 
     async def _await_drain(self) -> None:
-        """Wait until the backlog is drained, so the caller's change is in the feed.
+        """Wait until the caller's change moves from the backlog to the order feed.
 
-        Concurrent callers share one drain. If it fails, :meth:`clean_up` repeats it.
+        Concurrent callers share one transaction that drains the backlog. If it fails,
+        :meth:`clean_up` repeats it.
         """
         drained = Deferred.fromCoroutine(self._drains.get(deadline=math.inf))
         with suppress(ApiError):
@@ -273,8 +274,9 @@ class DatabaseStore:
     async def clean_up(self) -> None:
         """Expire a batch of sessions, idempotency keys and unpaid orders.
 
-        Also drain the backlog, in case a process has died after a commit. Several
-        processes may do this at the same time.
+        Also move committed changes from the backlog to the order feed, in case the
+        process that made them died before it could. Several processes may do this at
+        the same time.
         """
         if self.group.kind == "inventory":
             await self._drain_backlog()

@@ -102,7 +102,7 @@ class Transaction:
     ) -> T:
         """Call ``body`` with this transaction, and commit.
 
-        If it raises or a statement fails, the transaction is rolled back.
+        If ``body`` raises or a statement fails, the transaction is rolled back.
 
         :raises DatabaseLost: if the connection is lost.
         """

@@ -1,6 +1,6 @@
 """The list of problems, derived from the statuses of all replicas.
 
-The operator's page, ``/metrics`` and the alerts all get theirs from
+The operator's page, ``/metrics`` and the alerts all get this list from
 :func:`find_problems`.
 """
 
@@ -23,13 +23,13 @@ if TYPE_CHECKING:
     from cartnet.supervisor.shard_admin import ShardSummary
 
 DISK_RECOVERED_FACTOR: Final = 1.25
-"""A low disk has recovered once it has this many times the minimum of free space."""
+"""A low-disk problem ends once the free space is this many times the minimum."""
 
 
 class Kind(NamedTuple):
     """The texts that all problems of one kind share.
 
-    :ivar title: a part of a mail's subject.
+    :ivar title: the phrase that names the problem in the subject of an alert mail.
     :ivar is_notice: whether such a problem may last for ever, as after the loss of a
         shard. It does not stop the pings to the monitoring URL, so that missing pings
         can still reveal an outage.
@@ -73,7 +73,7 @@ KINDS: Final = {
     "backup_warning": Kind("there is a warning about backups", "", is_notice=True),
     "offsite": Kind(
         "the off-site backup is failing",
-        "Run cartnet doctor, which tries the bucket. Until the uploads continue, the "
+        "Run cartnet doctor to test the bucket. Until the uploads continue, the "
         "newest orders exist only on your servers.",
     ),
     "offsite_warning": Kind(

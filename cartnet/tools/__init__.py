@@ -19,8 +19,8 @@ Read in this order::
     catalogue_upload.py    uploads a catalogue to the inventory
     sample.py              cartnet sample
     operator_client.py     calls the shop as its operator, with retries
-    line_client.py         connects that client to a balancer
-    http_client.py         connects that client to a console
+    line_client.py         connects the operator client to a balancer
+    http_client.py         connects the operator client to a web server
     audit.py               writes a command to the audit log
     copy_pictures/         cartnet copy-pictures
     doctor/                cartnet doctor

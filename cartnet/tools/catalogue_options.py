@@ -66,8 +66,8 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
         action="append",
         default=[],
         metavar="CELL=TEXT",
-        help="read a cell as another text, as in C14=9.50 or Mugs!C14=9.50; F[few]=3"
-        " corrects every cell of column F that says few; repeat it for several",
+        help="override a cell's text, as in C14=9.50 or Mugs!C14=9.50; F[few]=3"
+        " corrects every cell of column F that says few; the option may be repeated",
     )
     parser.add_argument(
         "--omit-hidden-rows",

@@ -24,7 +24,8 @@ AUTHORITY_DAYS: Final = 10 * 365
 NAMES_FILE: Final = "names.txt"
 """The file that lists the replicas for which a folder has held certificates.
 
-It is the only record of an added shard on a machine that has just the configuration.
+On a machine that has the configuration file but no databases, it is the only record of
+shards that were added later.
 """
 
 _REPLICA_NAME: Final = re.compile(

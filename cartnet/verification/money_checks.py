@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def check_orders(shard: ReplayedGroup, section: ReportSection) -> None:
-    """Check the amounts of every order that has a breakdown or refunds."""
+    """Check the amounts of every order that has a price breakdown or refunds."""
     with section.reading(f"{shard.name}: its totals and refunds"):
         for (index,) in shard.rows(
             "SELECT log_index FROM orders WHERE breakdown IS NOT NULL OR refunds > 0"

@@ -140,7 +140,7 @@ class GroupClient:
 
         The call waits while there is no leader, and is retried if it certainly did not
         take effect. If its outcome is unknown, it is retried only with ``resend``. Set
-        that for reads, idempotent writes, and writes with an idempotency ``key``.
+        ``resend`` for reads, idempotent writes, and writes with an idempotency ``key``.
 
         :param deadline: when to stop retrying, on the injected clock. A request that is
             already in flight gets another ``RESPONSE_GRACE_SECONDS``.

@@ -39,7 +39,7 @@ class LeaderHint:
             self.leader = name
 
     def record_denial(self, name: str, redirect: str | None, now: float) -> None:
-        """Record that ``name`` is not the leader, and whom it named instead."""
+        """Record that ``name`` is not the leader, and believes ``redirect`` to be."""
         self._denied_at[name] = now
         if self.leader is not None and self.leader != name:
             return

@@ -90,7 +90,7 @@ class MembershipView:
     def add_shard(self, seed: Group) -> None:
         """Add a shard that the configuration does not name, or give it new addresses.
 
-        The given members apply until one of them sends a membership report.
+        The members in ``seed`` are used until one of them sends a membership report.
         """
         name = seed.name
         is_configured = any(each.name == name for each in self.configured.groups)

@@ -51,9 +51,10 @@ class Leader:
     """The role of the replica that won the current term's election.
 
     :ivar progress: the replication state of each peer and of this replica.
-    :ivar changed_index: the index of this leader's last admission or configuration
-        change.
-    :ivar transferee: the target of a leadership transfer, during which proposals wait.
+    :ivar changed_index: the index of this leader's last log entry that changes the
+        membership, or registers a replica's new database with the group.
+    :ivar transferee: the replica to which leadership is being transferred, if any.
+        Proposals wait during the transfer.
     """
 
     in_lease = True
@@ -87,7 +88,7 @@ class Leader:
     # --- Called by Raft -------------------------------------------------------------
 
     def flush(self) -> None:
-        """Send the pending appends, commit indexes and heartbeats for reads."""
+        """Send pending entries and commit indexes, and heartbeats to confirm reads."""
         if self.reads and not self.reads.has_pending_round and self.may_read:
             self._broadcast_heartbeat()
         last_index = self.raft.log.last_index
@@ -203,7 +204,10 @@ class Leader:
         raise AssertionError("a leader has already voted for itself")
 
     def on_loop_stall(self) -> None:
-        """Give followers more time after a stall, as their replies may be unread."""
+        """Give followers more time to reply after the local event loop has stalled.
+
+        Their replies may have arrived without being read yet.
+        """
         for voter in self.raft.others:
             progress = self.progress[voter]
             grace = self.raft.ticks.election - 2 * self.raft.ticks.heartbeat
@@ -322,7 +326,7 @@ class Leader:
         if progress.has_lost_entry(reply.rejected_index):
             term = self.raft.log.term(reply.rejected_index)
             if term is None:
-                progress.become_probe()  # Compacted, so a snapshot follows.
+                progress.become_probe()  # The log is compacted: a snapshot follows.
             else:
                 notice = LostEntryNotice(self.raft.term, reply.rejected_index, term)
                 self.raft.send(voter, notice)

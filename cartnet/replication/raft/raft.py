@@ -11,8 +11,8 @@ The driver calls :meth:`Raft.tick`, :meth:`Raft.step`, :meth:`Raft.propose` and
    the hard state and entries, and applies the remaining committed entries. Then it
    sends the Ready's messages, calls :meth:`Raft.advance`, and repeats.
 
-Everything that arrives during the transaction goes into the next Ready, which gives
-group commit.
+Everything that arrives during the transaction goes into the next Ready, so that many
+entries share one disk sync (group commit).
 """
 
 from __future__ import annotations
@@ -266,7 +266,10 @@ class Raft:
             self.role.reset_progress(name)
 
     def set_counted(self, voter: str, *, counts: bool) -> None:
-        """Set whether ``voter`` is registered, and so counts towards a quorum."""
+        """Set whether ``voter`` counts towards a quorum.
+
+        It counts once its database is registered with the group.
+        """
         if counts:
             self.uncounted.discard(voter)
         else:
@@ -509,7 +512,7 @@ class Raft:
 
     @property
     def deferred_after(self) -> int | None:
-        """The index after which a leader is holding entries back, or None."""
+        """The index after which a leader is delaying entries to followers, or None."""
         if not isinstance(self.role, Leader):
             return None
         followers = self.role.progress.values()
@@ -587,7 +590,10 @@ class Raft:
         self.applied_index = index
 
     def advance(self, applied_index: int) -> None:
-        """Record that the last :class:`Ready` is written, and the applied index."""
+        """Record that the last :class:`Ready` has been written.
+
+        :param applied_index: the index of the last entry that is now applied.
+        """
         ready = self._pending_ready
         assert ready is not None
         self._pending_ready = None

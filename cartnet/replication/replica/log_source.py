@@ -16,7 +16,7 @@ LOG_HOLD_SECONDS: Final = 60.0
 
 
 class LogPart(msgspec.Struct, frozen=True):
-    """The commands of the committed entries that follow an index.
+    """The commands of the committed entries after the index that a backup asked for.
 
     :ivar previous_term: the term of the entry at that index.
     :ivar last_term: the term of this part's last entry, or ``previous_term`` if the
@@ -60,7 +60,7 @@ class LogHolds:
 
     @property
     def needed_after(self) -> int | None:
-        """The index after which the entries are held, or None."""
+        """The log index after which backups still need the entries, or None."""
         if not self._holds:
             return None
         now = self._clock.seconds()

@@ -88,11 +88,13 @@ class Replica:
 
     An instance cannot be restarted. The supervisor creates a new one.
 
-    :ivar restart_at_once: after a failure, the supervisor should restart it at once.
-    :ivar restart_later: after a failure, it should be restarted after a delay.
-    :ivar must_quarantine: its database is quarantined when it ends.
-    :ivar has_lost_files: its files disappeared while in use, in this run or an earlier
-        one.
+    :ivar restart_at_once: whether the supervisor should restart the failed replica at
+        once.
+    :ivar restart_later: whether the supervisor should restart it after a delay.
+    :ivar must_quarantine: whether to quarantine (move aside) the database file when the
+        replica stops.
+    :ivar has_lost_files: whether the replica's files disappeared while in use, in this
+        run or an earlier one.
     :ivar waits: a description of what its start is waiting for, if anything.
     :ivar failed: fires with the reason when the replica has to stop by itself.
     :ivar gate: the fault-injection switch that can pause or isolate the replica.
@@ -121,10 +123,12 @@ class Replica:
         :param calls: describes the application's calls.
         :param make_handler: creates the request handler for this kind of group.
         :param supervise: forwards a ``supervise`` request to this process's supervisor.
-        :param scrub_lock: ensures that only one replica per process scrubs at a time.
+        :param scrub_lock: ensures that only one replica per process scrubs (checks its
+            tables for damage) at a time.
         :param ended: called when the replica ends, to stop its clients of other groups.
         :param started: called once the replica is running.
-        :param gate: the fault gate that the environment and those clients use, if any.
+        :param gate: the fault-injection switch that the replica's environment and its
+            clients of other groups use, if any.
         :param find_witness: asks the other groups whether this group once had data. It
             is called before this group is bootstrapped.
         """
@@ -180,7 +184,7 @@ class Replica:
     def claim(self) -> None:
         """Lock the database and bind the port, synchronously.
 
-        :raises StartError: either is unavailable.
+        :raises StartError: the database cannot be locked, or the port cannot be bound.
         """
         self._storage.claim()
         try:

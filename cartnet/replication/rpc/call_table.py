@@ -25,9 +25,10 @@ class ArgumentDecoder(Protocol):
 class CallTable:
     """The calls that an application serves, including a replica's built-in ones.
 
-    :ivar reads: the calls that change nothing, and may therefore be ``stale``.
+    :ivar reads: the calls that change nothing, and may therefore be sent with ``stale``
+        set, for any replica to answer.
     :ivar internal: the calls that only the cluster's own processes may make.
-    :ivar large: the calls whose reply may fill a whole line.
+    :ivar large: the calls whose reply may approach the protocol's maximum line size.
     :ivar downgrade_arguments: takes a peer's format version, a call's name and its
         arguments, and omits the optional ones that this version does not know.
     """

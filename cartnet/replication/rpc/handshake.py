@@ -43,8 +43,8 @@ HELLO_STRING_CHARACTERS_MAX: Final = 256
 
 
 HANDSHAKE_VERSION: Final = 1
-"""The version of the handshake itself, which is the same in every release. Later lines
-follow :mod:`cartnet.base.versions`.
+"""The version of the handshake itself, which is the same in every release. The messages
+after the handshake use the format versions in :mod:`cartnet.base.versions`.
 """
 
 _HELLO: Final = re.compile(rb'\s*\{\s*"hello"\s*:')
@@ -73,7 +73,8 @@ class Identity(
     :ivar incarnation: a random id, chosen when the replica started.
     :ivar file: the random id of its database; null until that is open.
     :ivar starts: the number of starts on that database, including this one.
-    :ivar lives: the latest incarnation that it has stored for each other member.
+    :ivar lives: the latest incarnation (run) that the sender has stored for each other
+        member.
     :ivar founders: the registered database ids by replica name; empty before bootstrap.
     :ivar met: during bootstrap, the file ids of the members that it has connected to
         since it started, by name. Empty once it announces ``founders``.
@@ -83,7 +84,7 @@ class Identity(
         joining, because the receiver may not know the sender then.
     :ivar epoch: the number of the latest restore or recovery of its data; 0 for none.
     :ivar speaks: the sender's newest format version. The receiver fills this in from
-        the challenge, and it is never sent here.
+        the challenge, and it is never sent as a field of the identity.
     """
 
     cluster: Name
@@ -176,9 +177,9 @@ class PeerNotReady(HandshakeError):
 class Handshake:
     """One side of one handshake.
 
-    :ivar peer: the remote identity. Until :attr:`done` it is unauthenticated, and a
-        listener's is incomplete.
-    :ivar done: both sides have proved that they know the secret.
+    :ivar peer: the remote identity. Until :attr:`done` is true, it is unauthenticated
+        and, if the remote side is the listener, incomplete.
+    :ivar done: whether both sides have proved that they know the secret.
     """
 
     def __init__(

@@ -72,7 +72,10 @@ class StaffHandlers:
     async def _read_as_operator(
         self, context: RequestContext, query: Callable[[Tables, int], object]
     ) -> object:
-        """If the caller is the operator, run a query, passing the replicated time."""
+        """Check that the caller is the operator, and run a query.
+
+        The query is given the time on the group's replicated clock.
+        """
         session = self._dispatcher.session_hash(context)
         now = self._dispatcher.store.now()
 

@@ -85,12 +85,14 @@ class Call(Generic[A_co]):
         arguments of the same names.
     :ivar query: Computes its response from the group's tables and the arguments.
     :ivar since: The format version that its group needs; by default, its command's.
-    :ivar too_early: Builds the error for a call without a command, if its group is
-        below the format version ``since``. None gives the usual error.
+    :ivar too_early: Builds the error to raise if the call's group has not reached the
+        format version ``since``. It applies only to a call without a ``command``. If it
+        is None, the default error is raised.
     :ivar shuts_out_older: Whether processes below the format version ``since`` would
         misread the data that the call writes. The call's first use then makes all
-        groups refuse those processes. If that depends on the arguments, this is a
-        function that returns the version to require, or 0.
+        groups refuse those processes. If it depends on the call's arguments whether
+        they would misread the data, this field is a function that returns the version
+        to require, or 0.
     :ivar audit: How the audit log records the call, or None if it does not. The default
         for a command by staff is ``staff``.
     :ivar count_nested_keys: See :class:`~cartnet.shop.api.decoder.ArgumentDecoder`.

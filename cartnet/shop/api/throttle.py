@@ -182,10 +182,10 @@ class LoginFailures:
 class AddressLoginLimit:
     """Wraps a router's ``login``, and counts each address's failures over all shards.
 
-    A client that presents an earlier session of the account is exempt from the limit,
-    but only the account's own group can recognise such a session. A login over the
-    limit is therefore still forwarded, with the argument ``retry_after``. That group
-    rejects the login unless it is exempt.
+    A client that presents an earlier session token of the account is exempt from the
+    limit on failed logins per address, but only the account's own group can recognise
+    such a session. A login over the limit is therefore still forwarded, with the
+    argument ``retry_after``. The account's group rejects the login unless it is exempt.
     """
 
     def __init__(self, login: Handler, clock: IReactorTime) -> None:

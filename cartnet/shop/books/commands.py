@@ -25,7 +25,7 @@ class StartInvoiceSeries(KeyedCommand, frozen=True, tag="start_invoice_series"):
 
 
 class NumberDocuments(Command, frozen=True, tag="number_documents"):
-    """Assign a number to each new document. A known document keeps its number.
+    """Number new invoices and credit notes. Those numbered before are unchanged.
 
     :ivar date: Today in the shop's time zone.
     :ivar entries: Documents of one shard. Those of the series ``legacy`` have their
@@ -44,8 +44,9 @@ class NumberDocuments(Command, frozen=True, tag="number_documents"):
 class ReconcileLedger(Command, frozen=True, tag="reconcile_ledger"):
     """Make the ledger agree with a range of a shard's documents.
 
-    :ivar entries: All of the shard's documents whose keys follow the id ``after``, up
-        to the id ``through``. A null id leaves that end open.
+    :ivar entries: All of the shard's documents in the range, which starts after the
+        document id ``after`` and ends with the id ``through``. If either id is null,
+        the range is unbounded at that end.
     :ivar position: The position of the ledger's last row before the shard was read.
         Later rows may belong to documents that the shard wrote after that read.
     """
@@ -64,7 +65,7 @@ class ReconcileLedger(Command, frozen=True, tag="reconcile_ledger"):
 
 
 class FinishDocuments(Command, frozen=True, tag="finish_documents"):
-    """Store the numbers of the documents that have none yet."""
+    """Copy the numbers that the ledger assigned to a shard's unnumbered documents."""
 
     since = versions.V8
     locks = (Lock.BOOKS,)

@@ -37,8 +37,9 @@ if TYPE_CHECKING:
 class CartHandlers(Listener):
     """Handles the calls that read, watch and change a cart.
 
-    :param checkout_arguments: Returns the newer arguments of ``checkout`` that a given
-        format version accepts.
+    :param checkout_arguments: Takes a format version, and returns the names of the
+        ``checkout`` call's version-dependent arguments that it supports. Cart responses
+        list these names.
     """
 
     def __init__(
@@ -106,7 +107,10 @@ class CartHandlers(Listener):
         return WatchResult(lambda sink: self._feed.subscribe(session, sink))
 
     def _check_sessions(self, deadline: float) -> Deferred[dict[str, carts.CartState]]:
-        """Read the sessions of all new watches together, and return the valid ones."""
+        """Check the sessions of all new ``watch_cart`` calls in one read.
+
+        Return the cart of each valid session.
+        """
         sessions, self._unchecked_sessions = self._unchecked_sessions, []
         now = self._store.now()
         reading = self._store.read(

@@ -54,7 +54,8 @@ class ItemsEvent(msgspec.Struct, omit_defaults=True):
 class _ItemSubscription(FeedSubscription):
     """A subscription to some items.
 
-    :ivar unsent: The ids whose value the subscriber lacks, as an ordered set.
+    :ivar unsent: The ids of the items whose current value has yet to be sent, as an
+        ordered set.
     :ivar removed: The ids that the subscriber was last told are removed.
     :ivar revision: The revision in the last event; None before the first one.
     :ivar stale: Whether the last event was marked as stale.
@@ -139,7 +140,7 @@ class ItemFeed(Feed[_ItemSubscription]):
 
     @override
     def _keep_alive(self) -> None:
-        """Send an empty event after a quiet time, or when ``stale`` has changed."""
+        """Send an empty event if the feed is idle, or its ``stale`` flag changed."""
         oldest = self._clock.seconds() - QUIET_SECONDS_MAX
         for subscription in self.subscriptions:
             if subscription.unsent or subscription.revision is None:

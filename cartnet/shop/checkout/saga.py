@@ -142,8 +142,8 @@ class RestockSaga:
 def outcome_of(decision: Decision) -> SagaOutcome:
     """Return a checkout's outcome, as far as the inventory's decision reveals it.
 
-    A rejection follows from the decision. In any other case the result is
-    :class:`Superseded`, and the outcome must be read from the shard.
+    If the inventory rejected the order, the outcome is that rejection. In any other
+    case the result is :class:`Superseded`, and the outcome must be read from the shard.
     """
     match decision:
         case OutOfStock():

@@ -20,9 +20,11 @@ class EpochRow(msgspec.Struct, frozen=True, gc=False):
 
 @stored("released_names", "guest")
 class ReleasedNameRow(msgspec.Struct, frozen=True, gc=False):
-    """A username that was taken while this shard was lost, and that it gave up.
+    """A username that this shard gave up when it returned after being declared lost.
 
-    :ivar guest: The name of the guest to whom the account's orders have passed.
+    Someone had registered the name again on another shard in the meantime.
+
+    :ivar guest: The name of the guest who now owns the old account's orders.
     :ivar epoch: The epoch in which the shard returned.
     """
 

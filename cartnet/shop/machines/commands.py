@@ -26,8 +26,8 @@ class KeyedCommand(Command, frozen=True):
 
     :cvar call: The name of the API call that creates this command.
     :cvar key_fields: The fields that are stored with the key. Reusing the key with
-        other values is a conflict. The list is empty if the command has no arguments,
-        or is naturally idempotent and stores no key.
+        other values is a conflict. ``key_fields`` is empty if the command has no
+        arguments, or is naturally idempotent and stores no key.
     """
 
     call: ClassVar[str]

@@ -20,7 +20,7 @@ class ResumeSubscriberArgs(Arguments, frozen=True):
 
 
 class OrderMailArgs(Arguments, frozen=True):
-    """The mails of one order or, without ``order``, of all orders."""
+    """Selects the mails of one order or, without ``order``, of all orders."""
 
     order: Logged[OrderId] | None = None
 

@@ -75,8 +75,8 @@ class RetryMail(Command, frozen=True, tag="retry_mail"):
 class CountMail(Command, frozen=True, tag="count_mail"):
     """Count a mail towards its mailbox's hourly limit, just before it is sent.
 
-    :ivar name: The name of its subscriber. The other fields are those of
-        :class:`RecentMailRow`.
+    :ivar name: The name of the order feed subscriber that sends the mail. The other
+        fields are those of :class:`RecentMailRow`.
     """
 
     since = versions.V8
@@ -88,7 +88,7 @@ class CountMail(Command, frozen=True, tag="count_mail"):
 
 
 class DeferDocumentMail(Command, frozen=True, tag="defer_document_mail"):
-    """Record that the mail with a document was deferred or has failed.
+    """Record that the mail with an invoice or credit note was deferred or failed.
 
     The fields are those of :class:`DocumentMailRow`.
     """

@@ -48,18 +48,19 @@ DELIVERY_SUSPEND_SECONDS: Final = 3 * 24 * 3600
 """A subscriber that has accepted nothing for this long is suspended."""
 
 WEBHOOK_BATCH_EVENTS_MAX: Final = 100
-"""A webhook's progress is recorded after at most this many events. A change of the
-inventory group's leader repeats at most that many.
+"""A webhook's progress is recorded after at most this many events. If the inventory
+group's leader changes, at most that many are sent twice.
 """
 
 MAIL_BATCH_EVENTS_MAX: Final = 10
-"""The progress of the customers' mail, and of the owner's, is recorded after at most
-this many events. A change of the inventory group's leader repeats at most that many.
+"""The progress of mail to customers, and to the owner, is recorded after at most this
+many order events. If the inventory group's leader changes, at most that many are mailed
+twice.
 """
 
 DELIVERY_BATCH_SECONDS: Final = 1.0
 """No further event is added to a batch that has taken this long, so that a slow
-subscriber gets fewer repeats.
+subscriber gets fewer events twice after a change of leader.
 """
 
 T = TypeVar("T")

@@ -37,7 +37,7 @@ MAILS_LISTED_MAX: Final = 100
 
 
 class SubscriberHandlers:
-    """Lets staff inspect and resume deliveries."""
+    """Lets staff inspect and resume the delivery of webhooks and mail."""
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher

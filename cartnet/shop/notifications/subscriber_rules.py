@@ -33,7 +33,7 @@ def update_subscriber(tables: Tables, command: UpdateSubscriber) -> NoResult:
 
 
 def prune_subscribers(tables: Tables, command: PruneSubscribers) -> NoResult:
-    """Delete the unlisted subscribers and their undelivered mails."""
+    """Delete the subscribers not in ``command.names``, and their undelivered mails."""
     for each in all_subscribers(tables):
         if each.name not in command.names:
             tables.remove(each)

@@ -66,7 +66,8 @@ class NotificationJob:
         start_delivery: Callable[..., SubscriberDelivery],
     ) -> None:
         """
-        :param mail_feed: like ``feed``, but with the orders' private links.
+        :param mail_feed: the order feed for mail subscribers. Unlike ``feed``, it
+            includes the orders' private links.
         :param start_delivery: starts a delivery. It is called as
             ``start_delivery(subscriber, orders=feed)``.
         """
@@ -77,7 +78,7 @@ class NotificationJob:
         self._deliveries: list[SubscriberDelivery] = []
 
     def on_elected(self) -> None:
-        """Start a delivery for each subscriber."""
+        """Start delivering order events to each subscriber."""
         assert not self._deliveries, "a leader steps down before it is elected again"
         for subscriber in self._subscribers:
             feed = (

@@ -10,11 +10,11 @@ Read in this order::
     responses.py          builds the API's view of an order from its rows
     fulfilment.py         payment, shipping, cancellation and refund
     move_to_cart.py       cancels an unpaid order, and refills the cart
-    corrections.py        corrections of the contact, and the staff's notes
-    invoicing.py          writes the documents that a change makes due
+    corrections.py        corrects an order's contact details, and adds staff notes
+    invoicing.py          writes invoices and credit notes when an order changes
     events.py             the numbered events of a shard's orders
     contacts.py           encodes a customer's contact details
-    contact_arguments.py  builds those details from a call's arguments
+    contact_arguments.py  builds contact details from a call's arguments
     private_links.py      creates the secret in an order's private link
     search.py             searches a shard's orders
     views.py              the parts of an order that each audience may see
@@ -24,7 +24,7 @@ Read in this order::
     event_reports.py      reports a shard's event count to the inventory
     feed_offsets.py       assigns feed offsets in the inventory's state machine
     machine.py            lists the tables, and passes each command to its rule
-    feed_handlers.py      handles the calls about offsets in the inventory
+    feed_handlers.py      handles the inventory's calls about feed offsets
     new_event_watch.py    tells readers that the feed has grown
     feed.py               reads and follows the feed of all orders
 """

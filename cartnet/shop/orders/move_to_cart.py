@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.tables import OrderRow
 
 MOVED_TO_CART_NOTE: Final = "moved back to the cart"
-"""The note in the event that cancels such an order.
+"""The note on the cancellation of an order that was moved back to the cart.
 
 The text is part of the replicated state, so it must never change.
 """
@@ -65,8 +65,9 @@ def _refilled_cart(
 ) -> CartRow | CommandRejected:
     """Return the customer's cart with at least the ordered quantity of each item.
 
-    The quantities are not added: someone who finds the cart empty, and puts the same
-    item in again, does not want it twice.
+    An item that is already in the cart gets the larger of the two quantities, not their
+    sum: someone who finds the cart empty, and puts the same item in again, does not
+    want it twice.
     """
     cart = carts.find(tables, order.username)
     for line in order.lines:

@@ -38,18 +38,19 @@ class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
 class Change(msgspec.Struct, frozen=True, omit_defaults=True):
     """An entry in an order's history.
 
-    :ivar what: The new status or delivery status, ``paid``, ``refunded``, or
-        ``settled`` for the payment of an order that was already placed. Since format
-        version 7 it can also be ``extended`` for a later payment deadline, or a
-        refund's new status: ``refund_due``, ``refund_pending`` or ``refund_done``.
-        Version 8 adds ``corrected`` for the contact, and ``noted`` for a staff note.
-        Stripe causes ``clearing``, ``payment_failed``, ``dispute_open``,
-        ``dispute_won`` and ``dispute_lost``.
+    :ivar what: The kind of change. It is the order's new status or delivery status, or
+        one of ``paid``, ``refunded`` and ``settled``. ``settled`` records the payment
+        of an order that was already placed. Since format version 7 it can also be
+        ``extended`` for a later payment deadline, or a refund's new status:
+        ``refund_due``, ``refund_pending`` or ``refund_done``. Version 8 adds
+        ``corrected`` for a correction of the contact details, and ``noted`` for a staff
+        note. Changes that Stripe reports are ``clearing``, ``payment_failed``,
+        ``dispute_open``, ``dispute_won`` and ``dispute_lost``.
     :ivar by: The user who made the change; null if the order expired.
     :ivar note: Text that the customer sees.
     :ivar internal_note: Text that only staff see.
     :ivar refund: The id of the refund that the change created or completed.
-    :ivar another_parcel: Whether a further parcel was ``shipped``.
+    :ivar another_parcel: Whether this ``shipped`` entry is for an additional parcel.
     """
 
     at: int
@@ -65,7 +66,8 @@ class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
     """The payment received for an order.
 
     :ivar refund: For a cancelled order, ``due`` while staff owe the whole amount, and
-        ``done`` once all of it is refunded. See the order's ``refunds`` for the rest.
+        ``done`` once all of it is refunded. See the order's ``refunds`` for all other
+        cases.
     :ivar provider: ``stripe`` if refunds go through Stripe.
     :ivar test: Whether it was made in Stripe's test mode, so that no money has moved.
     """
@@ -97,20 +99,21 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
         customer receives it.
     :ivar address: The structured address, if the checkout had one. ``contact`` has it
         as text too.
-    :ivar country: Together with ``region``, what is left of ``address`` after the
-        customer's account has been deleted.
+    :ivar country: The country of an ``address`` that was erased with the customer's
+        account. Only this field and ``region`` remain of that address.
     :ivar discount: The amount taken off the lines.
     :ivar prices_include_tax: False if ``tax`` was added to the prices and the shipping.
     :ivar taxes: The net amount and the tax for each rate. Orders from before release
         0.6.0 have only ``tax``.
     :ivar seller: The shop's details at the time of the order, if it had any.
-    :ivar documents: Its invoices and credit notes, oldest first. It is null for an
-        order of an upgraded shop that is not in the books yet.
+    :ivar documents: Its invoices and credit notes, oldest first. It is null if the
+        order predates an upgrade of the shop, and has not been entered in the books
+        yet.
     :ivar billing_address: The address for its invoice, if that is not ``address``.
         ``billing_label`` has it as text, without the name.
     :ivar vat_id: The customer's VAT ID.
-    :ivar tracking_numbers: The numbers of all parcels, oldest first, if there are
-        several. ``tracking`` is the last.
+    :ivar tracking_numbers: The tracking numbers of all parcels, oldest first, if there
+        are several. The field ``tracking`` holds the newest.
     """
 
     id: str

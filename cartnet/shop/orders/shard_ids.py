@@ -20,7 +20,8 @@ class ShardIds:
     """Maps random group ids to shards by querying each shard, and caches the result.
 
     :param shards: The clients of the shards, by name.
-    :param shard_map: None if the configured shards are fixed, as on PostgreSQL.
+    :param shard_map: Tracks the shop's current shards. It is None if the configured
+        shards are fixed, as on PostgreSQL.
     """
 
     def __init__(
@@ -103,7 +104,7 @@ class ShardIds:
                 raise missing_shard(min(self._map.missing))
 
     async def confirm_lost(self, group_id: str, deadline: float) -> None:
-        """Confirm that the shard with an id has been wiped, or declared lost.
+        """Confirm that the shard that had ``group_id`` was wiped or declared lost.
 
         :raises ApiError: The id may belong to a shard that still has its data.
         """

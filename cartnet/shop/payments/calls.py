@@ -34,7 +34,7 @@ class PayOrderArgs(GetOrderArgs, frozen=True):
 
 
 class ListStripeTasksArgs(Arguments, frozen=True):
-    """Selects the tasks of the orders whose log index is greater than ``after``."""
+    """Selects the Stripe tasks of orders with a log index greater than ``after``."""
 
     after: Index = 0
 

@@ -6,6 +6,6 @@ import msgspec
 
 
 class PictureCopies(msgspec.Struct, frozen=True):
-    """The uploaded picture for each of the given addresses that has been copied."""
+    """Maps each requested picture URL to the shop's copy, if the shop has one."""
 
     copies: dict[str, str]

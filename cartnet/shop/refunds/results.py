@@ -18,9 +18,9 @@ class RefundedLine(msgspec.Struct, frozen=True):
 class Credit(msgspec.Struct, frozen=True, omit_defaults=True):
     """The amounts of a refund, all with tax.
 
-    :ivar amount: The money that goes back to the customer. It is more than the lines
-        and the shipping if staff added an amount, and less if earlier refunds left too
-        little.
+    :ivar amount: The money that goes back to the customer. It is normally the sum of
+        the refunded lines and shipping. It is more if staff added an extra amount, and
+        less if earlier refunds left too little of the payment.
     :ivar tax: The tax included in ``amount``; null if the order has none.
     :ivar taxes: The tax for each rate. It is empty if the order has no rates recorded.
     """
@@ -40,12 +40,13 @@ class Refund(Credit, frozen=True, omit_defaults=True):
     :ivar status: ``due`` while staff have to pay it, ``pending`` while Stripe is paying
         it or a dispute holds it up, then ``done``.
     :ivar at: The time of its creation, in Unix seconds.
-    :ivar restock: Whether its lines go back into stock. It is null for the refund
-        ``cancellation``.
+    :ivar restock: Whether its lines go back into stock. It is null if the refund's id
+        is ``cancellation``.
     :ivar reference: Stripe's id of the refund.
     :ivar failure: The reason why Stripe could not pay it, or has not paid it yet.
-    :ivar disputed: Whether a dispute holds it up, or has settled it. Do not pay it by
-        other means: the customer's bank may return the money too.
+    :ivar disputed: Whether a dispute (chargeback) delays the refund, or has settled it.
+        If so, do not refund the customer by other means: the customer's bank may return
+        the money too.
     """
 
     id: str

@@ -38,11 +38,16 @@ _CORRECTIONS_MAX: Final = 400
 """The most corrections that are tried for all words together. It bounds the query."""
 
 _OUTSIDE_TITLE: Final = 5
-"""The extra cost of a reading that matches an item, but not in the item's names."""
+"""The ranking penalty for a reading (an interpretation of a typed word) that matches an
+item's text, but none of its names.
+"""
 
 
 class Rewrite(NamedTuple):
-    """The folded words to search for instead, and an item that has them all."""
+    """The words to search for instead of the typed ones, and an item with all of them.
+
+    The words are folded: their case and accents are removed.
+    """
 
     words: tuple[str, ...]
     item: str
@@ -52,7 +57,7 @@ class Rewrite(NamedTuple):
 
         An unchanged word is spelt as it was typed, and any other as in ``item_text``.
 
-        :return: None if the item no longer has them.
+        :return: None if the item no longer has these words.
         """
         unchanged = {fold(word): word for word in split_words(typed)}
         spelled = []
@@ -85,7 +90,9 @@ class ForgivingSearch:
 
 
 def rewrite(sql: Sql, text: str, tag: str, *, is_found: bool) -> Rewrite | None:
-    """Return better words for a text in the language ``tag``, if there are any.
+    """Return words that find better results than the search ``text``, or None.
+
+    ``tag`` is the text's language, such as ``de``.
 
     :param is_found: Whether the text is already known to find something.
     """
@@ -184,7 +191,8 @@ def _read(
 ) -> tuple[int, tuple[str, ...]]:
     """Pick each word's cheapest reading that matches an item.
 
-    Return the total cost of those readings, and the letters that they match.
+    A reading is an interpretation of a typed word, and costs more the less likely it
+    is. Return the total cost of the picked readings, and the letters that they match.
     """
     best = [
         min(filter(None, (_match(sample, reading) for reading in readings)))

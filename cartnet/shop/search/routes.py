@@ -16,7 +16,10 @@ if TYPE_CHECKING:
 
 
 class SearchRoutes:
-    """Checks the caller's rights, and asks a replica whose index is ready."""
+    """Forwards search calls to an inventory replica whose search index is ready.
+
+    For calls that only staff may make, it checks the caller's rights first.
+    """
 
     def __init__(self, routes: Routes, settings: SettingsCache) -> None:
         self._inventory = routes.forwarder.inventory

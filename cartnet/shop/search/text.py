@@ -1,7 +1,7 @@
 """Text folding for search, sort keys, and the paths of nested categories.
 
-Sort keys are strings that sort correctly by their bytes, so that both engines give the
-same order whatever their locale.
+Sort keys are strings that sort correctly by their bytes, so that SQLite and PostgreSQL
+sort alike, whatever their locale.
 """
 
 from __future__ import annotations
@@ -135,7 +135,10 @@ def category_path(category: str) -> str:
 
 
 def path_and_ancestors(path: str) -> list[str]:
-    """Return the paths from the top level down to ``path``; none if that is empty."""
+    """Return the paths of a category's ancestors, top level first, and its own path.
+
+    An empty ``path`` gives an empty list.
+    """
     levels = path.split(CATEGORY_SEPARATOR) if path else []
     return [CATEGORY_SEPARATOR.join(levels[: at + 1]) for at in range(len(levels))]
 

@@ -8,10 +8,11 @@ from cartnet.shop.machines.locks import Lock
 
 
 class SaveSettings(KeyedCommand, frozen=True, tag="save_settings"):
-    """Replace the settings, unless they have been saved since ``expected_version``.
+    """Replace the settings, provided their version is still ``expected_version``.
 
     :ivar settings: All settings as JSON. The leader has validated them.
-    :ivar request_hash: A hash of the caller's arguments, for the idempotency key.
+    :ivar request_hash: A hash of the caller's arguments. It is stored with the
+        idempotency key, to detect a reuse of the key with other arguments.
     """
 
     since = versions.V7

@@ -12,7 +12,7 @@ from cartnet.base.translations import translated_languages
 
 
 class Language(msgspec.Struct, frozen=True):
-    """A value for the setting ``language``. ``name`` is in the language itself."""
+    """A choice for the setting ``language``, with its native name, such as Deutsch."""
 
     tag: str
     name: str

@@ -127,7 +127,8 @@ class ShippingMethod(msgspec.Struct, frozen=True, omit_defaults=True):
 
     :ivar countries: The countries that it serves. ``*`` stands for every country that
         no other method names.
-    :ivar free_from: It is free if the items cost at least this much after a discount.
+    :ivar free_from: Shipping is free if the items cost at least this much after a
+        discount.
     :ivar pickup: Whether the customer collects the order, and so needs no address.
     :ivar instructions: Text for the customer, such as where to collect the order.
     """
@@ -145,7 +146,7 @@ class ShippingMethod(msgspec.Struct, frozen=True, omit_defaults=True):
 class PaymentMethod(msgspec.Struct, frozen=True, omit_defaults=True):
     """A way to pay for an order.
 
-    :ivar name: The label that customers see; null for the usual one.
+    :ivar name: The label that customers see; null for the method's default label.
     :ivar instructions: Text for the customer, such as the shop's bank account.
     :ivar days: For ``bank_transfer``, the time that the customer has to pay.
     :ivar minimum: The smallest total that can be paid this way.
@@ -218,7 +219,7 @@ class Settings(msgspec.Struct, frozen=True):
         they come from the configuration file.
     :ivar address: The seller's postal address, which may span lines.
     :ivar country: The shop's country. Together with ``region``, it decides the tax on
-        pickups. If it is null, the place of the first tax rate is used.
+        pickups. If it is null, the country and region of the first tax rate are used.
     :ivar pages: Links to the imprint, the terms and similar pages.
     :ivar accept: The name of the page that a customer must accept, or null.
     :ivar guests: Whether customers may buy without an account.
@@ -227,25 +228,27 @@ class Settings(msgspec.Struct, frozen=True):
         orders.
     :ivar low_stock: The overview lists the items that have this much stock or less.
     :ivar tax: The tax rate of all orders, while ``tax_rates`` is empty.
-    :ivar shipping_tax: How ``tax_rates`` apply to shipping: ``goods`` for the rates of
-        the shipped items in proportion, ``none``, or the name of a tax class.
+    :ivar shipping_tax: How ``tax_rates`` apply to shipping: ``goods`` splits the
+        shipping cost proportionally among the shipped items' rates, ``none`` leaves it
+        untaxed, and the name of a tax class applies that class's rate.
     :ivar shipping: The shipping cost of all orders, while ``shipping_methods`` is
-        empty. Shipping is then free from the subtotal in ``shipping_free_from``.
-    :ivar payment: While ``payment_methods`` is empty: ``outside`` if orders wait for a
-        payment, or else ``none``.
+        empty. Shipping is then free if the subtotal reaches ``shipping_free_from``.
+    :ivar payment: ``outside`` if orders wait for a payment through an outside provider,
+        or else ``none``. It applies only while ``payment_methods`` is empty.
     :ivar payment_minutes: The time to pay through Stripe or an outside provider.
     :ivar payment_url: The outside provider's page. The order's id is appended to it.
     :ivar payment_text: The instructions for paying the outside provider.
     :ivar language: A tag such as ``de`` or ``de-CH``. Its first part chooses the texts
         that customers see, and the whole tag the formats of numbers and dates.
-    :ivar logo: The name of an uploaded picture, as is ``home_picture``.
+    :ivar logo: The name of the uploaded picture that is the shop's logo.
+        ``home_picture`` names the home page's picture in the same way.
     :ivar accent: The colour of buttons and links, as ``#rrggbb``.
     :ivar headline: The heading of the home page.
     :ivar footer: Plain text at the bottom of every page, which may span lines.
     :ivar invoice_at: ``payment`` or ``shipment``: the step that writes an invoice.
         A shipment or a refund always writes the invoice if there is none yet.
-    :ivar invoice_note: Text on every invoice and credit note. ``untaxed_note`` is only
-        on those that have an untaxed part.
+    :ivar invoice_note: Text on every invoice and credit note. The text in
+        ``untaxed_note`` appears only on documents that include an untaxed amount.
     :ivar invoice_years: How many years invoices and credit notes keep a deleted
         customer's name, counted from the end of the year of issue.
     :ivar mail_invoices: Whether customers get each invoice and credit note by mail.

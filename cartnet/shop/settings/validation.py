@@ -1,7 +1,7 @@
 """Merges changes into the settings, and validates the result as a whole.
 
-This depends on the host's time zones, address data and Stripe keys, so it runs on the
-leader and never in a state machine.
+Validation depends on the host's time zones, address data and Stripe keys, so it runs on
+the leader and never in a state machine.
 """
 
 from __future__ import annotations
@@ -44,11 +44,12 @@ BANK_TRANSFER_DAYS_DEFAULT: Final = 14
 def apply_changes(
     current: Settings, changes: Mapping[str, Any], *, has_stripe: bool
 ) -> Settings:
-    """Return the changed settings in their standard form.
+    """Apply ``changes``, and return all settings, validated and normalised.
 
     :param changes: The given settings as JSON values. Each has the right type.
     :param has_stripe: Whether Stripe's keys are configured.
-    :raises ApiError: ``bad_request`` with the detail ``field``.
+    :raises ApiError: ``bad_request`` if a setting is invalid. The error's detail
+        ``field`` names that setting.
     """
     settings = _merge(current, changes)
     _check_timezone(settings.timezone)

@@ -25,10 +25,10 @@ if TYPE_CHECKING:
 class ShardMapHandlers:
     """Handles the calls of the shard map on the directory's leader.
 
-    Only ``add_shard`` first shuts out the processes of older releases, which needs a
-    response from every group. Closing a shard or declaring it lost must work while that
-    shard is down. These calls therefore skip that step, even though older processes
-    will ignore their effect.
+    Before ``add_shard`` changes the map, it makes every group refuse the processes of
+    older releases. That step needs a response from every group. The other calls skip
+    it, because closing a shard or declaring it lost must work while that shard is down.
+    Any older processes will ignore those changes.
 
     :param keeper: None on PostgreSQL, where the map stays empty.
     """

@@ -1,4 +1,7 @@
-"""Reads a shard's withdrawals and due tasks, and finds the order of a statement."""
+"""Reads a shard's withdrawals and their due tasks, and matches withdrawals to orders.
+
+A withdrawal is a customer's statement that they withdraw from a purchase.
+"""
 
 from __future__ import annotations
 
@@ -36,7 +39,7 @@ _NUMBERS_TRIED_MAX: Final = 8
 
 
 def to_response(tables: Tables, row: WithdrawalRow) -> Withdrawal:
-    """Return a statement as staff see it."""
+    """Return a customer's withdrawal as staff see it."""
     acknowledgement: Literal["waiting", "sent", "failed"] = "sent"
     if row.acknowledged_at is None:
         task = tables.get(WithdrawalTaskRow, (row.withdrawal, "acknowledge"))
@@ -61,7 +64,7 @@ def to_response(tables: Tables, row: WithdrawalRow) -> Withdrawal:
 
 
 def list_page(tables: Tables, args: ListWithdrawalsArgs) -> Withdrawals:
-    """Return the newest statements that match the arguments."""
+    """Return the newest withdrawals that match the arguments."""
     conditions = ["TRUE"]
     values: list[Any] = []
     if args.resolved is not None:
@@ -85,14 +88,14 @@ def list_page(tables: Tables, args: ListWithdrawalsArgs) -> Withdrawals:
 
 
 def to_page(withdrawals: Sequence[Withdrawal], *, has_more: bool) -> Withdrawals:
-    """Return sorted statements with the cursor of the next page."""
+    """Build a page from sorted withdrawals, with the cursor of the next page."""
     last = withdrawals[-1] if has_more else None
     cursor = None if last is None else f"{last.received_at}-{last.id}"
     return Withdrawals(tuple(withdrawals), cursor)
 
 
 def due_tasks(tables: Tables, timestamp: int) -> Tasks:
-    """Return the tasks that have been due for longest."""
+    """Return the withdrawal tasks that have been due for longest."""
     now = time_at(tables, timestamp)
     due = "due_at <= ? ORDER BY due_at, withdrawal, task LIMIT ?"
     tasks = []

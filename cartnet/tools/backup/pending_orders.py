@@ -64,7 +64,8 @@ def settle_orders(
     """Make the shards and the inventory agree on all orders and on the order feed.
 
     :param terms: the shop's terms of sale, for orders that are not yet decided.
-    :param withdrawals: the units that the caller's own corrections take from stock.
+    :param withdrawals: the units to take out of stock because of corrections that the
+        caller has already made to the copy.
     :return: notes for the user on the corrections.
     """
     inventory = shop.inventory

@@ -1,4 +1,4 @@
-"""Runs the checks side by side, within a time limit.
+"""Runs the checks of ``cartnet doctor`` concurrently, within a time limit.
 
 A name server, a bucket or a network share can block a thread for minutes. So all
 threads are daemons, and are abandoned at the limit.
@@ -29,7 +29,7 @@ class Check(NamedTuple):
     """A check that is ready to run.
 
     :ivar run: yields the findings. It may block.
-    :ivar if_stuck: what to do if it does not finish in time.
+    :ivar if_stuck: the advice to show the user if the check does not finish in time.
     """
 
     subject: str

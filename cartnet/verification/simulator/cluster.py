@@ -155,8 +155,8 @@ class SimulatedCluster:
     :ivar topology: all replicas that have a host, including removed and future members.
     :ivar committed_configurations: each group's last committed cluster configuration,
         as recorded by the checkers.
-    :ivar has_member_changes: whether members may change, so that processes run
-        discovery.
+    :ivar has_member_changes: whether the groups' members may change in this run. If so,
+        each process runs discovery to learn the current members.
     :ivar membership_views: each process's view of the members, by host.
     :ivar added_shards: the names of the shards that the first configuration lacks.
     :ivar on_shard_added: called with each shard that is added later.
@@ -171,7 +171,8 @@ class SimulatedCluster:
     :ivar has_old_clients: whether some customers use the old release's client.
     :ivar old_hosts: the hosts that run the old release when they next start.
     :ivar stripe: the Stripe account of the replicas that start from now on, if any.
-    :ivar checked_first_bytes: a replica with a larger file starts without verifying it.
+    :ivar checked_first_bytes: the size of the largest database file that a replica
+        verifies before it starts.
     """
 
     def __init__(

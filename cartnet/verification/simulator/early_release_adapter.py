@@ -106,7 +106,7 @@ class EarlyReleaseAdapter:
         return clients
 
     def sync_error(self) -> Exception:
-        """Return the exception that reports a failed sync to the old release."""
+        """Return the exception by which the old release recognises a failed fsync."""
         if self.newest_version == versions.FIRST:
             return sqlite3.OperationalError("disk I/O error")
         bases = (self._module("storage.syncs").SyncFailed, SyncFailed)

@@ -27,8 +27,9 @@ PAGE_SIZES: Final = (7, 100)
 class Accountant(WorkloadClient):
     """Keeps the books while the other staff work. Never use it in a real shop.
 
-    In an upgraded shop it starts a series as soon as it can, so that the older orders
-    are added to the books during faults.
+    In an upgraded shop it starts an invoice series as soon as it can, so that the
+    orders from before the upgrade are added to the books while faults are being
+    injected.
 
     :ivar stopping: set this to stop after the current operation.
     """

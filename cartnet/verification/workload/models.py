@@ -297,7 +297,7 @@ def _to_stock(table: Table) -> Stock:
 
 
 def _staged_items(history: OperationHistory) -> Mapping[str, dict[str, Any]]:
-    """Return the staged change of each item, by the batch of its import."""
+    """Map the batch id of each import to the change that it stages for each item."""
     staged: dict[str, dict[str, Any]] = defaultdict(dict)
     for each in history.operations:
         if each.call in ("stage_items", "add_import_items"):

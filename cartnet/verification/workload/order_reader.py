@@ -38,7 +38,7 @@ VARYING_REFUND_FIELDS: Final = frozenset({"reference", "failure", "disputed"})
 class OrderFeedReader(WorkloadClient):
     """Subscribes to the order feed, disconnects, pages through it and resubscribes.
 
-    :ivar events: the order in each event, by feed offset.
+    :ivar events: the customer order that each event carried, by feed offset.
     :ivar offset: the offset of the last event read.
     :ivar stopping: set this to make the reader stay subscribed from now on.
     """

@@ -28,8 +28,8 @@ another replica.
 """
 
 SUBSCRIPTION_SECONDS = 3.0
-"""The mean time between unsubscribing and resubscribing, and the reverse, in
-:meth:`InventoryWatcher.roam`.
+"""The mean time for which :meth:`InventoryWatcher.roam` stays subscribed, and also the
+mean time for which it stays unsubscribed.
 """
 
 
@@ -72,7 +72,8 @@ class Watcher:
 class InventoryWatcher(Watcher):
     """Watches the whole inventory through the balancers, resuming after disconnects.
 
-    While the catalogue is large, it gets no events and keeps subscribing again.
+    While the catalogue is too large to watch as a whole, this client gets no events and
+    keeps subscribing again.
 
     :ivar stopping: set this to make :meth:`roam` stay subscribed from now on.
     """
@@ -150,7 +151,7 @@ class InventoryWatcher(Watcher):
 
 
 class ItemWatcher(Watcher):
-    """Watches the items in scope, which also works in a large catalogue."""
+    """Watches the workload's own items by id, which works even in a large catalogue."""
 
     def subscribe(self, client: GroupClient) -> None:
         args = {"ids": [*self.scope.items]}

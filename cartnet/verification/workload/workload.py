@@ -56,10 +56,10 @@ class Workload:
     """All simulated clients, each on its own host.
 
     They are the shoppers' devices, an administrator who changes stock, inventory
-    subscribers and a client that sends test writes. If the profile has ``terms``, a
-    merchant and an order feed reader are added. If it has ``settings``, an owner is
-    added. With ``imports``, an importer and a subscriber to single items are added, and
-    with ``books`` an accountant and a clerk.
+    subscribers and a client that sends test writes. Options in the run's profile add
+    more clients: ``terms`` adds a merchant and an order feed reader, ``settings`` an
+    owner, ``imports`` an importer and a subscriber to single items, and ``books`` an
+    accountant and a clerk.
 
     :ivar hosts: the names of the clients' hosts.
     :ivar scope: the accounts and items that the clients may use.
@@ -205,7 +205,10 @@ class Workload:
                 return
 
     def watch_items(self) -> None:
-        """Add the subscriber that can follow a large catalogue, unless it exists."""
+        """Add a client that subscribes to single items, unless there is one already.
+
+        It is the only subscriber that can follow a large catalogue.
+        """
         if self._item_watcher is None:
             hosts, host = self._host_provider, ITEM_WATCHER
             environment = hosts.environment(host)
@@ -215,7 +218,10 @@ class Workload:
             self.watchers.append(watcher)
 
     def live_watchers(self, *, is_small: bool) -> list[Watcher]:
-        """Return the subscribers that can follow a small or a large catalogue."""
+        """Return the subscribers that can follow the catalogue at its current size.
+
+        If ``is_small`` is false, only the subscriber to single items can.
+        """
         return [w for w in self.watchers if is_small or w is self._item_watcher]
 
     def stop(self) -> None:

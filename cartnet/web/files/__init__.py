@@ -4,7 +4,7 @@ Read in this order::
 
     routes.py            the routes that accept or return files
     upload_limits.py     limits the size and number of uploads
-    retry.py             retries a call across an election
+    retry.py             retries a call while a group elects a leader
     downloads.py         sends a long file as fast as the client reads it
     catalogue.py         imports and exports the catalogue
     plan_runners.py      reads large files and workbooks in a child process
@@ -18,6 +18,6 @@ Read in this order::
     document_zip.py      sends the PDF files of a period as a ZIP file
     redirects.py         uploads and downloads the redirects
     redirect_table.py    reads redirects from a CSV file or a workbook
-    redirect_plan.py     compares them with the shop's
+    redirect_plan.py     compares uploaded redirects with the stored ones
     pictures.py          uploads and serves pictures of items
 """

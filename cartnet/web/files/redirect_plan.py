@@ -83,7 +83,7 @@ def plan_upload(
     while loops := [d for d, row in wanted.items() if _end(row.target, after) is None]:
         for digest in loops:
             reason = (
-                "It leads back to itself, or through more than"
+                "This redirect leads back to itself, or through more than"
                 f" {REDIRECT_CHAIN_MAX} redirects."
             )
             skipped.append(_problem(wanted.pop(digest), reason))
@@ -113,18 +113,22 @@ def plan_upload(
 def _usable_rows(
     rows: Sequence[TableRow],
 ) -> tuple[dict[str, TableRow], list[RedirectProblem]]:
-    """Return the first usable row for each source's digest, and the rows' problems."""
+    """Return the usable rows, and the problems of the other rows.
+
+    The usable rows are keyed by the digest of their old address. If several have the
+    same old address, the first is kept.
+    """
     usable: dict[str, TableRow] = {}
     problems = []
     for row in rows:
         if row.problem is not None:
             problems.append(_problem(row, row.problem))
         elif row.source == row.target:
-            problems.append(_problem(row, "It leads back to itself."))
+            problems.append(_problem(row, "This redirect leads back to itself."))
         elif _RESERVED.fullmatch(path_of(row.source)):
             problems.append(_problem(row, "This shop uses that address itself."))
         elif (first := usable.setdefault(row.digest, row)).target != row.target:
-            reason = f"Row {first.row} has another new address for this old address."
+            reason = f"Row {first.row} already redirects this old address elsewhere."
             problems.append(_problem(row, reason))
     return usable, problems
 
@@ -151,6 +155,6 @@ def _problem(row: TableRow, reason: str) -> RedirectProblem:
 
 
 def serve() -> None:
-    """Plan uploads for the parent process. The child runs this."""
+    """Run in a child process, and plan redirect uploads for the parent process."""
     limit_memory(WORKBOOK_MEMORY_BYTES_MAX)
     serve_calls(plan_upload, int(WORKBOOK_SECONDS_MAX))

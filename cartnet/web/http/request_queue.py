@@ -36,10 +36,10 @@ HTTP_QUEUE_SECONDS_MAX: Final = 9.0
 """An API request that has waited this long in the queue gets ``overloaded``."""
 
 ACTIVE_SECONDS_MAX: Final = 0.75
-"""Unless the shop is saturated, a request that has been active for this long is taken
-to be waiting for a group that is down. Two queued requests then start in its place, so
-the queue soon drains however many requests are stuck. This time is shorter than a page
-waits before it falls back on a cached result.
+"""Unless the shop is saturated (see ``SLOW_CALLS_MIN``), a request that has been active
+for this long is taken to be waiting for a group that is down. Two queued requests then
+start in its place, so the queue soon drains however many requests are stuck. This limit
+is shorter than the timeout after which a page falls back on a cached result.
 """
 
 SLOW_SECONDS: Final = 0.375
@@ -71,7 +71,7 @@ strict priority, a head start cannot starve the other kinds.
 
 
 class RequestQueue:
-    """Starts requests as fast as others finish."""
+    """Limits the active requests, and starts queued ones as active ones finish."""
 
     def __init__(self, clock: IReactorTime) -> None:
         self._clock = clock

@@ -22,7 +22,10 @@ def price_note(settings: Settings, item: DisplayItem) -> str:
 
 
 def list_price_note(settings: Settings, items: Sequence[DisplayItem]) -> str:
-    """Return the note for a list. It names no rate, because products may differ."""
+    """Return the sentences on tax and shipping for a list of products.
+
+    They name no tax rate, because the products may have different rates.
+    """
     return _note(settings, items, None)
 
 

@@ -118,9 +118,9 @@ class Templates:
         currency = Currency(shop.currency, shop.decimals)
 
         def shown_stock(stock: int) -> int:
-            """Return the stock if pages show it, or else ``STOCK_MAX`` (untracked).
+            """Return ``stock``, or ``STOCK_MAX`` (untracked) if pages do not show it.
 
-            Pages show only low stock, so most sales leave them unchanged.
+            Pages show only low stock, so most sales leave the pages unchanged.
             """
             is_shown = stock <= (LOW_STOCK_MAX if shop.public_stock else 0)
             return stock if is_shown else STOCK_MAX
@@ -152,7 +152,7 @@ class Templates:
         """Render a product's card.
 
         :param _language: the current language, as a part of the cache's key.
-        :param level: the level of its heading.
+        :param level: the level of the card's heading, such as 2 for ``<h2>``.
         """
         components: Any = self._environment.get_template("components.html").module
         money = partial(i18n.format_money, currency=currency)

@@ -76,8 +76,9 @@ class Round(msgspec.Struct, frozen=True):
         cannot stop at such a round.
     :ivar silent: the shards that did not answer, and may have more entries.
     :ivar pictures: the pictures that these entries add to the chain.
-    :ivar follows_contents: whether the chain was already complete. This distinguishes a
-        chain whose table of contents was deleted from one that was never finished.
+    :ivar follows_contents: whether the chain's table of contents was uploaded before
+        this round. This distinguishes a chain whose table of contents was deleted from
+        one that was never finished.
     """
 
     groups: dict[str, Segment]

@@ -1,4 +1,4 @@
-"""The uploader's reports to the server that runs it."""
+"""The off-site backup uploader's progress reports to the server that runs it."""
 
 from __future__ import annotations
 

@@ -155,7 +155,7 @@ class Uploader:
         return True
 
     async def _check_key(self, chain: Chain) -> None:
-        """Warn if the key has changed, since the owner's copy of it may be outdated."""
+        """Warn if the encryption key has changed: the owner's copy may be outdated."""
         request, bucket = self._bucket.request, self._bucket.bucket
         shop, _, own = chain.path.partition("/")
         self._warnings["key"] = None
@@ -233,7 +233,7 @@ class Uploader:
     def _break(self, chain: Chain, reason: str) -> None:
         self._is_broken = True
         chain.close()
-        self._set_failure("round", f"{reason} A new base is being made.")
+        self._set_failure("round", f"{reason} A new full backup is being made.")
 
     # --- Progress --------------------------------------------------------------------
 

@@ -80,7 +80,7 @@ class _Category(NamedTuple):
 
 
 class _Writer:
-    """Builds the elements of a document that has all that the standard needs."""
+    """Builds an e-invoice's XML. The document must have all data EN 16931 requires."""
 
     def __init__(
         self,

@@ -64,7 +64,7 @@ def check_restocks(model: ShardModel, inventory: InventoryModel, tally: Tally) -
 def restock_steps(
     inventory: InventoryModel, effect_times: EffectTimes
 ) -> Iterator[TimedStep]:
-    """Yield a step for the inventory's linearizability check for each restock."""
+    """Yield each restock as a step in the inventory's linearizability check."""
     for (order, _), (at, lines) in inventory.restocks.items():
         began, ended = effect_times.interval(at)
         yield TimedStep(

@@ -31,7 +31,8 @@ class CartModel:
 class ShardModel(LogModel):
     """A shard's expected state after the entries applied so far.
 
-    :ivar accounts: the password hash and creation key of each account.
+    :ivar accounts: each account's password hash, and the idempotency key that created
+        the account.
     :ivar keys: the call for which each (user or staff member, idempotency key) was
         used.
     :ivar orders: the shard's orders and their events.
