@@ -10,10 +10,12 @@ import { columnLetters } from "./import_layout.js";
 
 /**
  * Ask for a correction, and pass it to `done`.
+ * @param corrections the sheet's existing corrections, which its rows already show
  * @param cell the cell to suggest: `{ position, row }`
  */
-export function openCorrectionDialog(sheet, { position, row }, done) {
+export function openCorrectionDialog(sheet, corrections, { position, row }, done) {
   const shown = sheet.rows[row - sheet.first_row]?.[position] ?? "";
+  const earlier = corrections.find((each) => each.position === position && each.text === shown);
   const columns = sheet.titles.map((title, at) => [
     String(at),
     [columnLetters(at), title].filter(Boolean).join(": "),
@@ -30,11 +32,11 @@ export function openCorrectionDialog(sheet, { position, row }, done) {
     check: (text) => (/^[1-9]\d{0,8}$/.test(text) ? null : "Enter the number of a row."),
   });
   const oldText = new TextField("oldText", "Text in the file", {
-    value: shown,
+    value: earlier ? earlier.oldText : shown,
     missing: "Enter the whole text of the cells.",
   });
   const newText = new TextField("text", "New text", {
-    hint: "For stock, enter a number, yes or no. Enter nothing to empty the cell.",
+    hint: 'For stock, enter a number or "unlimited". Enter nothing to empty the cell.',
   });
   const showScope = () => {
     rowField.element.hidden = scope.value !== "one";

@@ -444,7 +444,7 @@ export class ImportGrid {
 
   #correct(cell) {
     const sheet = this.#sheet;
-    openCorrectionDialog(sheet, cell, (correction) => {
+    openCorrectionDialog(sheet, this.#layout.corrections(sheet), cell, (correction) => {
       this.#layout.addCorrection(sheet, correction);
       this.#onChange();
     });

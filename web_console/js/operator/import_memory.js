@@ -56,8 +56,10 @@ export class ImportMemory {
         name: sheet.name,
         chosen: layout.isChosen(sheet),
         columns: layout.sheets.get(sheet.name)?.columns ?? {},
-        // In the next list, the same row may hold another product.
-        corrections: layout.corrections(sheet).filter(({ row }) => !row),
+        // In the next list, the same row or price may belong to another product.
+        corrections: layout
+          .corrections(sheet)
+          .filter(({ row, position }) => !(row || sheet.fields[position]?.endsWith("price"))),
         ...(sheet.header_row ? { titles } : { shape: shapeOf(sheet) }),
       };
     });

@@ -10,10 +10,11 @@ from typing import TYPE_CHECKING, Final
 from cartnet.base.limits import IMPORT_COLUMNS_MAX
 from cartnet.shop.catalogue.spreadsheets.columns.letters import column_position
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+from cartnet.shop.catalogue.spreadsheets.formats.csv_rows import MalformedRow
 from cartnet.shop.catalogue.spreadsheets.text import one_line, quoted
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
+    from collections.abc import Iterable, Sequence
 
     from cartnet.shop.catalogue.spreadsheets.formats.file_types import Cell, Row
 
@@ -25,6 +26,12 @@ _CORRECTION: Final = re.compile(
     r"(?P<column>[A-Z]{1,3})(?:(?P<row>[1-9][0-9]{0,8})|\[(?P<old>.+?)\]))=(?P<new>.*)",
     re.DOTALL,
 )
+
+
+class CorrectedText(str):
+    """The text of a cell that comes from the user, and not from the file."""
+
+    __slots__ = ()
 
 
 @dataclass(frozen=True)
@@ -84,19 +91,28 @@ class Corrector:
         for each in corrections:
             self._by_column[each.column][each.target] = each
 
-    def apply(self, rows: Iterator[tuple[int, Row]]) -> Iterator[tuple[int, Row]]:
-        """Return the numbered rows with their cells corrected."""
+    def apply(
+        self, rows: Iterable[tuple[int, Row]], header_row: int
+    ) -> Iterable[tuple[int, Row]]:
+        """Return the numbered rows with their cells corrected.
+
+        Texts are replaced only below ``header_row``, because a title like "Available"
+        may equal the cells of its column.
+        """
         if not self._by_column:
             return rows
-        return ((number, self._correct(number, row)) for number, row in rows)
+        return ((at, self._correct(at, row, header_row)) for at, row in rows)
 
-    def _correct(self, number: int, row: Row) -> Row:
+    def _correct(self, number: int, row: Row, header_row: int) -> Row:
+        if isinstance(row, MalformedRow):
+            return row
         cells = list(row)
         for column, by_target in self._by_column.items():
-            old = _normalise(row[column]) if column < len(row) else ""
-            if correction := by_target.get(number) or by_target.get(old):
+            is_replaceable = number > header_row and column < len(row)
+            targets = (_normalise(row[column]), number) if is_replaceable else (number,)
+            for correction in filter(None, map(by_target.get, targets)):
                 cells += [""] * (column + 1 - len(cells))
-                cells[column] = correction.text
+                cells[column] = CorrectedText(correction.text)
                 self.used.add(correction)
         return cells
 

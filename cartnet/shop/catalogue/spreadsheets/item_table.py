@@ -54,7 +54,8 @@ _VARIANTS: Final = "FROM items WHERE product != '' AND item IS NOT NULL"
 _HAS_REPEATED_OPTION: Final = "count(DISTINCT label) < count(*)"
 _HAS_SEVERAL_BRANDS: Final = "count(DISTINCT nullif(brand, '')) > 1"
 
-_encode = msgspec.msgpack.Encoder().encode
+# The hook encodes the subclasses of str, StoredNumber and CorrectedText.
+_encode = msgspec.msgpack.Encoder(enc_hook=str).encode
 _decode = msgspec.msgpack.Decoder(StagedItem).decode
 
 

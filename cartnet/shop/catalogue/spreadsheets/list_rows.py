@@ -15,6 +15,7 @@ from cartnet.shop.catalogue.spreadsheets.columns.titles import (
     read_titles,
     title_role,
 )
+from cartnet.shop.catalogue.spreadsheets.corrections import CorrectedText
 from cartnet.shop.catalogue.spreadsheets.fields.legends import legend_warning
 from cartnet.shop.catalogue.spreadsheets.fields.price_remarks import is_on_request
 from cartnet.shop.catalogue.spreadsheets.formats.csv_rows import MalformedRow
@@ -278,7 +279,7 @@ class ListRows:
             if spanning and any(at < len(cells) and cells[at] != "" for at in telling):
                 cells = list(cells)
                 for at, (value, last) in spanning.items():
-                    if number <= last:
+                    if number <= last and not isinstance(cells[at], CorrectedText):
                         cells[at] = value
             for columns, last in merged.get(number, ()):
                 at = columns.start

@@ -24,6 +24,12 @@ _CELLS_MAX: Final = 100_000
 If the sheets have more, only their first columns are shown.
 """
 
+_BLANK_COLUMNS_MAX: Final = 10
+"""The most columns that a workbook's preview shows after its last filled column.
+
+They are empty in the first rows, but may hold prices further down.
+"""
+
 
 class SheetPreview(msgspec.Struct, frozen=True):
     """The first rows of a sheet, or of a text file.
@@ -87,7 +93,10 @@ def _sheet_preview(table: Table, is_chosen: bool, width_max: int) -> SheetPrevie
         for at in positions:
             fields.setdefault(at, role if role == "currency" else FIELD_OF[role])
     filled = (at for row in rows for at, text in enumerate(row) if text)
-    width = min(width_max, 1 + max((*fields, *filled), default=-1))
+    width = 1 + max((*fields, *filled), default=-1)
+    if header.is_workbook and rows:
+        width = max(width, min(len(rows[0]), width + _BLANK_COLUMNS_MAX))
+    width = min(width, width_max)
     titles = [*header.titles, *[""] * width]
     return SheetPreview(
         table.sheet.name,

@@ -13,6 +13,7 @@ from cartnet.shop.catalogue.spreadsheets.columns.letters import column_letters
 from cartnet.shop.catalogue.spreadsheets.columns.titles import filled_cells
 from cartnet.shop.catalogue.spreadsheets.corrections import Corrector
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+from cartnet.shop.catalogue.spreadsheets.formats.file_types import IMPORT_ROWS_MAX
 from cartnet.shop.catalogue.spreadsheets.report import abbreviate
 from cartnet.shop.catalogue.spreadsheets.text import quoted
 
@@ -54,7 +55,7 @@ class Table:
 
     def rows(self) -> Iterator[tuple[int, Row]]:
         """Yield the rows below the header, with the user's corrections."""
-        rows = self.corrector.apply(self.sheet.rows())
+        rows = self.corrector.apply(self.sheet.rows(), self.header.row)
         return (each for each in rows if each[0] > self.header.row)
 
     @property
@@ -90,13 +91,16 @@ def find_table(sheet: Sheet, options: ImportOptions, currency: str | None) -> Ta
     top: list[tuple[int, Row]] = []
     error = None
     try:
-        top.extend(islice(corrector.apply(sheet.rows()), count))
+        top.extend(islice(sheet.rows(), count))
     except UnreadableFile as raised:
         error = raised
-    finder = HeaderFinder(sheet, top, options.columns, currency)
+    # Until the header is known, any of these rows may be the header.
+    candidates = list(corrector.apply(top, header_row=IMPORT_ROWS_MAX))
+    finder = HeaderFinder(sheet, candidates, options.columns, currency)
     known = finder.recognise() if chosen is None else None
     number = chosen if known is None else known
     header = finder.header(finder.guess() if number is None else number)
+    top = list(corrector.apply(top, header.row))
     return Table(sheet, header, options, top, known is not None, error, corrector)
 
 

@@ -7,12 +7,14 @@ from random import Random
 
 import pytest
 
+from cartnet.shop.catalogue.spreadsheets.columns.column_names import EXPORTED_FIELDS
+from cartnet.shop.catalogue.spreadsheets.columns.letters import column_letters
 from cartnet.shop.catalogue.spreadsheets.corrections import IMPORT_CORRECTIONS_MAX
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
 from cartnet.shop.catalogue.spreadsheets.options import with_layout
 from tests import cases
-from tests.shop.catalogue.spreadsheets.files import items, parse, workbook
+from tests.shop.catalogue.spreadsheets.files import changes, items, parse, workbook
 
 LIST = "Name,Price,Stock\nMug,1.50,few\nJug,2/3, Few\nfew,4.00,few\nPot,5.00\n"
 
@@ -95,3 +97,48 @@ def test_random_corrections_are_applied_or_refused():
             parse(LIST, correcting(text))
             applied += 1
     assert applied
+
+
+def test_replacing_a_text_leaves_the_header_alone():
+    text = "Name,Price,Available\nMug,1.50,available\nJug,2.50,0\n"
+    assert [each.stock for each in items(text, correcting("C[available]=5"))] == [5, 0]
+
+
+@pytest.mark.parametrize(("cells", "stock"), [("12,50;26,000", 26), ("12;2.000", 2000)])
+def test_typed_price_does_not_change_the_notation_of_the_file(cells, stock):
+    text = f"Name;Preis;Bestand\nMug;{cells}\nPot;2/3;1\n"
+
+    mug, pot = items(text, correcting("B3=2.50"))
+
+    assert (mug.stock, pot.price) == (stock, 250)
+
+
+def test_one_row_of_a_merged_cell():
+    rows = [["Name", "Price"], ["Mug", 1.5], ["Jug"], ["Pot"]]
+
+    found = items(workbook({"List": rows}, merged=["B2:B4"]), correcting("B3=9.50"))
+
+    assert [each.price for each in found] == [150, 950, 150]
+
+
+def test_malformed_row_stays_an_error():
+    text = 'Name,Price\nMug,1.50\n"Jug" 5" high,2.50\nPot,3.50\n'
+    assert (
+        parse(text, correcting("B2=2.50")).errors.count == parse(text).errors.count == 1
+    )
+
+
+@pytest.mark.parametrize("count", [len(EXPORTED_FIELDS), len(EXPORTED_FIELDS) - 1])
+def test_every_field_can_be_corrected(count):
+    """With all columns, the file counts as the shop's own export."""
+    row = (
+        "m,Mug,1.50,3,Tall,Cups,https://a.example/1,no,19,mugs,M,reduced,200,yes,2.00,"
+        "yes,Size: M,https://a.example/2,Mugs,Acme,4006381333931,330 ml,mugs,*Tall*"
+    )
+    cells = row.split(",")[:count]
+    header = ",".join(EXPORTED_FIELDS[:count])
+    options = correcting(*(f"{column_letters(at)}2={cells[at]}" for at in range(count)))
+
+    found = changes(f"{header}\n{','.join('?' * count)}\n", options=options)
+
+    assert found == changes(f"{header}\n{','.join(cells)}\n")

@@ -366,3 +366,18 @@ def test_rows_of_one_name_get_one_warning_that_suggests_a_suffix(text):
     (notice,) = (each for each in parse(text).notices if each.options)
     assert notice.warning
     assert notice.options == {"columns": "name_suffix=TITLE"}
+
+
+@pytest.mark.parametrize(
+    ("title", "count"),
+    [("Цена, руб./ тн", 1), ("Price per m²", 1), ("Preis/Stück", 0), ("Price/item", 0)],
+)
+def test_chosen_prices_for_a_measure_get_a_warning(title, count):
+    found = warnings(f"Name;{title}\nPipe;950.00\n", ImportOptions({"price": "B"}))
+    assert sum("pay for one item" in each for each in found) == count
+
+
+@pytest.mark.parametrize("field", ["description", "group"])
+def test_number_in_a_column_of_text(field):
+    data = workbook({"List": [["Name", "Price", field], ["Mug", 1.5, 12]]})
+    assert [getattr(each, field) for each in changes(data)] == ["12"]

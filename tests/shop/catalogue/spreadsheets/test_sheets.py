@@ -211,3 +211,11 @@ def test_refusal_shows_the_first_rows_even_from_a_child_process():
     (sheet,) = pickle.loads(pickle.dumps(raised.value)).preview.sheets
     assert sheet.rows == [["Our list", ""], ["Ware", "Netto"], ["Soup bowl", "7.5"]]
     assert (sheet.header_row, sheet.chosen, sheet.usable) == (2, True, False)
+
+
+def test_preview_has_a_column_that_is_filled_only_far_down():
+    rows = [["Name", "Price"], *[["Mug", 1.5]] * 200, ["Jug", None, None, 2.5]]
+
+    report = read(workbook({"List": rows}), options(preview=True)).report("")
+
+    assert report.preview.sheets[0].titles == ["Name", "Price", "", ""]

@@ -29,6 +29,11 @@ _TAX: Final = (
 _FROM: Final = (
     r"(?:ab|from|[aà] partir de|d[eè]s|desde|d(?-i:a)|vanaf|od|от|від|ca\.|approx\.?)"
 )
+_PER_MEASURE: Final = re.compile(
+    rf"{_PER}(?:k?g|t|ton(?:ne)?|lb|l|litre|liter|m[23²³]?|metre|meter|qm|lfm|100+"
+    r"|кг|тн?|тонн\w|л|м[23²³]?)\b",
+    re.IGNORECASE,
+)
 
 _REMARKS: Final = tuple(
     (re.compile(pattern, re.IGNORECASE), warning)
@@ -102,6 +107,11 @@ class RemarkedPrice(NamedTuple):
 def marks_minimum(cell: str) -> bool:
     """Return whether a cell holds only a word such as "from" or "approx."."""
     return bool(re.fullmatch(_FROM, cell, re.IGNORECASE))
+
+
+def is_per_measure(title: str) -> bool:
+    """Return whether a column title is like "EUR/t" or "Price per 100"."""
+    return bool(_PER_MEASURE.search(title))
 
 
 def is_on_request(cell: str) -> bool:

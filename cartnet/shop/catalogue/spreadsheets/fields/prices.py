@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 from cartnet.base.currencies import format_amount
 from cartnet.base.limits import PRICE_MAX
 from cartnet.shop.catalogue.spreadsheets.columns.column_names import normalise_title
+from cartnet.shop.catalogue.spreadsheets.corrections import CorrectedText
 from cartnet.shop.catalogue.spreadsheets.errors import InvalidCell
 from cartnet.shop.catalogue.spreadsheets.fields.currencies import can_mean, currency_in
 from cartnet.shop.catalogue.spreadsheets.fields.money import (
@@ -18,6 +19,7 @@ from cartnet.shop.catalogue.spreadsheets.fields.money import (
 )
 from cartnet.shop.catalogue.spreadsheets.fields.price_remarks import (
     is_on_request,
+    is_per_measure,
     split_remarks,
     without_unknown_text,
 )
@@ -106,7 +108,6 @@ class PriceReader:
         self._money_roles: set[str] = set()
         self._long_fraction_points: set[str] = set()
         self._are_unambiguous = False
-        self._typed = {each.text.strip() for each in options.corrections}
         self._has_sales = any(role in header.positions for role in _SALE_ROLES)
         self._first_row_of_currency: dict[str, int] = {}
         for code in filter(None, map(currency_in, header.variants)):
@@ -139,7 +140,7 @@ class PriceReader:
             # A decimal amount in a sale column never changes the unit of the regular
             # prices.
             for role in ("compare_at_price", "sale_price"):
-                number = self._survey_cell(self._figure(row, role))
+                number = self._survey_cell(row, role)
                 if number and number.is_money and self._options.prices is None:
                     self._money_roles.add(role)
         if not row.text("price"):
@@ -150,11 +151,11 @@ class PriceReader:
             # A range never descends, so a cell such as 150-00 or 75-50 shows that this
             # file uses the dash as a decimal point.
             self._is_dash_a_point |= int(dashed[2]) <= int(dashed[1].replace(" ", ""))
-        if (number := self._survey_cell(self._figure(row, "price"))) is not None:
+        if (number := self._survey_cell(row, "price")) is not None:
             if number.is_money and self._options.prices is None:
                 self._are_cents = False
             # A price that the user has typed does not prove the unit of the others.
-            if row.text("price") not in self._typed:
+            if not isinstance(row.text("price"), CorrectedText):
                 self._are_unambiguous |= number.is_unambiguous
             if self._header.source is None:
                 self._survey_size(row, number.value)
@@ -244,13 +245,15 @@ class PriceReader:
             warning=True,
         )
 
-    def _survey_cell(self, cell: Cell) -> ParsedNumber | None:
+    def _survey_cell(self, row: ProductRow, role: str) -> ParsedNumber | None:
+        cell = self._figure(row, role)
         try:
             number = None if cell == "" else parse_number(cell, self._currency.decimals)
         except ValueError:
             # The invalid cell is reported later, when its row is converted.
             return None
-        if number and number.decimal:
+        # The user may type another decimal separator than the file has.
+        if number and number.decimal and not isinstance(row.text(role), CorrectedText):
             self._context.decimal_points.add(number.decimal)
             if _LONG_FRACTION.search(str(cell)):
                 self._long_fraction_points.add(number.decimal)
@@ -467,10 +470,10 @@ class PriceReader:
                 " its prices."
             )
             yield Notice(text, warning=True)
-        if (
-            self._header.source is None
-            and not self._is_confirmed()
-            and _COST_OR_PACK.search(normalise_title(self._title))
+        is_cost_or_pack = _COST_OR_PACK.search(normalise_title(self._title))
+        if self._header.source is None and (
+            is_per_measure(self._title)
+            or (is_cost_or_pack and not self._is_confirmed())
         ):
             text = "check that this is what customers pay for one item."
             yield Notice(f"{self._title}: {text}", warning=True)

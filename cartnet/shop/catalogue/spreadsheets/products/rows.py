@@ -11,6 +11,7 @@ import msgspec
 
 from cartnet.shop.catalogue.spreadsheets.columns.column_names import LIST_ROLES
 from cartnet.shop.catalogue.spreadsheets.columns.platforms import RowKind
+from cartnet.shop.catalogue.spreadsheets.corrections import CorrectedText
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.formats.csv_rows import MalformedRow
 from cartnet.shop.catalogue.spreadsheets.formats.file_types import Cell, Row
@@ -235,4 +236,5 @@ def cell_text(cell: Cell, exact: bool = False) -> str:
     if not isinstance(cell, str):
         return StoredNumber(format(cell, "f"))
     text = (unescape_cell(cell) if cell[:1] == "'" else cell).replace("\r\n", "\n")
-    return text if exact else unicodedata.normalize("NFC", text.strip())
+    text = text if exact else unicodedata.normalize("NFC", text.strip())
+    return CorrectedText(text) if type(cell) is CorrectedText else text
