@@ -291,7 +291,7 @@ def test_proxy_mistakes(site):
         (["Host"], "FAILED headers The proxy changes the Host header"),
         (["X-Forwarded-Proto"], "Make the proxy set X-Forwarded-Proto"),
         (["X-Forwarded-For"], "Make the proxy set X-Forwarded-For"),
-        (["Upgrade"], "FAILED websockets They do not get through"),
+        (["Upgrade"], "FAILED websockets WebSockets do not get through"),
         (list(HEADERS), "FAILED metrics Anyone can read /metrics"),
     ):
         assert expected in site.check(without=without)

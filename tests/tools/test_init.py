@@ -140,7 +140,7 @@ def test_a_refusal_writes_nothing(init, arguments, status, message):
 def test_the_demos_file_is_not_completed(init):
     Path("cartnet.ini").write_text("[shop]\nurl = https://shop.example\n")
 
-    assert "where the service cannot write" in init(".", status=1)
+    assert "the service cannot write there" in init(".", status=1)
 
 
 def test_a_folder_that_cannot_be_created(init):

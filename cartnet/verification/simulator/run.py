@@ -131,8 +131,9 @@ class Simulation:
         self.cluster = SimulatedCluster(
             seed, options.configuration, options.link, old_release, options.terms
         )
-        # A replica that serves before verifying its file may return damaged rows. That
-        # is a known limit, and the checks would report it.
+        # Let replicas serve before they have verified their files, as they do with
+        # large files. Skip this in runs that flip bytes: a replica could then return
+        # damaged rows, and the checks would report that known limit as a failure.
         if options.large_files and "flipped byte" not in options.faults:
             self.cluster.checked_first_bytes = 0
         self.cluster.has_member_changes = options.changes and old_release is None

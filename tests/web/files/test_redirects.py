@@ -57,7 +57,7 @@ def test_files_as_people_save_them(text, encoding):
         ("/b,/,0,disabled", "disabled"),
         (f"/{'ü' * 200},/", "at most 1000"),
         ("/?p=12,/pages/b", "uses that address itself"),
-        ("/A/,/pages/b", "Row 2 has another"),
+        ("/A/,/pages/b", "Row 2 already redirects"),
         ("/b,/B/", "back to itself"),
         ("/b,/stored", "back to itself"),
     ],

@@ -53,7 +53,7 @@ class Cipher:
         return f"{PICTURES}/{hidden[:16].hex()}"
 
     def encrypt(self, name: str, data: bytes, salt: bytes, *, compress: bool) -> bytes:
-        """Return the object that stores ``data``.
+        """Encrypt ``data``, and return the bytes to store in the bucket as ``name``.
 
         :param salt: ``SALT_BYTES`` random bytes that have never been used.
         :param compress: false for data that is compressed already.

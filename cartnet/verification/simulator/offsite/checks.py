@@ -152,7 +152,7 @@ class BucketChecker:
             for each in (name, *(one.name for one in self._bucket.objects(path)))
         )
         self.tally.require(
-            "U3 only a chain whose last object is old enough is deleted",
+            "U3 a backup chain is deleted only after its retention period",
             path in self._needed_objects
             and self._bucket.now() - newest >= self._kept_seconds,
             name,
