@@ -108,8 +108,9 @@ class Corrector:
             return row
         cells = list(row)
         for column, by_target in self._by_column.items():
-            is_replaceable = number > header_row and column < len(row)
-            targets = (_normalise(row[column]), number) if is_replaceable else (number,)
+            targets: list[int | str] = [number]
+            if number > header_row and column < len(row):
+                targets = [_normalise(row[column]), number]
             for correction in filter(None, map(by_target.get, targets)):
                 cells += [""] * (column + 1 - len(cells))
                 cells[column] = CorrectedText(correction.text)
