@@ -32,7 +32,7 @@ _CODE: Final = re.compile(r"<Code>(\w+)</Code>")
 _CHECK_KEYS: Final = "Check [backup] access_key and secret_key."
 _CHECK_REGION: Final = "Check [backup] region and endpoint."
 _ADVICE: Final = {
-    "NoSuchBucket": "Correct the bucket's name, or create the bucket for a new shop.",
+    "NoSuchBucket": "Correct the name, or create the bucket if the shop is new.",
     "InvalidAccessKeyId": _CHECK_KEYS,
     "SignatureDoesNotMatch": _CHECK_KEYS,
     "AccessDenied": "Allow the key to list, read, write and delete objects there.",
