@@ -38,7 +38,7 @@ WARNING_DAYS: Final[dict[Kind, int]] = {
     "console": 14,
     "admin": 14,
 }
-"""How many days before its expiry each kind of certificate gets a warning."""
+"""The days of warning before a certificate expires, for each kind of certificate."""
 
 
 @dataclass(frozen=True)

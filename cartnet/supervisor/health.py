@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from cartnet.supervisor.shop_section_check import ShopSectionCheck
 
 CERTIFICATES_CACHED_SECONDS: Final = 10.0
-"""How long certificate expiry dates are cached.
+"""The time for which certificate expiry dates are cached.
 
 Without the cache, the files would be read for each status, four times a second.
 """

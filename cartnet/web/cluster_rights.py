@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from cartnet.shop.shards.follower import ShardMap
 
 OPERATOR_CONFIRM_SECONDS_MAX: Final = 1.0
-"""How long to wait for the inventory group to confirm an operator's session. After
+"""The time to wait for the inventory group to confirm an operator's session. After
 that, a recently confirmed session is accepted.
 """
 

@@ -1,4 +1,4 @@
-"""How a group handles replicas whose tables differ (S4)."""
+"""Tests of groups whose replicas have different tables (S4)."""
 
 from __future__ import annotations
 

@@ -15,7 +15,7 @@ from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.options import OPERATOR_PASSWORD
 
 WATCHED_SECONDS: Final = 30
-"""How long each partial partition lasts and is observed."""
+"""The time for which each partial partition lasts and is observed."""
 
 TERMS_MAX: Final = 2
 """Elections allowed in that time, as the leader may start on the wrong side."""

@@ -27,8 +27,8 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
 
 CHECK_SECONDS: Final = 60.0
-"""How often to check whether a backup is due. A failed backup is retried at the same
-interval.
+"""The interval between checks whether a backup is due. A failed backup is retried at
+the same interval.
 """
 
 RETRY_SECONDS: Final = 1.0

@@ -47,7 +47,7 @@ class Group:
 
     @property
     def slot_count(self) -> int:
-        """How many replicas the group has ever had, including removed ones."""
+        """The number of replicas the group has ever had, including removed ones."""
         return len(self.members) + len(self.vacant)
 
     def name_at(self, slot: int) -> str:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Final
 
 CAUGHT_UP_SECONDS: Final = 2.0
-"""How long a preferred replica must keep up with the log before it is made leader."""
+"""The time a preferred replica must keep up with the log before it is made leader."""
 
 DISK_STALL_SECONDS: Final = 2.0
 """A leader transfers its leadership if one disk transaction takes longer than this.

@@ -31,8 +31,8 @@ if TYPE_CHECKING:
     from cartnet.replication.storage.transaction import AppliedAdmission
 
 HELLO_RETRY_SECONDS: Final = 2.0
-"""How often a replica repeats its handshakes until it learns which databases are
-registered with its group.
+"""The interval at which a replica repeats its handshakes until it learns which
+databases are registered with its group.
 """
 
 

@@ -24,8 +24,8 @@ if TYPE_CHECKING:
     from cartnet.shop.payments.commands import ClosePaymentSession, OpenPaymentSession
 
 SESSION_GRACE_SECONDS: Final = 3600
-"""How long an unpaid order keeps its stock after its deadline, if Stripe cannot be
-asked whether the customer has paid.
+"""The time for which an unpaid order keeps its stock after its deadline, if Stripe
+cannot be asked whether the customer has paid.
 """
 
 _PAYMENT_EVENTS: Final = ("clearing", "payment_failed", "paid")

@@ -46,10 +46,10 @@ if TYPE_CHECKING:
     from cartnet.shop.search.schema import Index, Sql
 
 INDEX_DELAY_SECONDS: Final = 1.0
-"""How long search index updates are delayed to batch them, unless a search waits."""
+"""The delay that batches updates of the search index. A waiting search ends it."""
 
 INDEX_STOCK_DELAY_SECONDS: Final = 10.0
-"""How long the search index delays an update if only stock has changed, so that many
+"""The delay before the search index is updated if only stock has changed, so that many
 sales cause one update. It applies to catalogues of up to ``INDEX_CHANGES_MAX`` items.
 """
 

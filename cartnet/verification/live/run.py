@@ -46,7 +46,7 @@ LOGIN_SECONDS_MAX: Final = 10.0
 """The time allowed for the first login to the operator (administrator) account."""
 
 CONNECTION_REFUSED_SECONDS_MAX: Final = 1.0
-"""How long to keep retrying while every balancer refuses connections, in case the
+"""The time to keep retrying while every balancer refuses connections, in case the
 cluster is still starting.
 """
 

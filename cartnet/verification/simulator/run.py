@@ -77,8 +77,8 @@ rejoined and run the new release.
 """
 
 EXPIRY_SECONDS_MAX: Final = 3.0
-"""How long after its payment deadline an order may still be unpaid: 2 s, plus up to 1 s
-because the replicated clock counts whole seconds.
+"""The time for which an order may stay unpaid after its payment deadline: 2 s, plus up
+to 1 s because the replicated clock counts whole seconds.
 """
 
 STRIPE_SECONDS_MAX: Final = STRIPE_RETRY_SECONDS_MAX + SERVING_SECONDS_MAX

@@ -52,7 +52,7 @@ has this much stock.
 """
 
 AWAY_SECONDS: Final = 8.0
-"""How long a shopper stays away after a checkout with an unknown outcome."""
+"""The time that a shopper stays away after a checkout with an unknown outcome."""
 
 
 class Device(WorkloadClient):

@@ -28,7 +28,7 @@ BALLAST: Final = "ballast"
 """The name of the file that fills the disk."""
 
 FULL_SECONDS_MAX: Final = 10.0
-"""How long to wait for a replica to notice that its disk is full."""
+"""The time to wait for a replica to notice that its disk is full."""
 
 STOPPED: Final = "this replica stops: disk error"
 """The log message of a replica that stops because it cannot write."""

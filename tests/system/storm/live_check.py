@@ -13,7 +13,7 @@ CALM_SECONDS: Final = 5.0
 """The check runs this much longer than the storm, so that it sees the healed shop."""
 
 VERDICT_SECONDS_MAX: Final = 240.0
-"""How long to wait for the check's result after all faults are healed."""
+"""The time to wait for the check's result after all faults are healed."""
 
 
 class LiveCheckProcess:

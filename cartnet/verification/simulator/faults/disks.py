@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
 
 SYNC_SECONDS_MAX: Final = 1.0
-"""How long to wait for the next fsync, in order to make it fail. Under write load, an
+"""The time to wait for the next fsync, in order to make it fail. Under write load, an
 fsync occurs within this time.
 """
 

@@ -19,7 +19,7 @@ CHANGE_PROBABILITY: Final = 0.7
 """The probability that a round of fault injection also adds or removes a replica."""
 
 ELECTION_SECONDS_MAX: Final = 2.0
-"""How long a membership change waits for a new leader to be elected."""
+"""The longest time that a membership change waits for a new leader to be elected."""
 
 
 class MemberChanges:
