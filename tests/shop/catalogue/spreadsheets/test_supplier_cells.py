@@ -68,7 +68,12 @@ def read_cell(title: str, cell: str, field: str) -> tuple[object, str]:
         ("Bestand", "stock", "< 5", 1, 'Stock such as "<5"'),
         ("Bestand", "stock", "nein", 0, ""),
         ("Bestand", "stock", "nicht lieferbar", 0, ""),
+        ("Bestand", "stock", "YOK", 0, ""),
+        ("Bestand", "stock", "Нет в наличии", 0, ""),
+        ("Bestand", "stock", "在庫なし", 0, ""),
         ("Bestand", "stock", "-", None, ""),
+        ("Bestand", "track_stock", "Var", False, "Stock is not tracked"),
+        ("Bestand", "track_stock", "I lager", False, "Stock is not tracked"),
         ("Bestand", "track_stock", "ja", False, "Stock is not tracked"),
         ("EAN", "gtin", "'4006381333931", "4006381333931", ""),
         ("EAN", "gtin", "4 006381 333931", "4006381333931", ""),
@@ -129,6 +134,13 @@ def test_cell_that_must_not_be_guessed(title: str, cell: str) -> None:
 
     assert error.column == title
     assert f'"{cell}"' in error.reason
+
+
+@pytest.mark.parametrize(("title", "has_hint"), [("Bestand", True), ("stock", False)])
+def test_hint_for_bad_stock(title: str, has_hint: bool) -> None:
+    """cartnet's own column keeps the message of earlier releases."""
+    (error,) = parse(f"id,name,price,{title}\na,A,1.00,week 12\n").errors.first
+    assert error.reason.endswith("or ignore the stock column") == has_hint
 
 
 def test_sale_price_leaves_whole_prices_in_cents() -> None:
