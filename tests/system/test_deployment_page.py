@@ -18,7 +18,13 @@ from tests.system.conditions import eventually
 from tests.system.customers import PASSWORD, RetryingClient
 from tests.system.deployment.internet import ORIGIN, internet_of, needs_servers
 from tests.system.deployment.servers import GUIDE, Server, blocks
-from tests.system.deployment.shop import CARTNET, INI, operator_password, set_keys
+from tests.system.deployment.shop import (
+    CARTNET,
+    INI,
+    as_operator,
+    operator_password,
+    set_keys,
+)
 from tests.system.deployment.workstation import Workstation, printed_commands
 from tests.system.https import NGINX
 
@@ -71,6 +77,34 @@ def test_the_printed_commands(tmp_path: Path) -> None:
         server.wait_until_serving()
         log_in(server, "http://127.0.0.1:8080")
         assert server.path("/etc/caddy/Caddyfile").read_text().count("import") == 1
+
+
+def test_opening_after_failures(tmp_path: Path) -> None:
+    """Following the advice after each failure completes the opening."""
+    (start,) = blocks("Opening the shop", page=GUIDE)
+    with internet_of(tmp_path, 1) as internet:
+        server = internet.server()
+        # The first obstacle stops the command before the shop runs, the second after.
+        obstacles = (
+            "/etc/systemd/system/cartnet.service",
+            "/etc/caddy/cartnet.caddyfile",
+        )
+        server.run(f"mkdir {obstacles[0]} {obstacles[1]} {obstacles[1]}/Caddyfile")
+        for obstacle in obstacles:
+            has_succeeded, output = server.attempt(start)
+            assert not has_succeeded
+            assert "Correct the cause, then run: " in output
+            start = re.search("then run: (.*)", output)[1]
+            server.run(f"rm -r {obstacle}")
+        server.wait_until_serving()
+        lamp = {"item": "A", "name": "Lamp", "price": 100, "stock": 1}
+        as_operator(server, ("put_item", lamp))
+
+        output = server.run(start)
+
+        (on_sale,) = as_operator(server, ("get_items", {"ids": ["A", "B", "C"]}))
+        assert [item["name"] for item in on_sale["items"]] == ["Lamp"]
+        assert "Keep a private, current copy" in output
 
 
 @pytest.mark.skipif(NGINX is None, reason="nginx is not installed")

@@ -189,9 +189,9 @@ def test_growing_keeps_all_other_settings(line_end):
 def test_a_replacement_server_never_opens_an_empty_shop(init, tmp_path, monkeypatch):
     started = []
     monkeypatch.setattr(service, "require_server", lambda folder: None)
-    monkeypatch.setattr(service, "run_commands", started.append)
+    monkeypatch.setattr(service, "run_commands", lambda run, retry: started.extend(run))
     monkeypatch.setattr(service, "wait_until_running", lambda configuration: None)
-    monkeypatch.setattr(service, "hide_demo_items", lambda configuration: "")
+    monkeypatch.setattr(service, "hide_demo_items", lambda configuration: None)
     Path("cartnet.ini").write_text(NEW.replace("/var/lib/cartnet", f"{tmp_path}/data"))
 
     assert "has no [backup] bucket" in init("--start", ".", status=1)

@@ -261,6 +261,14 @@ def remove(tables: Tables, index: int, item: str) -> None:
     set_description(tables, item, None)
 
 
+def is_demo_item(item: Item) -> bool:
+    """Return whether an item has the id, name and price of a demo item."""
+    return any(
+        (item.id, item.name, item.price) == (demo.id, demo.name, demo.price)
+        for demo in INITIAL_ITEMS
+    )
+
+
 def reset(tables: Tables, index: int) -> None:
     """Restore the demo items, and remove all others. The catalogue must be small."""
     initial = {item.id: item for item in INITIAL_ITEMS}

@@ -75,10 +75,11 @@ def run(parsed: argparse.Namespace, token_bytes: Callable[[int], bytes]) -> None
     if parsed.hosts:
         _print_distribution(folder, parsed.hosts)
     elif parsed.start:
-        _start(configuration, may_be_new=parsed.domain is not None)
+        _start(configuration, parsed.domain)
     else:
         _print_start(folder, configuration, parsed.domain)
-    if is_new:
+    # An attempt that failed to start has written the file, but not shown this advice.
+    if is_new or (parsed.start and parsed.domain is not None):
         doctor = f"cd {service.FOLDER} && {service.PROGRAM} doctor"
         print(_NEXT_STEPS.format(domain=domain, file=file, doctor=doctor))
         print(_KEEP_A_COPY.format(file=file))
@@ -215,25 +216,27 @@ def _reporting_errors() -> Iterator[None]:
         ) from None
 
 
-def _start(configuration: Configuration, *, may_be_new: bool) -> None:
+def _start(configuration: Configuration, domain: str | None) -> None:
+    """Start the shop. Only with ``--domain`` may that open a new one."""
     has_caddy = service.CADDYFILE.exists()
     bucket = service.find_backup(configuration)
-    is_new = bucket is None and service.is_empty_server(configuration)
-    if is_new:
+    if bucket is None and service.is_empty_server(configuration):
         settings = configuration.offsite
         why = f"{configuration.source} has no [backup] bucket"
         why = why if settings is None else f"{settings.bucket} has no backup"
-        if not may_be_new:
+        if domain is None:
             raise ToolError(
                 f"This server has no data, and {why}. To bring a shop back, correct"
                 " [backup] or run cartnet restore. To open an empty shop, add --domain."
             )
         print(f"This server has no data, and {why}, so this starts a new shop.")
-    service.run_commands(service.list_commands(bucket, with_caddy=has_caddy))
+    commands = service.list_commands(bucket, with_caddy=has_caddy)
+    service.run_commands(commands, retry=service.start_command(domain))
     service.wait_until_running(configuration)
     print("cartnet is running.")
-    if is_new:
-        print(service.hide_demo_items(configuration))
+    # A new shop may have data already, from an attempt that failed halfway.
+    if domain is not None and bucket is None:
+        service.hide_demo_items(configuration)
     if not has_caddy:
         print(
             "Caddy is not installed, so nothing provides HTTPS. Install it and repeat"
@@ -248,7 +251,7 @@ def _print_start(
         print(
             f"\nCopy these files into {service.FOLDER} on the server, and run as root:"
         )
-        _print_commands([service.START + (f" --domain {domain}" if domain else "")])
+        _print_commands([service.start_command(domain)])
         return
     bucket = service.find_backup(configuration)
     print("\nRun these commands as root, or repeat this one with --start to run them:")
@@ -268,7 +271,7 @@ def _print_distribution(folder: Path, hosts: Iterable[str]) -> None:
                 f"ssh root@{host} mkdir -p {service.FOLDER}",
                 f"scp {files}/* root@{target}:{service.FOLDER}/",
                 f"scp {shared} root@{target}:{service.FOLDER}/",
-                f"ssh root@{host} {service.START}",
+                f"ssh root@{host} {service.start_command()}",
             ]
         )
     print(f"Repeat these commands whenever you have changed {folder / FILE_NAME}.")

@@ -21,21 +21,21 @@ from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.listing import BucketReader
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import split
-from cartnet.shop.catalogue.rules import INITIAL_ITEMS
+from cartnet.shop.catalogue.results import Inventory
+from cartnet.shop.catalogue.rules import INITIAL_ITEMS, is_demo_item
 from cartnet.tools.operator_client import run_as_operator
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from cartnet.config.configuration import Configuration
+    from cartnet.tools.operator_client import OperatorClient
 
 FOLDER: Final = Path("/etc/cartnet")
 """The folder in which the unit file expects the configuration."""
 
 PROGRAM: Final = Path("/opt/cartnet/bin/cartnet")
 """The ``cartnet`` command of the installation that the unit file runs."""
-
-START: Final = f"{PROGRAM} init --start {FOLDER}"
 
 CADDYFILE: Final = Path("/etc/caddy/Caddyfile")
 
@@ -68,6 +68,12 @@ def hosts_of(configuration: Configuration) -> tuple[str, ...]:
         each for group in configuration.topology.groups for each in group.members
     )
     return tuple(dict.fromkeys(split(member.address)[0] for member in members))
+
+
+def start_command(domain: str | None = None) -> str:
+    """Return the command that starts the shop. Only with a domain may it be new."""
+    command = f"{PROGRAM} init --start {FOLDER}"
+    return command if domain is None else f"{command} --domain {domain}"
 
 
 def list_commands(bucket: str | None, *, with_caddy: bool) -> list[str]:
@@ -127,16 +133,17 @@ def require_server(folder: Path) -> None:
         )
 
 
-def run_commands(commands: Iterable[str]) -> None:
+def run_commands(commands: Iterable[str], retry: str) -> None:
     """Show and run each command.
 
+    :param retry: the command that the user should run after a failure.
     :raises ToolError: at the first one that fails.
     """
     for command in commands:
         print(f"+ {command}", flush=True)
         if subprocess.run(["/bin/sh", "-c", command], check=False).returncode != 0:
             raise ToolError(
-                f"The last command has failed. Correct the cause, then run: {START}"
+                f"The last command has failed. Correct the cause, then run: {retry}"
             )
 
 
@@ -154,25 +161,31 @@ def wait_until_running(configuration: Configuration) -> None:
         time.sleep(0.2)
 
 
-def hide_demo_items(configuration: Configuration) -> str:
-    """Take a new shop's demo items off sale, and return a line that says so.
+def hide_demo_items(configuration: Configuration) -> None:
+    """Take any demo items off sale, and say so.
 
-    A failure is not raised, because the shop works all the same.
+    A failure is only printed, because the shop works all the same.
     """
-    change = {"items": [{"ids": [item.id for item in INITIAL_ITEMS], "hidden": True}]}
     try:
-        run_as_operator(
-            configuration,
-            None,
-            None,
-            lambda client: client.call("change_items", change, msgspec.Raw),
-        )
+        hidden = run_as_operator(configuration, None, None, _hide_demo_items)
     except (ApiError, OSError, ToolError) as error:
-        return (
-            f"The demo products A, B and C could not be hidden ({error}). Remove them"
-            " under Products on the operator's page."
+        print(
+            f"The demo products A, B and C could not be hidden ({error}). If the shop"
+            " still has them, remove them under Products on the operator's page."
         )
-    return "The demo products A, B and C are hidden, so nothing is on sale yet."
+        return
+    if hidden:
+        print(f"These demo products are now hidden: {', '.join(hidden)}.")
+
+
+def _hide_demo_items(client: OperatorClient) -> list[str]:
+    query = {"ids": [item.id for item in INITIAL_ITEMS]}
+    on_sale = client.call("get_items", query, Inventory).items
+    ids = [item.id for item in on_sale if is_demo_item(item)]
+    if ids:
+        change = {"items": [{"ids": ids, "hidden": True}]}
+        client.call("change_items", change, msgspec.Raw)
+    return ids
 
 
 def _answers(configuration: Configuration) -> bool:

@@ -19,7 +19,7 @@ from cartnet.base.limits import (
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import exceeds_v6_limits
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Imported
-from cartnet.shop.catalogue.rules import INITIAL_ITEMS
+from cartnet.shop.catalogue.rules import INITIAL_ITEMS, is_demo_item
 from cartnet.shop.catalogue.spreadsheets.changes import (
     changed_fields,
     is_markdown_outdated,
@@ -52,7 +52,6 @@ _LOOKUP_COST: Final = 20
 _LOOKUPS_AT_ONCE: Final = 32
 _ITEMS_PER_STEP: Final = 10_000
 _URL_SEPARATOR: Final = re.compile("[/?#]")
-_DEMO_ITEMS: Final = {(item.id, item.name, item.price) for item in INITIAL_ITEMS}
 
 _encode = msgspec.json.Encoder().encode
 
@@ -158,8 +157,8 @@ class Comparison:
     def add_page(self, page: DescribedItems) -> Query | None:
         existing = {item.id: item for item in page.items}
         if not self._after and page.next is None:
-            found = {(item.id, item.name, item.price) for item in page.items}
-            self._is_demo = found == _DEMO_ITEMS
+            has_demo_size = len(page.items) == len(INITIAL_ITEMS)
+            self._is_demo = has_demo_size and all(map(is_demo_item, page.items))
         if not self._after and self._parsed.header.may_have_former_ids:
             self._adopt_former_ids(page)
         self._listed += len(existing)
