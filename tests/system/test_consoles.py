@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import urllib.request
 from pathlib import Path
 from typing import Any
@@ -27,9 +28,13 @@ class StandaloneConsoleTests(SynchronousTestCase):
             cluster.wait_for_output("console", "serving after")
             cluster.operator_password()
 
-            listed = self.tool(cluster, "list")
+            # Any replica may win the first election, and lead until it hands over.
+            cluster.wait_until_leads("s2r0")
+            leading = re.compile(r"s1r0 +\S+ +alive +leader +term=\d+ commit=\d+")
+            listed = eventually(
+                lambda: leading.search(self.tool(cluster, "list")), "s1r0 leads"
+            ).string
             self.assertEqual(len(listed.splitlines()), len(cluster.addresses))
-            self.assertRegex(listed, r"s1r0 +\S+ +alive +leader +term=\d+ commit=\d+")
             self.assertEqual(self.tool(cluster, "kill", "s1r0"), "killed s1r0\n")
             cluster.wait_for_leader("s1", other_than="s1r0")
             self.assertEqual(self.tool(cluster, "start", "s1r0"), "started s1r0\n")
