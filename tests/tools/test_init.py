@@ -199,6 +199,16 @@ def test_a_replacement_server_never_opens_an_empty_shop(init, tmp_path, monkeypa
     assert "starts a new shop" in init(*DOMAIN, "--start", ".")
 
 
+def test_the_advice_after_a_failed_restore_opens_no_empty_shop(init, monkeypatch):
+    monkeypatch.setattr(service, "require_server", lambda folder: None)
+    monkeypatch.setattr(service, "find_backup", lambda configuration: "file:///bucket")
+    monkeypatch.setattr(service, "list_commands", lambda bucket, with_caddy: ["false"])
+
+    output = init(*DOMAIN, "--start", ".", status=1)
+
+    assert output.endswith("init --start /etc/cartnet\n")
+
+
 def test_an_unreadable_bucket_stops_only_an_empty_server(tmp_path):
     text = NEW.replace(
         "# bucket = s3://NAME/shop", f"bucket = file://{tmp_path}/bucket"

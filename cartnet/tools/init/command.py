@@ -231,7 +231,9 @@ def _start(configuration: Configuration, domain: str | None) -> None:
             )
         print(f"This server has no data, and {why}, so this starts a new shop.")
     commands = service.list_commands(bucket, with_caddy=has_caddy)
-    service.run_commands(commands, retry=service.start_command(domain))
+    # Retrying a failed restore must not open an empty shop.
+    retry = service.start_command(domain if bucket is None else None)
+    service.run_commands(commands, retry)
     service.wait_until_running(configuration)
     print("cartnet is running.")
     # A new shop may have data already, from an attempt that failed halfway.
