@@ -46,7 +46,7 @@ if TYPE_CHECKING:
     from cartnet.shop.search.schema import Index, Sql
 
 INDEX_DELAY_SECONDS: Final = 1.0
-"""The delay that batches updates of the search index. A waiting search ends it."""
+"""How long changes are collected before indexing, unless a search needs them sooner."""
 
 INDEX_STOCK_DELAY_SECONDS: Final = 10.0
 """The delay before the search index is updated if only stock has changed, so that many

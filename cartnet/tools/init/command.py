@@ -217,7 +217,11 @@ def _reporting_errors() -> Iterator[None]:
 
 
 def _start(configuration: Configuration, domain: str | None) -> None:
-    """Start the shop. Only with ``--domain`` may that open a new one."""
+    """Start the shop. If the server has no data, restore the off-site backup first.
+
+    :raises ToolError: if there is no data, no backup and no ``domain``. The operator
+        then expects an existing shop, so an empty one must not open.
+    """
     has_caddy = service.CADDYFILE.exists()
     bucket = service.find_backup(configuration)
     if bucket is None and service.is_empty_server(configuration):

@@ -71,7 +71,7 @@ def hosts_of(configuration: Configuration) -> tuple[str, ...]:
 
 
 def start_command(domain: str | None = None) -> str:
-    """Return the command that starts the shop. Only with a domain may it be new."""
+    """Return the command that starts the shop. A new shop needs a ``domain``."""
     command = f"{PROGRAM} init --start {FOLDER}"
     return command if domain is None else f"{command} --domain {domain}"
 
