@@ -109,6 +109,7 @@ def test_keyboard_only_checkout(browsers: Browsers, shop: ShopHelper) -> None:
     tab_to(page.get_by_role("link", name="Check out"))
     page.keyboard.press("Enter")
     expect(page.get_by_role("heading", level=1)).to_be_focused()
+    expect(page.locator("#confirm")).to_be_enabled()
     tab_to(page.locator("#confirm"))
     page.keyboard.press("Enter")
     expect(page.get_by_text("Thank you for your order")).to_be_visible()

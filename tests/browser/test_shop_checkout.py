@@ -408,6 +408,8 @@ def test_stopped_checkout_is_not_resent(browsers: Browsers, shop: ShopHelper) ->
     page.get_by_role("button", name="Stop trying").click()
 
     expect(page.locator("#waiting")).to_have_count(0)
+    # The button is disabled until the page has a new quote.
+    expect(page.locator("#confirm")).to_be_enabled()
     keys = [first.value.headers["idempotency-key"]]
     page.on(
         "request",
