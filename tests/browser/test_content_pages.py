@@ -64,6 +64,10 @@ def stored(shop: ShopHelper) -> dict[str, str]:
     return {s: shop.operator.call("get_page", {"slug": s})["text"] for s in slugs}
 
 
+def wait_for_stored_pages(page: Page) -> None:
+    expect(page.get_by_role("button", name="Us", exact=True)).to_be_visible()
+
+
 def edit_stored_page(browsers: Browsers, shop: ShopHelper) -> Page:
     page = open_page(browsers, shop, "settings")
     click(page, "Us")
@@ -74,6 +78,7 @@ def edit_stored_page(browsers: Browsers, shop: ShopHelper) -> Page:
 
 def test_owner_writes_a_page(browsers: Browsers, shop: ShopHelper) -> None:
     page = open_page(browsers, shop, "settings")
+    wait_for_stored_pages(page)
     click(page, "Legal notice")
     expect(field(page, "Text")).to_be_focused()
     fill(page, {"Page name": "About", "Text": TEXT})
@@ -96,6 +101,27 @@ def test_owner_writes_a_page(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.get_by_role("cell", name="5.90")).to_have_css("text-align", "right")
     expect(page.locator("article li")).to_have_css("list-style-type", "decimal")
     assert violations(page) == []
+
+
+def test_no_page_is_overwritten_if_the_list_fails_to_load(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    browsers.allow_error(r"ERR_FAILED .*/pages")
+    page = open_page(browsers, shop, "orders")
+    page.route("**/api/v1/pages", lambda route: route.abort())
+    page.get_by_role("link", name="Settings", exact=True).click()
+    click(page, "Write a page")
+    fill(page, {"Page name": "About", "Text": "Hello"})
+
+    click(page, "Save")
+
+    expect_error(field(page, "Address in the shop"), "Save again")
+    page.unroute("**/api/v1/pages")
+    click(page, "Save")  # This loads the list.
+    fill(page, {"Page name": "Team"})
+    wait_for_stored_pages(page)
+    save(page)
+    assert stored(shop) == {"about": "Hi", "team": "Hello"}
 
 
 def test_owner_moves_and_removes_a_page(browsers: Browsers, shop: ShopHelper) -> None:

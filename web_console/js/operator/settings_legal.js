@@ -47,7 +47,7 @@ export function legalSection({ draft }) {
 /** The setting `pages`. In its value, an own page that must be written also has a `text`. */
 class PagesField extends FieldList {
   texts = new Map(); // The last known text of each own page, by address.
-  unlinked = []; // The stored pages that the saved setting does not name.
+  unlinked = null; // The stored pages that the saved setting does not name; null until loaded.
   #linked = [];
   #suggestions = h("div", { class: "row-s", role: "group", "aria-label": "Suggested pages" });
 
@@ -66,6 +66,10 @@ class PagesField extends FieldList {
   showValue(links) {
     super.showValue(links);
     this.#linked = links.map(({ url }) => url);
+    this.loadUnlinked();
+  }
+
+  loadUnlinked() {
     api("GET", "/pages").then(
       ({ pages }) => {
         this.unlinked = pages
@@ -73,7 +77,7 @@ class PagesField extends FieldList {
           .filter(({ url }) => !this.#linked.includes(url));
         this.suggest();
       },
-      () => {}, // The form works without the list.
+      () => {}, // Only a new address needs the list, and its check tries again.
     );
   }
 
@@ -88,7 +92,7 @@ class PagesField extends FieldList {
     });
     const taken = this.value;
     const offers = [];
-    for (const page of [...this.unlinked, ...usual])
+    for (const page of [...(this.unlinked ?? []), ...usual])
       if (![...taken, ...offers].some(({ name, url }) => name === page.name || url === page.url))
         offers.push(page);
     const state = JSON.stringify(offers);
@@ -210,6 +214,10 @@ class PageRow extends FieldGroup {
     if (!new RegExp(`^${PREFIX}${SLUG}$`).test(url))
       return "Enter an address such as /pages/terms, with only a-z, 0-9 and hyphens in its name.";
     if (!this.isNew && url === this.#source.url) return null;
+    if (this.list.unlinked === null) {
+      this.list.loadUnlinked();
+      return "Could not check whether this address is free. Save again in a moment.";
+    }
     const others = this.list.rows.filter((row) => row !== this).map(({ value }) => value);
     const isTaken = [...others, ...this.list.unlinked].some((page) => page.url === url);
     return isTaken && "Another page has this address.";
