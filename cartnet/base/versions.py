@@ -40,12 +40,15 @@ V7: Final = 7
 V8: Final = 8
 """Adds the columns, tables and commands of release 0.7.0."""
 
-RELEASES: Final = {V7: "0.6.0", V8: "0.7.0"}
+V9: Final = 9
+"""Adds the columns, tables and commands of release 0.8.0."""
+
+RELEASES: Final = {V7: "0.6.0", V8: "0.7.0", V9: "0.8.0"}
 """The release that introduced each format version. Only the versions that a shop can
 require all its processes to support are listed.
 """
 
-NEWEST: Final = V8
+NEWEST: Final = V9
 """The newest format version that this release supports. Every database file that a
 replica opens is marked with this version.
 """

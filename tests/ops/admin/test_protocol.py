@@ -35,7 +35,7 @@ from cartnet.ops.admin.session import ADMIN_FAILURE_SECONDS, ADMIN_FAILURES_BEFO
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
-GREETING = "cartnet 0.7.0, cluster demo: 6 replicas here; help lists the commands\n> "
+GREETING = "cartnet 0.8.0, cluster demo: 6 replicas here; help lists the commands\n> "
 LOOPBACK = IPv4Address("TCP", "127.0.0.1", 40_000)
 REMOTE = IPv4Address("TCP", "192.0.2.7", 40_000)
 
