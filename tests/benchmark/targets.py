@@ -34,7 +34,7 @@ from tests.benchmark.shop import (
     wait_until_settled,
 )
 from tests.benchmark.storefront import Storefront, import_catalogue
-from tests.released import LATEST
+from tests.released import BEFORE_V8
 from tests.system.clusters import ProcessCluster
 from tests.system.customers import RetryingClient
 
@@ -163,7 +163,7 @@ def parse() -> argparse.Namespace:
     option(
         "--against",
         type=source_tree,
-        default=LATEST,
+        default=BEFORE_V8,
         metavar="SOURCE",
         help="release %(default)s (the default), or the checkout in a folder",
     )
@@ -181,7 +181,7 @@ def main() -> None:
     options = parse()
     print(processes.describe_machine(), flush=True)
     timing = Timing(options.warm_up, options.seconds)
-    other = LATEST if options.against == source_tree(LATEST) else "the other version"
+    other = BEFORE_V8 if options.against == source_tree(LATEST) else "the other version"
     versions = [("cartnet", HERE), (other, options.against)]
     for _, source in versions:
         layouts.precompile(source)

@@ -25,9 +25,12 @@ FIRST: Final = "0.1.0"
 BEFORE_V7: Final = "0.5.0"
 """The last release without the features of format version 7, such as saved settings."""
 
-LATEST: Final = "0.6.0"
-RELEASES: Final = (FIRST, BEFORE_V7, LATEST)
-FORMATS: Final = {FIRST: 2, BEFORE_V7: 6, LATEST: 7}
+BEFORE_V8: Final = "0.6.0"
+"""The last release without the features of format version 8, such as the books."""
+
+LATEST: Final = "0.7.0"
+RELEASES: Final = (FIRST, BEFORE_V7, BEFORE_V8, LATEST)
+FORMATS: Final = {FIRST: 2, BEFORE_V7: 6, BEFORE_V8: 7, LATEST: 8}
 """The newest format version (:mod:`cartnet.base.versions`) of each release."""
 
 

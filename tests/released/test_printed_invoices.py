@@ -11,7 +11,7 @@ import pytest
 from playwright.sync_api import sync_playwright
 
 from tests.browser.conftest import CHROMIUM, launch
-from tests.released import LATEST, source
+from tests.released import BEFORE_V8, source
 from tests.released.test_older_processes import failure
 from tests.shop.books.bookshop import ADDRESS
 from tests.system.bookkeeping import OPERATOR, Bookkeeper, bookkeeper, running
@@ -55,7 +55,7 @@ def cluster(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[ProcessC
 
 
 def start_release(cluster: ProcessCluster, name: str, *options: str) -> None:
-    cluster.environment = {"PYTHONPATH": str(source(LATEST))}
+    cluster.environment = {"PYTHONPATH": str(source(BEFORE_V8))}
     cluster.start(name, *options)
     cluster.environment = {}
 

@@ -6,7 +6,7 @@ from functools import partial
 from pathlib import Path
 
 from tests.postgres.server import Server
-from tests.released import LATEST, source
+from tests.released import BEFORE_V8, source
 from tests.released.stored.record import CONTACT
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
@@ -19,7 +19,7 @@ OLD_TOTAL, NEW_TOTAL = 2380, 2606
 
 
 def start(cluster: ProcessCluster, host: int, *, is_old: bool) -> None:
-    cluster.environment = {"PYTHONPATH": str(source(LATEST))} if is_old else {}
+    cluster.environment = {"PYTHONPATH": str(source(BEFORE_V8))} if is_old else {}
     options = [f"--replica={cluster.members(group)[host]}" for group in cluster.groups]
     cluster.start(f"host{host}", *options, "--admin", "none")
 

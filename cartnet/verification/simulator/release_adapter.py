@@ -1,4 +1,4 @@
-"""Adapts release 0.6.0 to the simulator.
+"""Adapts releases 0.6.0 and 0.7.0 to the simulator.
 
 The simulator handles an old replica exactly like a current one, and the type checker
 cannot see the difference. If you rename something that the simulator uses on a replica,
@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from cartnet.base import stripe_api
+from cartnet.base import stripe_api, versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.raft import messages
 from cartnet.replication.rpc.raft_messages import encode_message
@@ -100,7 +100,10 @@ class _OldStripe:
 
     def __init__(self, stripe: stripe_api.StripeApi, module: Importer) -> None:
         self._stripe = stripe
-        self._old_api = module("shop.payments.stripe.api")
+        is_v7 = module("base.versions").NEWEST == versions.V7
+        self._old_api = module(
+            "shop.payments.stripe.api" if is_v7 else "base.stripe_api"
+        )
         self._old_errors = module("base.errors")
 
     def __getattr__(self, method: str) -> Callable[..., Deferred[Any]]:
