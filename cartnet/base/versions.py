@@ -168,3 +168,9 @@ PRODUCT_FIELDS: Final = Capability(V8)
 """Items can have a title, a brand, a GTIN, a net content, a handle (a name for URLs)
 and a description in Markdown.
 """
+
+CLIENT_MAIL_LIMIT: Final = Capability(V9)
+"""Mails about unpaid orders are also counted for each client address."""
+
+PROTECTED_WITHDRAWALS: Final = Capability(V9)
+"""The first withdrawal with an order's access key is exempt from the mail limits."""
