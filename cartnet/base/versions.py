@@ -174,3 +174,5 @@ CLIENT_MAIL_LIMIT: Final = Capability(V9)
 
 PROTECTED_WITHDRAWALS: Final = Capability(V9)
 """The first withdrawal with an order's access key is exempt from the mail limits."""
+EXEMPT_NOTES: Final = Capability(V9)
+"""An invoice for a place where the shop charges tax never gets the note for exports."""

@@ -1,4 +1,4 @@
-"""Provides the shop's logo as a PNG that mails can carry."""
+"""Provides the shop's logo as a PNG that mails and PDF files can carry."""
 
 from __future__ import annotations
 
@@ -17,7 +17,9 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.base.environment import Environment
+    from cartnet.shop.documents.results import Document
     from cartnet.shop.pictures.store import PictureStore
+    from cartnet.shop.settings.cache import SettingsCache
 
 LOGO_WAIT_SECONDS: Final = 5.0
 """The total time that mails wait for a new logo before they are sent without it."""
@@ -67,6 +69,16 @@ class LogoCache:
             await pause(clock, _POLL_SECONDS)
         return entry.logo
 
+    async def for_document(
+        self, settings: SettingsCache, document: Document
+    ) -> bytes | None:
+        """Return today's logo as a PNG, unless the document has another shop name."""
+        shop, seller = settings.current, document.seller
+        if shop.logo is None or seller is None or seller.name != shop.name:
+            return None
+        logo = await self.get(shop.logo)
+        return None if logo is None else logo.png
+
     async def _load(self, entry: _Entry) -> None:
         process = ImageProcess(self._environment)
         try:
@@ -78,7 +90,9 @@ class LogoCache:
             # Show the logo at half its size in pixels, so that it is sharp on phones.
             entry.logo = Logo(png, width // 2, height // 2)
         except (ApiError, RefusedPicture) as error:
-            self._logger.warn("mails go without the logo: {why}", why=str(error))
+            self._logger.warn(
+                "PDF files and mails go without the logo: {why}", why=str(error)
+            )
             entry.load_at = self._environment.clock.seconds() + LOGO_RETRY_SECONDS
         finally:
             entry.wait_until = -inf
