@@ -105,6 +105,20 @@ class Session(msgspec.Struct, frozen=True):
     unpaid: str | None = None
 
 
+class PaymentAction(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A step that the customer must take before their payment can arrive.
+
+    :ivar kind: ``voucher`` if they must pay a voucher, or ``other`` for a step such as
+        verifying a bank account.
+    :ivar url: Stripe's page with the voucher or the instructions, if there is one.
+    :ivar expires_at: The deadline in Unix seconds, if there is one.
+    """
+
+    kind: str
+    url: str | None = None
+    expires_at: int | None = None
+
+
 class StripeRefund(msgspec.Struct, frozen=True):
     """The state of a refund at Stripe.
 

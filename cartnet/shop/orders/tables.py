@@ -6,6 +6,7 @@ from typing import Annotated
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.replication.objects.layout import Since, stored
 
 
@@ -156,7 +157,10 @@ class HoldRow(msgspec.Struct, frozen=True, gc=False):
 @stored(
     "payments",
     "log_index",
-    indexes=("payments_due ON payments (log_index) WHERE due = 1",),
+    indexes=(
+        "payments_due ON payments (log_index) WHERE due = 1",
+        "payments_refunding ON payments (log_index) WHERE is_refunding = 1",
+    ),
 )
 class PaymentRow(msgspec.Struct, frozen=True, gc=False):
     """The payment received for an order.
@@ -168,6 +172,8 @@ class PaymentRow(msgspec.Struct, frozen=True, gc=False):
     :ivar provider: ``stripe`` if refunds go through Stripe, or else null.
     :ivar livemode: 0 if Stripe took the payment in test mode, and 1 in live mode. It is
         null for other providers, and before format version 8.
+    :ivar is_refunding: 1 while the order is unshipped, and a refund from Stripe's
+        dashboard of all that is left of the payment is pending.
     """
 
     log_index: int
@@ -177,6 +183,7 @@ class PaymentRow(msgspec.Struct, frozen=True, gc=False):
     due: int = 0
     provider: Annotated[str | None, Since(7)] = None
     livemode: Annotated[int | None, Since(8)] = None
+    is_refunding: Annotated[int, Since(versions.V9)] = 0
 
 
 @stored("order_counts", "id", kept=True)

@@ -9,8 +9,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+import msgspec
 from msgspec.structs import replace
 
+from cartnet.base.stripe_api import PaymentAction
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.orders.tables import HoldRow
 from cartnet.shop.payments.tables import PaymentSessionRow
@@ -56,6 +58,13 @@ def is_clearing_after(changes: Sequence[Change]) -> bool:
     """
     kinds = [each.what for each in changes if each.what in _PAYMENT_EVENTS]
     return kinds[-1:] == ["clearing"] and "paid" not in kinds
+
+
+def action_of(session: PaymentSessionRow | None) -> PaymentAction | None:
+    """Return the step that the customer must take for a session's payment, if any."""
+    if session is None or session.action is None:
+        return None
+    return msgspec.json.decode(session.action, type=PaymentAction)
 
 
 def grace_seconds(tables: Tables, order: OrderRow) -> int:
@@ -107,7 +116,7 @@ def close_session(
         or session.session_id != command.session_id
     ):
         return
-    tables.put(replace(session, is_open=0, is_clearing=0))
+    tables.put(replace(session, is_open=0, is_clearing=0, action=None))
     hold = tables.get(HoldRow, order.log_index)
     if order.status == "unpaid" and hold is not None:
         tables.put(replace(hold, ends_at=hold.ends_at - SESSION_GRACE_SECONDS))

@@ -6,6 +6,7 @@ from typing import Annotated
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.replication.objects.layout import Since, stored
 
 
@@ -25,6 +26,7 @@ class PaymentSessionRow(msgspec.Struct, frozen=True, gc=False):
     :ivar is_open: 1 until the session is known to be paid, failed or expired.
     :ivar is_clearing: 1 while the customer has paid by a method that takes days, and
         the result is not known. The session is then still open.
+    :ivar action: The ``PaymentAction`` that a clearing payment waits for, as JSON.
     """
 
     log_index: int
@@ -34,6 +36,7 @@ class PaymentSessionRow(msgspec.Struct, frozen=True, gc=False):
     expires_at: int
     is_open: int
     is_clearing: Annotated[int, Since(8)] = 0
+    action: Annotated[str | None, Since(versions.V9)] = None
 
 
 @stored(
