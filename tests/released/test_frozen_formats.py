@@ -1,0 +1,181 @@
+"""A released format version never changes.
+
+Today's declarations, without those of later versions, must equal the release's own. If
+a test here fails, give the addition the version ``versions.NEWEST``.
+"""
+
+from __future__ import annotations
+
+import sqlite3
+from contextlib import closing
+from typing import Annotated, get_args, get_type_hints
+
+import msgspec
+import pytest
+from msgspec import inspect
+
+from cartnet import __version__
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
+from cartnet.verification.simulator.release import current_module, load
+from tests.released import FORMATS, LATEST, source
+
+pytestmark = pytest.mark.standard
+
+FROZEN = FORMATS[LATEST]
+KINDS = ("balancer", "shard", "inventory")
+
+STORED_AS_JSON = (
+    "shop.catalogue.results.Imported",
+    "shop.documents.results.Document",
+    "shop.orders.contacts.StoredContact",
+    "shop.refunds.results.Credit",
+    "shop.settings.model.Settings",
+)
+"""The structs in text columns, apart from those that are also fields of commands."""
+
+
+def released_module(name):
+    return load(source(LATEST)).module(name)
+
+
+def declared_version(hint):
+    """Return the format version that a field's annotation names, or 0."""
+    if type(hint).__name__ == "Since":
+        return hint.version
+    if type(hint).__name__ == "ContactField":
+        return hint.since
+    return max(map(declared_version, get_args(hint)), default=0)
+
+
+def field_versions(module, struct):
+    hints = get_type_hints(struct, include_extras=True)
+    found = {name: declared_version(hint) for name, hint in hints.items()}
+    # The optional fields of an item take their versions from their columns.
+    details = {e.name: e.since for e in module("shop.catalogue.details").DETAILS}
+    return found | details if details.keys() <= found.keys() else found
+
+
+def describe(module, path, info):
+    """Yield a line for each fact that decides how a type is encoded."""
+    match info:
+        case inspect.StructType(cls=struct):
+            omits = struct.__struct_config__.omit_defaults
+            yield f"{path}: struct, tag {info.tag}, array {info.array_like}"
+            since = field_versions(module, struct)
+            for field in info.fields:
+                if since[field.name] > FROZEN and field.required:
+                    yield f"{path}.{field.name} is new, but has no default"
+            fields = [each for each in info.fields if since[each.name] <= FROZEN]
+            # Settings are encoded by a function that leaves out newer defaults.
+            if fields != list(info.fields) and not omits and path != "Settings":
+                yield f"{path} encodes the defaults of its new fields"
+            for place, field in enumerate(fields):
+                name = f"{path}.{field.encode_name}"
+                default = "required" if field.required else f"{field.default!r}"
+                omitted = omits and not field.required
+                yield f"{name}: field {place}, {default}, omitted {omitted}"
+                yield from describe(module, name, field.type)
+        case inspect.UnionType():
+            for each in info.types:
+                yield from describe(module, path, each)
+        case inspect.TupleType():
+            for place, each in enumerate(info.item_types):
+                yield from describe(module, f"{path}[{place}]", each)
+        case inspect.CollectionType():
+            yield from describe(module, f"{path}[]", info.item_type)
+        case inspect.DictType():
+            yield from describe(module, f"{path}{{}}", info.value_type)
+        case inspect.Metadata():
+            yield from describe(module, path, info.type)
+        case _:
+            yield f"{path}: {info}"
+
+
+def commands(module):
+    for kind in KINDS:
+        for command in module("shop.assembly.machines").machine_for(kind).rules.rules:
+            if command.since <= FROZEN:
+                path = f"{kind} {command.__struct_config__.tag}"
+                yield f"{path}: since {command.since}"
+                yield f"{path}: key {getattr(command, 'key_fields', ())}"
+                yield from describe(module, path, inspect.type_info(command))
+
+
+def stored_json(module):
+    for each in STORED_AS_JSON:
+        package, _, name = each.rpartition(".")
+        struct = getattr(module(package), name)
+        yield from describe(module, name, inspect.type_info(struct))
+
+
+def tables(module):
+    """Describe the release's tables as SQLite has them at each released version.
+
+    Later tables do not count, because only later commands write to them.
+    """
+    for kind in KINDS:
+        released = released_module("shop.assembly.machines").machine_for(kind).kinds
+        layouts = released_module("replication.objects.layout").LAYOUTS
+        pairs = [(layouts[row].table, layouts[row].lines) for row in released]
+        names = {table.name for pair in pairs for table in pair if table}
+        rows = module("shop.assembly.machines").machine_for(kind).kinds
+        for version in range(versions.FIRST, FROZEN + 1):
+            with closing(sqlite3.connect(":memory:")) as connection:
+                cursor = connection.cursor()
+                layout = module("replication.objects.layout")
+                layout.create(cursor, rows)
+                layout.add_columns(cursor, names, versions.FIRST, version)
+                for name, sql in cursor.execute(
+                    "SELECT tbl_name, sql FROM sqlite_master"
+                ):
+                    if name in names:
+                        yield f"{kind} at version {version}: {sql}"
+
+
+def calls_and_capabilities(module):
+    for name, call in module("shop.assembly.definitions").CALLS.items():
+        # A call that needs no stored data has the first version by default.
+        if versions.FIRST < call.since <= FROZEN:
+            yield f"call {name}: since {call.since}"
+    for name, value in vars(module("base.versions")).items():
+        if type(value).__name__ == "Capability" and value.since <= FROZEN:
+            yield f"capability {name}: since {value.since}"
+
+
+@pytest.mark.parametrize(
+    "facts", [tables, commands, stored_json, calls_and_capabilities]
+)
+def test_released_versions_are_unchanged(facts):
+    today, released = set(facts(current_module)), set(facts(released_module))
+
+    assert len(released) > 50
+    changes = [f"+ {each}" for each in sorted(today - released)]
+    changes += [f"- {each}" for each in sorted(released - today)]
+    assert not changes, "\n".join(changes)
+
+
+def test_every_earlier_format_is_frozen():
+    assert versions.NEWEST - FROZEN <= 1
+    assert __version__ != LATEST or versions.NEWEST == FROZEN
+
+
+@pytest.mark.parametrize(
+    ("field", "omits", "is_allowed"),
+    [
+        (("b", Annotated[int, Since(FROZEN + 1)], 0), True, True),
+        (("b", Annotated[int, Since(FROZEN + 1)], 0), False, False),
+        (("b", Annotated[int, Since(FROZEN + 1)]), True, False),
+        (("b", Annotated[int, Since(FROZEN)], 0), True, False),
+        (("b", int, 0), True, False),
+    ],
+)
+def test_only_an_omitted_field_of_a_later_version_may_be_added(
+    field, omits, is_allowed
+):
+    def facts(*more):
+        inner = msgspec.defstruct("Inner", [("a", str), *more], omit_defaults=omits)
+        info = inspect.type_info(tuple[inner, ...] | None)
+        return set(describe(current_module, "", info))
+
+    assert (facts(field) == facts()) is is_allowed
