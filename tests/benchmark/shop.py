@@ -48,7 +48,7 @@ print(f"Twisted {twisted.__version__}, SQLite {sqlite.sqlite_version}")
 
 def source_tree(name: str) -> Path:
     """Return the folder for ``--against``: a release, or another checkout."""
-    if name in (released.BEFORE_V7, released.LATEST):
+    if name in released.RELEASES[1:]:
         return released.source(name)
     if not Path(name, "cartnet", "tap.py").exists():
         raise argparse.ArgumentTypeError(

@@ -181,7 +181,9 @@ def main() -> None:
     options = parse()
     print(processes.describe_machine(), flush=True)
     timing = Timing(options.warm_up, options.seconds)
-    other = BEFORE_V8 if options.against == source_tree(LATEST) else "the other version"
+    other = (
+        BEFORE_V8 if options.against == source_tree(BEFORE_V8) else "the other version"
+    )
     versions = [("cartnet", HERE), (other, options.against)]
     for _, source in versions:
         layouts.precompile(source)

@@ -10,7 +10,7 @@ import pytest
 
 from cartnet import __version__
 from tests.postgres.server import Server
-from tests.released import BEFORE_V7, LATEST, source
+from tests.released import RELEASES, source
 from tests.released.files import without_new_fields
 from tests.released.stored.record import CONTACT
 from tests.system.clusters import ProcessCluster, temporary_cluster
@@ -108,7 +108,7 @@ class Rollout:
             assert sorted(ids) == sorted(3 * list(found))
 
 
-@pytest.mark.parametrize("release", [BEFORE_V7, LATEST])
+@pytest.mark.parametrize("release", RELEASES[1:])
 def test_replicas(release: str, tmp_path: Path) -> None:
     """A rolling upgrade works with old leaders and then with new ones."""
     groups = {"lb": 3, "s1": 3, "it": 3}
@@ -131,7 +131,7 @@ def test_replicas(release: str, tmp_path: Path) -> None:
         assert not list(cluster.folder.glob("db/*.set-aside-*"))
 
 
-@pytest.mark.parametrize("release", [BEFORE_V7, LATEST])
+@pytest.mark.parametrize("release", RELEASES[1:])
 def test_postgresql(release: str, tmp_path: Path, server: Server) -> None:
     """An old and a new process share the database."""
     engine = server.database(f"rolling_{release.replace('.', '_')}")

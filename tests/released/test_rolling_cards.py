@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from tests.fake_stripe.server import FakeStripe
-from tests.released import LATEST
+from tests.released import BEFORE_V8, LATEST
 from tests.released.test_older_processes import failure, operator_at
 from tests.released.test_rolling import SETTINGS, Rollout
 from tests.system.clusters import temporary_cluster
@@ -109,13 +109,15 @@ class CardShop:
 
 
 @pytest.mark.parametrize("engine", ["replicas", "postgresql"])
+@pytest.mark.parametrize("release", [BEFORE_V8, LATEST])
 def test_card_payments(
-    engine: str, tmp_path: Path, request: pytest.FixtureRequest
+    release: str, engine: str, tmp_path: Path, request: pytest.FixtureRequest
 ) -> None:
     """Both releases take cards side by side, and finish each other's requests."""
     url, groups = "", {"lb": 2, "s1": 2, "it": 2}
     if engine == "postgresql":
-        url, groups = request.getfixturevalue("server").database("cards"), {"lb": 2}
+        name = f"cards_{release.replace('.', '_')}"
+        url, groups = request.getfixturevalue("server").database(name), {"lb": 2}
     with (
         FakeStripe() as stripe,
         temporary_cluster(
@@ -126,7 +128,7 @@ def test_card_payments(
         ) as cluster,
     ):
         cluster.warnings.append(r"warning  cartnet.ini: \[shop\] .+\n")
-        rollout = Rollout(cluster, LATEST)
+        rollout = Rollout(cluster, release)
         shop = CardShop(cluster.balancers, stripe)
         rollout.replace(1)
         shop.sell(0)

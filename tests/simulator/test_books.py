@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.released import RELEASES, source
+from tests.released import BEFORE_V7, BEFORE_V8, FIRST, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.test_payments import BUSY_SHOP
 
@@ -24,7 +24,7 @@ def test_leaders_crash_and_hang() -> None:
     )
 
 
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", [FIRST, BEFORE_V7, BEFORE_V8])
 def test_upgrade(release: str) -> None:
     """An older release's orders are added to the books while leaders crash."""
     assert_reached(

@@ -11,7 +11,7 @@ from cartnet.shop.assembly.shard_handlers import ShardHandlers
 from cartnet.shop.customers import guest_orders
 from cartnet.shop.customers import handlers as release_handlers
 from cartnet.verification.simulator.release import load
-from tests.released import LATEST, source
+from tests.released import BEFORE_V8, source
 from tests.simulator.test_shard_map import BALANCERS, Shop, ShopTestCase
 
 OLD, NEW = "the old password", "the new password"
@@ -166,7 +166,7 @@ class LostShardTests(LostShardTestCase):
 class OlderReleaseTests(LostShardTestCase):
     def test_names_are_taken_only_after_the_upgrade(self) -> None:
         """An older balancer would send the name's logins to the old shard for ever."""
-        shop = Shop(old_release=load(source(LATEST)))
+        shop = Shop(old_release=load(source(BEFORE_V8)))
         shop.old_hosts.update(BALANCERS)
         self.start(shop)
         self.add()

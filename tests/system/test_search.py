@@ -6,7 +6,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.released import LATEST, source
+from tests.released import BEFORE_V8, source
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.line_clients import LineClient
@@ -70,7 +70,7 @@ class SearchTests(SynchronousTestCase):
             cluster.wait_until_serving()
 
         with temporary_cluster(Path(self.mktemp()), GROUPS | {"it": 1}) as cluster:
-            cluster.environment = {"PYTHONPATH": str(source(LATEST))}
+            cluster.environment = {"PYTHONPATH": str(source(BEFORE_V8))}
             cluster.start_each()
             with cluster.operator() as operator:
                 operator.call("put_item", CHAIR)

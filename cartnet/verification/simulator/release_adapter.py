@@ -100,18 +100,21 @@ class _OldStripe:
 
     def __init__(self, stripe: stripe_api.StripeApi, module: Importer) -> None:
         self._stripe = stripe
-        is_v7 = module("base.versions").NEWEST == versions.V7
+        self._is_v7 = module("base.versions").NEWEST == versions.V7
         self._old_api = module(
-            "shop.payments.stripe.api" if is_v7 else "base.stripe_api"
+            "shop.payments.stripe.api" if self._is_v7 else "base.stripe_api"
         )
         self._old_errors = module("base.errors")
+        self.livemode = stripe.livemode
+        self.list_problems = stripe.list_problems
+        self.list_key_refusals = stripe.list_key_refusals
 
     def __getattr__(self, method: str) -> Callable[..., Deferred[Any]]:
-        def request(*args: Any) -> Deferred[Any]:
+        def request(*args: Any, **options: Any) -> Deferred[Any]:
             if method == "create_session":
                 args = args[:1]  # Release 0.6.0 also passes an idempotency key.
             response: Deferred[Any] = getattr(self._stripe, method)(
-                *(_convert(each, stripe_api) for each in args)
+                *(_convert(each, stripe_api) for each in args), **options
             )
             return response.addCallbacks(
                 _convert, self._convert_error, callbackArgs=(self._old_api,)
@@ -122,7 +125,10 @@ class _OldStripe:
     def _convert_error(self, failure: Failure) -> Failure:
         error = failure.value
         if isinstance(error, stripe_api.StripeRefusedError):
-            raise self._old_api.StripeRefusedError(str(error))
+            code = () if self._is_v7 else (error.code,)
+            raise self._old_api.StripeRefusedError(str(error), *code)
+        if isinstance(error, stripe_api.StripeUnavailableError) and not self._is_v7:
+            raise getattr(self._old_api, type(error).__name__)(error.failure)
         if isinstance(error, ApiError):
             raise self._old_errors.ApiError(error.code, error.message)
         return failure

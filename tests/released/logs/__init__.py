@@ -1,4 +1,4 @@
-"""The latest release and today's code apply the same logs, and store the same rows.
+"""A recent release and today's code apply the same logs, and store the same rows.
 
 During a rolling upgrade, a group has members on both releases and keeps the older
 format version. Any other result of ``apply`` would make the members diverge. If a test
@@ -8,4 +8,5 @@ here fails, make the change depend on ``group.version(tables)``. The modules are
     groups.py       a shop's groups, and the release's commands for them
     staff.py        random changes to the catalogue, the settings and the shard map
     customers.py    random accounts, checkouts, payments and refunds
+    version_8.py    the commands that release 0.7.0 added
 """

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any, Final
 
-from tests.released.logs.groups import CODES, ITEMS, Action, Groups, released_commands
+from tests.released.logs.groups import CODES, ITEMS, Action, Groups
 
 _PLACES: Final = (
     *[{"country": "DE"}] * 4,
@@ -24,7 +24,7 @@ class Customers:
 
     def __init__(self, groups: Groups) -> None:
         self._groups = groups
-        self._commands = released_commands()
+        self._commands = groups.commands
         self._sessions: dict[str, str] = {}
         self._orders: list[tuple[str, Any]] = []
         self._new_features = False

@@ -8,7 +8,9 @@ from random import Random
 from types import SimpleNamespace
 from typing import Any, Final, TypeVar
 
-from tests.released.logs.mixed_group import MixedGroup, released_module
+from cartnet.verification.simulator.release import load
+from tests.released import BEFORE_V8, FORMATS, source
+from tests.released.logs.mixed_group import MixedGroup
 from tests.shop.log_fixture import START
 
 T = TypeVar("T")
@@ -19,19 +21,16 @@ ITEMS: Final = ("A", "B", "C", "tea", "mug", "e-book", "Größe/1")
 CODES: Final = ("TEN", "FREE", "STRASSE", "Straße", "ß" * 40, "ten", "İ-1")
 """Discount codes. Some of them are the same after a change of case."""
 
-_COMMAND_MODULES: Final = (
-    "shop.carts.commands",
-    "shop.catalogue.commands",
-    "shop.checkout.commands",
-    "shop.machines.registry",
-    "shop.shards.commands",
-)
-
 
 @cache
-def released_commands() -> SimpleNamespace:
-    """Return the release's command classes, and the classes of their fields."""
-    modules = map(released_module, _COMMAND_MODULES)
+def released_commands(release: str) -> SimpleNamespace:
+    """Return a release's command classes, and the classes of their fields."""
+    shop = source(release) / "cartnet" / "shop"
+    paths = sorted([*shop.glob("*/commands.py"), *shop.glob("machines/registry.py")])
+    names = [f"shop.{path.parent.name}.{path.stem}" for path in paths]
+    modules = map(
+        load(source(release)).module, [*names, "replication.objects.commands"]
+    )
     return SimpleNamespace(**{k: v for each in modules for k, v in vars(each).items()})
 
 
@@ -41,15 +40,20 @@ class Groups:
     :ivar time: the leaders' Unix time.
     """
 
-    def __init__(self, seed: int) -> None:
+    def __init__(self, release: str, seed: int) -> None:
+        self.module = load(source(release)).module
+        self.commands = released_commands(release)
         self.random = Random(seed)
         self.time = START
         self.all = {
-            kind: MixedGroup(kind) for kind in ("balancer", "shard", "inventory")
+            kind: MixedGroup(release, kind)
+            for kind in ("balancer", "shard", "inventory")
         }
         self._count = 0
         for kind, group in self.all.items():
-            group.apply(self.time, released_commands().InitGroup(f"{len(kind):08x}"))
+            group.apply(self.time, self.commands.InitGroup(f"{len(kind):08x}"))
+            if seed % 3 == 1:
+                group.set_first_version(FORMATS[BEFORE_V8])
 
     def directory(self, command: Any) -> Any:
         return self._apply("balancer", command)

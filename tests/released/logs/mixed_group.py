@@ -1,42 +1,36 @@
-"""A group with one member on the latest release and one on today's code."""
+"""A group with one member on a release and one on today's code."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from importlib import import_module
-from typing import Any, Final
+from typing import Any
 
 import msgspec
 
-from cartnet.verification.simulator.release import load
+from cartnet.verification.simulator.release import current_module, load
 from tests.databases import empty_database
-from tests.released import FORMATS, LATEST, source
+from tests.released import BEFORE_V8, FORMATS, source
 from tests.released.files import without_new_fields
 
-VERSION: Final = FORMATS[LATEST]
 
-
-def released_module(name: str) -> Any:
-    """Import a module of the latest release, such as ``shop.carts.commands``."""
-    return load(source(LATEST)).module(name)
-
-
-def _current_module(name: str) -> Any:
-    return import_module(f"cartnet.{name}")
+def machine_for(module: Callable[[str], Any], kind: str) -> Any:
+    """Return a state machine of the release whose modules ``module`` imports."""
+    is_v7 = FORMATS[BEFORE_V8] == module("base.versions").NEWEST
+    factory = "shop.machines.factory" if is_v7 else "shop.assembly.machines"
+    return module(factory).machine_for(kind)
 
 
 class Member:
     """One release's state machine on an in-memory database."""
 
-    def __init__(self, module: Callable[[str], Any], kind: str) -> None:
+    def __init__(self, module: Callable[[str], Any], kind: str, version: int) -> None:
         self._module = module
-        is_current = module is _current_module
-        factory = "shop.assembly.machines" if is_current else "shop.machines.factory"
-        self._machine = module(factory).machine_for(kind)
+        self.version = version
+        self._machine = machine_for(module, kind)
         self.cursor = empty_database().cursor()
         module("replication.objects.layout").create(self.cursor, self._machine.kinds)
         self.tables = module("replication.objects.tables").Tables(self.cursor)
-        module("replication.storage.apply").migrate(self.tables, VERSION)
+        module("replication.storage.apply").migrate(self.tables, self.version)
 
     def apply(self, index: int, payload: bytes) -> Any:
         result = self._machine.apply(self.tables, index, payload)
@@ -44,7 +38,14 @@ class Member:
         return result
 
     def require_version(self) -> None:
-        self._module("replication.objects.group").require_version(self.tables, VERSION)
+        self._module("replication.objects.group").require_version(
+            self.tables, self.version
+        )
+
+    def set_first_version(self, version: int) -> None:
+        row_type = self._module("replication.objects.group").GroupRow
+        (row,) = self.tables.select(row_type, "TRUE")
+        self.tables.put(msgspec.structs.replace(row, first_version=version))
 
     def digest(self) -> str:
         """Return the digest of all changes since the tables were created."""
@@ -68,9 +69,9 @@ class MixedGroup:
     :ivar stored_rejections: the rejections that idempotency keys have stored, as JSON.
     """
 
-    def __init__(self, kind: str) -> None:
-        self.release = Member(released_module, kind)
-        self.today = Member(_current_module, kind)
+    def __init__(self, release: str, kind: str) -> None:
+        self.release = Member(load(source(release)).module, kind, FORMATS[release])
+        self.today = Member(current_module, kind, FORMATS[release])
         self.index = 0
         self.commands: set[type] = set()
         self.stored_rejections: set[str] = set()
@@ -96,14 +97,19 @@ class MixedGroup:
     def compare_rows(self, when: str) -> None:
         old, new = self.release.rows(), self.today.rows()
         assert old == new, (
-            f"the rows differ at format version {VERSION}, after {when}\n"
-            f"only in {LATEST}: {old - new}\nonly today: {new - old}"
+            f"the rows differ at format version {self.release.version}, after {when}\n"
+            f"only in the release: {old - new}\nonly today: {new - old}"
         )
 
     def require_version(self) -> None:
         """Shut out earlier releases, as the first use of a new feature does."""
         self.release.require_version()
         self.today.require_version()
+
+    def set_first_version(self, version: int) -> None:
+        """Make this the group of a shop that an earlier release created."""
+        for member in (self.release, self.today):
+            member.set_first_version(version)
 
     def close(self) -> None:
         self.release.cursor.connection.close()

@@ -5,14 +5,14 @@ from __future__ import annotations
 import json
 from typing import Any, Final
 
-from tests.released.logs.groups import CODES, ITEMS, Action, Groups, released_commands
+from tests.released.logs.groups import CODES, ITEMS, Action, Groups
 
 _ITEM_DETAILS: Final[dict[str, tuple[Any, ...]]] = {
     "description": ("Grün.\n\n緑茶", ""),
     "category": ("Thé", "Thé/Vert", ""),
     "picture": ("https://shop.example/a.jpg", ""),
     "hidden": (False, False, False, True),
-    "tax": ("19", "7", "2.6", ""),
+    "tax": ("19", "7", "2.6", "0", ""),
     "group": ("Shirt", ""),
     "option": ("S", ""),
     "tax_class": ("reduced", "standard", ""),
@@ -69,7 +69,7 @@ class Staff:
 
     def __init__(self, groups: Groups) -> None:
         self._groups = groups
-        self._commands = released_commands()
+        self._commands = groups.commands
         self._settings_version = 0
 
     def actions(self, *, new_features: bool) -> dict[Action, float]:

@@ -13,12 +13,21 @@ from typing import Final, get_args
 
 import pytest
 
+from cartnet.verification.simulator.release import load
 from tests import TIMES
-from tests.released import LATEST, source
+from tests.released import BEFORE_V8, LATEST, source
 from tests.released.logs.customers import Customers
 from tests.released.logs.groups import Groups, released_commands
-from tests.released.logs.mixed_group import MixedGroup, released_module
+from tests.released.logs.mixed_group import MixedGroup, machine_for
 from tests.released.logs.staff import Staff
+from tests.released.logs.version_8 import Version8Customers, Version8Staff
+
+ACTORS: Final = {
+    BEFORE_V8: (Staff, Customers),
+    LATEST: (Version8Staff, Version8Customers),
+}
+
+pytestmark = pytest.mark.parametrize("release", ACTORS)
 
 SEEDS: Final = range(6 * (TIMES or 1))
 ACTIONS: Final = 1_000
@@ -28,12 +37,15 @@ LIMITS: Final = {
     "CATALOGUE_ITEMS_MAX": 14,
     "DISCOUNTS_MAX": 5,
     "IMPORT_STEP_ROWS": 3,
+    "INVOICES_MAX": 2,
     "KEYS_PER_USER_MAX": 10,
     "ORDERS_ANONYMISED_AT_ONCE_MAX": 3,
     "ORDER_CHANGES_MAX": 8,
     "OWN_PAGES_MAX": 2,
+    "REDIRECTS_MAX": 3,
     "REFUNDS_MAX": 3,
     "SMALL_CATALOGUE_ITEMS_MAX": 9,
+    "STAFF_NOTES_MAX": 2,
 }
 """Limits for both releases, small enough for a short log to reach each of them."""
 
@@ -57,13 +69,13 @@ def patch_limits(patch: pytest.MonkeyPatch) -> None:
 
 
 @cache
-def run(seed: int) -> list[MixedGroup]:
+def run(release: str, seed: int) -> list[MixedGroup]:
     """Apply random commands to a shop's groups, and return the groups.
 
     The shop uses the release's new features only after the first fifth of the log.
     """
-    groups = Groups(seed)
-    staff, customers = Staff(groups), Customers(groups)
+    groups = Groups(release, seed)
+    staff, customers = (actor(groups) for actor in ACTORS[release])
     with ExitStack() as stack:
         patch_limits(stack.enter_context(pytest.MonkeyPatch.context()))
         for group in groups.all.values():
@@ -85,27 +97,29 @@ def run(seed: int) -> list[MixedGroup]:
 @pytest.mark.parametrize(
     "seed", [pytest.param(SEEDS[0], marks=pytest.mark.standard), *SEEDS[1:]]
 )
-def test_both_releases_agree_after_every_entry(seed: int) -> None:
-    run(seed)
+def test_both_releases_agree_after_every_entry(release: str, seed: int) -> None:
+    run(release, seed)
 
 
-def test_logs_have_every_command() -> None:
-    commands = released_commands()
-    unions = commands.DirectoryCommand, commands.ShardCommand, commands.InventoryCommand
-    for union, groups in zip(unions, zip(*map(run, SEEDS), strict=True), strict=True):
-        assert {each for group in groups for each in group.commands} == {
-            *get_args(union)
-        }
+def test_logs_have_every_command(release: str) -> None:
+    for place, kind in enumerate(("balancer", "shard", "inventory")):
+        if release == BEFORE_V8:
+            union = ("DirectoryCommand", "ShardCommand", "InventoryCommand")[place]
+            known = get_args(getattr(released_commands(release), union))
+        else:
+            known = machine_for(load(source(release)).module, kind).rules.rules
+        groups = [run(release, seed)[place] for seed in SEEDS]
+        assert {each for group in groups for each in group.commands} == {*known}
 
 
-def stored_rejections() -> list[dict[str, object]]:
-    groups = [group for seed in SEEDS for group in run(seed)]
+def stored_rejections(release: str) -> list[dict[str, object]]:
+    groups = [group for seed in SEEDS for group in run(release, seed)]
     return [json.loads(each) for group in groups for each in group.stored_rejections]
 
 
-def released_messages() -> Iterator[str]:
+def released_messages(release: str) -> Iterator[str]:
     """Yield a pattern for the message of each call of ``stored_rejection``."""
-    for path in (source(LATEST) / "cartnet" / "shop").rglob("*.py"):
+    for path in (source(release) / "cartnet" / "shop").rglob("*.py"):
         for node in ast.walk(ast.parse(path.read_text("utf-8"))):
             match node:
                 case ast.Call(ast.Name("stored_rejection"), [_, message, *_]):
@@ -117,17 +131,21 @@ def released_messages() -> Iterator[str]:
                     )
 
 
-def test_logs_store_every_rejection() -> None:
-    stored = {each["message"] for each in stored_rejections()}
+def test_logs_store_every_rejection(release: str) -> None:
+    stored = {each["message"] for each in stored_rejections(release)}
     missing = [
         pattern
-        for pattern in released_messages()
+        for pattern in released_messages(release)
         if not any(re.fullmatch(pattern, message) for message in stored)
     ]
     assert len(missing) == len(NO_LONGER_STORED), missing
     assert all(re.escape(part) in "".join(missing) for part in NO_LONGER_STORED)
 
 
-def test_logs_decline_a_checkout_for_every_reason() -> None:
-    reasons = {each.get("details", {}).get("reason") for each in stored_rejections()}
-    assert reasons >= {*get_args(released_module("shop.pricing.declines").Reason)}
+def test_logs_decline_a_checkout_for_every_reason(release: str) -> None:
+    reasons = {
+        each.get("details", {}).get("reason") for each in stored_rejections(release)
+    }
+    assert reasons >= {
+        *get_args(load(source(release)).module("shop.pricing.declines").Reason)
+    }
