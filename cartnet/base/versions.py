@@ -164,6 +164,15 @@ DELAYED_PAYMENTS: Final = Capability(V8)
 DISPUTES: Final = Capability(V8)
 """An order records the disputes of its payment."""
 
+INQUIRIES: Final = Capability(V9)
+"""A dispute records whether it is only an inquiry, which a full refund ends."""
+
+PAYMENT_ACTIONS: Final = Capability(V9)
+"""An order records the voucher, or other step, that its payment waits for."""
+
+SHIPPING_HOLDS: Final = Capability(V9)
+"""An order cannot be shipped while a full refund from Stripe's dashboard is pending."""
+
 PRODUCT_FIELDS: Final = Capability(V8)
 """Items can have a title, a brand, a GTIN, a net content, a handle (a name for URLs)
 and a description in Markdown.

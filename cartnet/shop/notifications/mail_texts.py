@@ -40,6 +40,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from cartnet.base.currencies import Currency
+    from cartnet.base.stripe_api import PaymentAction
     from cartnet.shop.notifications.mail_layout import Block
     from cartnet.shop.orders.results import Order
     from cartnet.shop.refunds.results import Refund
@@ -99,6 +100,8 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
     is_pickup = order.shipping_method is not None and order.shipping_method.pickup
     match latest_change(order):
         case ("unpaid" | "extended", "unpaid") if not order.clearing:
+            return _payment_request(shop, order)
+        case ("clearing", "unpaid") if order.payment_action:
             return _payment_request(shop, order)
         case ("clearing", "unpaid"):
             thanks = _(
@@ -188,6 +191,8 @@ def _payment_request(shop: SettingsCache, order: Order) -> _Announcement | None:
     """
     if order.pay_by is None:
         return None  # The order has been paid or cancelled since.
+    if order.payment_action is not None:
+        return _action_request(shop, order, order.payment_action)
     method = order.payment_method
     instructions = shop.current.payment_instructions(method)
     values = {
@@ -219,6 +224,26 @@ def _payment_request(shop: SettingsCache, order: Order) -> _Announcement | None:
         [thanks % values, *requests],
         has_address=True,
     )
+
+
+def _action_request(
+    shop: SettingsCache, order: Order, action: PaymentAction
+) -> _Announcement:
+    """Ask the customer to pay a voucher, or to take another step at Stripe."""
+    if action.kind == "voucher":
+        request = _("Please pay your voucher by %(deadline)s.")
+        label = _("Show the voucher")
+    else:
+        request = _("Please follow Stripe's instructions by %(deadline)s.")
+        label = _("Complete your payment")
+    deadline = min(filter(None, (action.expires_at, order.pay_by)))
+    blocks: list[Block] = [
+        request % {"deadline": format_time(shop, deadline)},
+        *([Link(label, action.url)] if action.url else []),
+        _("Once you have done so, your payment can take several days to arrive."),
+    ]
+    title = _("Please pay for your order %(number)s")
+    return _Announcement(title, blocks, has_address=True)
 
 
 def _confirmation(shop: SettingsCache, order: Order) -> Iterator[str]:

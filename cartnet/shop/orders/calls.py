@@ -195,6 +195,11 @@ class ConfirmRefundArgs(Arguments, frozen=True):
     by: Trusted[SingleLine] | None = None
     internal_note: InternalNote | None = None
     refund: Annotated[SingleLine, Needs(versions.V7, "the refund's id")] | None = None
+    not_owed: Annotated[Flag, Needs(versions.V9, "not_owed")] | None = None
+
+    def __post_init__(self) -> None:
+        if self.not_owed and self.refund is None:
+            raise ValueError("'not_owed' needs the refund's id in 'refund'")
 
 
 class IssueInvoiceArgs(Arguments, frozen=True):
@@ -367,7 +372,8 @@ CONFIRM_REFUND: Final = Call(
     ConfirmRefundArgs,
     "staff",
     "Record that staff have paid the refund with the id in `refund`. Without"
-    " `refund`, record that they have refunded a cancelled order's whole payment",
+    " `refund`, record that they have refunded a cancelled order's whole payment."
+    " With `not_owed`, close a refund that is due after a lost dispute, without paying",
     PlacedOrder,
     http="POST /orders/{id=order}/refund",
     errors=("not_found", "conflict"),

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from hashlib import sha256
-from typing import Any
+from typing import Annotated, Any
 
 from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 
@@ -158,6 +159,7 @@ class ConfirmRefund(CommandWithNotes, frozen=True, tag="confirm_refund"):
 
     :ivar refund: The refund's id (since format version 7); null for the whole payment
         of a cancelled order.
+    :ivar not_owed: Whether staff have instead decided that the money is not owed.
     """
 
     since = versions.V4
@@ -170,10 +172,13 @@ class ConfirmRefund(CommandWithNotes, frozen=True, tag="confirm_refund"):
     by: str | None = None
     internal_note: str | None = None
     refund: str | None = None
+    not_owed: Annotated[bool | None, Since(versions.V9)] = None
 
     @override
     def key_arguments(self) -> list[Any]:
         arguments = super().key_arguments()
+        if self.not_owed:
+            return [*arguments, {"not_owed": self.refund}]
         return [*arguments, {"refund": self.refund}] if self.refund else arguments
 
 

@@ -13,10 +13,11 @@ from cartnet.shop.orders import contacts
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.results import Order, Paid, ShownLine
 from cartnet.shop.orders.tables import HoldRow, OrderRow, PaymentRow
-from cartnet.shop.payments.sessions import grace_seconds, is_clearing_after
+from cartnet.shop.payments.sessions import action_of, grace_seconds, is_clearing_after
+from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.pricing.sale import decode_breakdown
 from cartnet.shop.pricing.tables import CurrencyRow
-from cartnet.shop.refunds import disputes, history
+from cartnet.shop.refunds import disputes, history, shipping_hold
 from cartnet.shop.refunds.rules import is_test_payment
 from cartnet.shop.settings.model import Seller
 
@@ -129,7 +130,11 @@ def _with_money(tables: Tables, row: OrderRow, order: Order) -> Order:
         payment=payment,
         refunds=tuple(refunds),
         clearing=is_clearing_after(changes),
+        refunding=shipping_hold.is_held_after(changes),
     )
+    if order.clearing and order.pay_by is not None:
+        session = tables.get(PaymentSessionRow, row.log_index)
+        order = replace(order, payment_action=action_of(session))
     return disputes.add_to(tables, row.log_index, order)
 
 

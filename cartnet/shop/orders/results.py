@@ -8,6 +8,7 @@ import msgspec
 
 from cartnet.base.contact import Contact
 from cartnet.base.currencies import Currency
+from cartnet.base.stripe_api import PaymentAction
 from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.documents.results import DocumentSummary
 from cartnet.shop.pricing.results import ShippingOption, Tax
@@ -45,7 +46,8 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
         ``refund_due``, ``refund_pending`` or ``refund_done``. Version 8 adds
         ``corrected`` for a correction of the contact details, and ``noted`` for a staff
         note. Changes that Stripe reports are ``clearing``, ``payment_failed``,
-        ``dispute_open``, ``dispute_won`` and ``dispute_lost``.
+        ``dispute_open``, ``dispute_won`` and ``dispute_lost``. Version 9 adds
+        ``refunding``, ``refunding_ended`` and ``refund_not_owed``.
     :ivar by: The user who made the change; null if the order expired.
     :ivar note: Text that the customer sees.
     :ivar internal_note: Text that only staff see.
@@ -89,6 +91,10 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar pay_by: For an ``unpaid`` order, the time at which its stock is released.
     :ivar clearing: Whether the customer has started a payment that takes days, such as
         a direct debit, and its result is not known yet.
+    :ivar payment_action: The step that a clearing payment waits for, such as paying a
+        voucher.
+    :ivar refunding: Whether it must not be shipped, because a full refund from Stripe's
+        dashboard is pending.
     :ivar disputes: The disputes of its payment, oldest first. Only staff see them.
     :ivar shipping: The shipping cost, which is included in ``total``.
     :ivar tax: The amount of tax included in ``total``.
@@ -153,6 +159,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     billing_label: str | None = None
     vat_id: str | None = None
     tracking_numbers: tuple[str, ...] = ()
+    payment_action: PaymentAction | None = None
+    refunding: bool = False
 
     def currency_or(self, default: Currency) -> Currency:
         """Return the order's currency, or ``default`` if it has none recorded."""

@@ -12,7 +12,7 @@ from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.contacts import normalise
 from cartnet.shop.orders.results import Order, Orders
 from cartnet.shop.orders.tables import OrderRow
-from cartnet.shop.refunds.disputes import IS_UNDISPUTED
+from cartnet.shop.refunds.shipping_hold import MAY_BE_PACKED
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -132,8 +132,8 @@ def _conditions(criteria: OrderFilter) -> tuple[list[str], list[Any]]:
             conditions.append("delivery = ?")
             values.append(delivery)
     if (criteria.status, criteria.delivery) == ("placed", "open"):
-        # This search lists the orders to pack, so leave out the disputed ones.
-        conditions.append(IS_UNDISPUTED)
+        # This search lists the orders to pack, so leave out those on hold.
+        conditions.append(MAY_BE_PACKED)
     if criteria.user is not None:
         conditions.append("username = ?")
         values.append(criteria.user)

@@ -66,6 +66,7 @@ def for_payments(order: Order) -> Order:
         billing_address=None,
         billing_label=None,
         vat_id=None,
+        payment_action=None,  # A voucher can show the customer's name and address.
         tracking=None,
         tracking_numbers=(),
         changes=tuple(changes),

@@ -14,7 +14,7 @@ from cartnet.shop.orders.responses import stored_currency
 from cartnet.shop.orders.search import HAS_REFUND_DUE
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.overview.results import OrderCounts, SalesPart, Subtotal
-from cartnet.shop.refunds.disputes import IS_UNDISPUTED
+from cartnet.shop.refunds.shipping_hold import MAY_BE_PACKED
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -31,7 +31,7 @@ ORDERS_PER_PART: Final = 2000
 
 _TO_PACK: Final = (
     "orders WHERE delivery IS NULL AND status IS NULL AND placed_at IS NOT NULL"
-    f" AND {IS_UNDISPUTED}"
+    f" AND {MAY_BE_PACKED}"
 )
 _UNPAID: Final = "holds WHERE ends_at > 0"
 _REFUND_DUE: Final = f"orders WHERE {HAS_REFUND_DUE}"

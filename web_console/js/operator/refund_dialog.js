@@ -11,7 +11,11 @@ import { Refundable } from "./refund_amounts.js";
 /** Return the sentence that says how the money of a new refund gets to the customer. */
 export function refundRoute({ payment, disputes = [] }) {
   if (payment?.test) return "It was a test payment, so no money moves.";
-  if (disputes.some(({ status }) => status !== "won")) {
+  const standing = disputes.filter(({ status }) => status !== "won");
+  if (standing.length > 0 && standing.every(({ inquiry }) => inquiry)) {
+    return "During the bank's inquiry, Stripe sends the money only if the whole payment is refunded.";
+  }
+  if (standing.length > 0) {
     return "The payment is disputed, so only money that the customer's bank does not return is sent.";
   }
   return payment?.provider === "stripe"
