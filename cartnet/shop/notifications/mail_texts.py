@@ -28,7 +28,11 @@ from cartnet.shop.notifications.mail_parts import (
     owner_letterhead,
     shop_link,
 )
-from cartnet.shop.notifications.mail_tables import order_rows, refund_rows
+from cartnet.shop.notifications.mail_tables import (
+    order_rows,
+    refund_rows,
+    unrefunded_lines,
+)
 from cartnet.shop.notifications.payment_mails import payment_alert
 from cartnet.shop.orders.move_to_cart import is_moved_to_cart
 from cartnet.shop.refunds.disputes import is_disputed_after
@@ -72,7 +76,7 @@ def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
             form += f"&key={order.access_key}"
         blocks: list[Block] = [
             *announcement.blocks,
-            _order_table(shop, order),
+            _order_summary(shop, order),
             *(_shipping_address(order) if announcement.has_address else ()),
             *(_contact_details(order) if announcement.has_address else ()),
             *shop_link(shop, _("View your order"), page),
@@ -429,7 +433,7 @@ def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | N
     with use_language("en"):
         blocks: list[Block] = [
             f"Customer:\n{customer}",
-            _order_table(shop, order),
+            _order_summary(shop, order),
             *shop_link(shop, "Open the order", f"/operator#/orders/{order.id}"),
         ]
     title = f"New order {_order_reference(order)}"
@@ -459,11 +463,19 @@ def password_reset_mail(
         )
 
 
-def _order_table(shop: SettingsCache, order: Order) -> Table:
+def _order_summary(shop: SettingsCache, order: Order) -> Block:
+    """Itemise an order's total or, after a refund, list the units that are left.
+
+    A mail about a refund or a cancellation always shows the order as it was placed.
+    """
     caption = _("Order %(number)s, placed on %(date)s") % {
         "number": _order_reference(order),
         "date": format_time(shop, order.placed_at or 0),
     }
+    kind, status = latest_change(order)
+    is_about_goods = status != "cancelled" and not kind.startswith("refund")
+    if is_about_goods and any(refund.lines for refund in order.refunds):
+        return "\n".join([caption, *unrefunded_lines(order)])
     return Table(order_rows(order, _currency(shop, order)), caption)
 
 
