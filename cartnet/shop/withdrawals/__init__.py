@@ -16,7 +16,7 @@ Read in this order::
     rules.py     applies the commands
     queries.py   lists statements and due tasks, and matches orders
     machine.py   lists the tables and the rules
-    handlers.py  lists a shard's due tasks
+    handlers.py  lists a shard's due tasks, and records their outcomes
     routes.py    rate-limits new statements, picks their shard, and merges shards' lists
     job.py       the background job, which carries out the due tasks
     mails.py     the acknowledgement, and the mail to the shop's owner

@@ -22,11 +22,13 @@ from cartnet.shop.api.field_types import (
 from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.withdrawals import queries
 from cartnet.shop.withdrawals.commands import (
+    DiscardWithdrawals,
     FinishWithdrawalTask,
     ResolveWithdrawal,
     StoreWithdrawal,
 )
 from cartnet.shop.withdrawals.results import (
+    DiscardedWithdrawals,
     Outcome,
     TaskName,
     Withdrawal,
@@ -43,6 +45,13 @@ HASH_DIGITS: Final = 16
 WithdrawalId = Annotated[
     str,
     Meta(pattern=rf"\A[0-9a-f]{{{HASH_DIGITS}}}\Z", description="a withdrawal's id"),
+]
+WithdrawalIds = Annotated[
+    tuple[WithdrawalId, ...],
+    Meta(
+        max_length=WITHDRAWALS_PER_PAGE_MAX,
+        description=f"a list of at most {WITHDRAWALS_PER_PAGE_MAX} withdrawal ids",
+    ),
 ]
 WithdrawalsCursor = Annotated[
     str,
@@ -80,6 +89,11 @@ class ListWithdrawalsArgs(Arguments, frozen=True):
 class ResolveWithdrawalArgs(Arguments, frozen=True):
     withdrawal: Logged[WithdrawalId]
     internal_note: Note | None = None
+    by: Trusted[SingleLine] | None = None
+
+
+class DiscardWithdrawalsArgs(Arguments, frozen=True):
+    withdrawals: Logged[WithdrawalIds]
     by: Trusted[SingleLine] | None = None
 
 
@@ -123,6 +137,19 @@ RESOLVE_WITHDRAWAL: Final = Call(
     right="orders",
     group="shard",
     command=ResolveWithdrawal,
+)
+
+DISCARD_WITHDRAWALS: Final = Call(
+    "discard_withdrawals",
+    DiscardWithdrawalsArgs,
+    "staff",
+    "Delete junk statements. Those that are resolved or `protected`, or whose"
+    " `access_key` has not been checked yet, are kept",
+    DiscardedWithdrawals,
+    http="POST /withdrawals/discard",
+    right="orders",
+    group="shard",
+    command=DiscardWithdrawals,
 )
 
 
@@ -188,6 +215,7 @@ CALLS: Final = (
     WITHDRAW,
     LIST_WITHDRAWALS,
     RESOLVE_WITHDRAWAL,
+    DISCARD_WITHDRAWALS,
     STORE_WITHDRAWAL,
     LIST_WITHDRAWAL_TASKS,
     MATCH_ORDERS,

@@ -41,6 +41,15 @@ class ResolveWithdrawal(Command, frozen=True, tag="resolve_withdrawal"):
     by: str | None = None
 
 
+class DiscardWithdrawals(Command, frozen=True, tag="discard_withdrawals"):
+    """Delete withdrawals that staff regard as junk, and their unsent mails."""
+
+    since = versions.V9
+    locks = (Lock.WITHDRAWALS,)
+
+    withdrawals: tuple[str, ...]
+
+
 class FinishWithdrawalTask(Command, frozen=True, tag="finish_withdrawal_task"):
     """Record an attempt at one of a withdrawal's tasks, such as mailing the customer.
 

@@ -1,10 +1,14 @@
-"""A shard's handler for ``list_withdrawal_tasks``, which needs the shard's clock."""
+"""A shard's handlers for the calls of the background job for withdrawals."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
+from cartnet.base import versions
 from cartnet.shop.withdrawals import calls, queries
+from cartnet.shop.withdrawals.commands import FinishWithdrawalTask
 
 if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
@@ -12,14 +16,25 @@ if TYPE_CHECKING:
 
 
 class WithdrawalHandlers:
-    """Lists the withdrawal tasks that are due, such as mailing an acknowledgement."""
+    """Lists the withdrawal tasks that are due, and records their outcomes."""
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
         dispatcher.serve(calls.LIST_WITHDRAWAL_TASKS, self._list_tasks)
+        dispatcher.serve(calls.FINISH_WITHDRAWAL_TASK, self._finish_task)
 
     async def _list_tasks(self, context: RequestContext) -> object:
         now = self._dispatcher.store.now()
         return await self._dispatcher.read_linearizable(
             context, lambda tables: queries.due_tasks(tables, now)
         )
+
+    async def _finish_task(
+        self, context: RequestContext[calls.FinishTaskArgs]
+    ) -> object:
+        args, version = context.args, self._dispatcher.store.version
+        outcome = args.outcome
+        if outcome.match and not versions.PROTECTED_WITHDRAWALS.is_available(version):
+            outcome = replace(outcome, match=replace(outcome.match, has_key=False))
+        command = FinishWithdrawalTask(args.withdrawal, args.task, outcome)
+        return await self._dispatcher.propose(command, context.deadline)

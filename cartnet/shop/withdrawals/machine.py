@@ -9,5 +9,6 @@ from cartnet.shop.withdrawals import rules
 from cartnet.shop.withdrawals.tables import WithdrawalRow, WithdrawalTaskRow
 
 SHARD: Final = Part(
-    (WithdrawalRow, WithdrawalTaskRow), (rules.store, rules.resolve, rules.finish_task)
+    (WithdrawalRow, WithdrawalTaskRow),
+    (rules.store, rules.resolve, rules.discard, rules.finish_task),
 )

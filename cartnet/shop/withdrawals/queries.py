@@ -60,6 +60,7 @@ def to_response(tables: Tables, row: WithdrawalRow) -> Withdrawal:
         resolved_at=row.resolved_at,
         resolved_by=row.resolved_by,
         internal_note=row.internal_note,
+        protected=bool(row.protected),
     )
 
 
@@ -141,4 +142,6 @@ def _to_match(order: OrderRow, args: MatchOrderArgs) -> Match:
     has_key = args.access_key is not None and hmac.compare_digest(
         order.access_key or "", args.access_key
     )
-    return Match(order.order_id, order.number, verified=has_address or has_key)
+    return Match(
+        order.order_id, order.number, verified=has_address or has_key, has_key=has_key
+    )

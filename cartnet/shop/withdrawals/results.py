@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Annotated, Literal
 
 import msgspec
+
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
 
 TaskName = Literal["acknowledge", "notify", "match", "erase"]
 """The background tasks that follow a customer's withdrawal from a purchase.
@@ -34,6 +37,9 @@ class Withdrawal(WithdrawalReceipt, frozen=True, omit_defaults=True):
     :ivar verified: Whether the customer gave that order's ``access_key`` or e-mail
         address.
     :ivar internal_note: The note that staff made when they resolved it.
+    :ivar protected: Whether it is the first statement with that order's
+        ``access_key``. If so, no limit holds back its mails, and it cannot be
+        discarded.
     """
 
     name: str
@@ -49,6 +55,7 @@ class Withdrawal(WithdrawalReceipt, frozen=True, omit_defaults=True):
     resolved_at: int | None = None
     resolved_by: str | None = None
     internal_note: str | None = None
+    protected: bool = False
 
 
 class Withdrawals(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -61,6 +68,12 @@ class Withdrawals(msgspec.Struct, frozen=True, omit_defaults=True):
     withdrawals: tuple[Withdrawal, ...]
     next: str | None
     missing_shards: tuple[str, ...] = ()
+
+
+class DiscardedWithdrawals(msgspec.Struct, frozen=True):
+    """The ids of the withdrawals that a call has deleted."""
+
+    discarded: tuple[str, ...]
 
 
 class Task(msgspec.Struct, frozen=True):
@@ -81,12 +94,16 @@ class Tasks(msgspec.Struct, frozen=True):
     tasks: tuple[Task, ...]
 
 
-class Match(msgspec.Struct, frozen=True):
-    """An order that a withdrawal may be about. See :class:`Withdrawal`."""
+class Match(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An order that a withdrawal may be about. See :class:`Withdrawal`.
+
+    :ivar has_key: Whether the withdrawal has the order's access key.
+    """
 
     order: str
     number: int | None
     verified: bool
+    has_key: Annotated[bool, Since(versions.V9)] = False
 
 
 class Matches(msgspec.Struct, frozen=True):

@@ -17,7 +17,7 @@ from cartnet.shop.api.throttle import CALLERS_COUNTED_MAX, RateLimit
 from cartnet.shop.orders.calls import VIEW_ORDER, ViewOrderArgs
 from cartnet.shop.withdrawals import calls
 from cartnet.shop.withdrawals.queries import to_page
-from cartnet.shop.withdrawals.results import Withdrawals
+from cartnet.shop.withdrawals.results import DiscardedWithdrawals, Withdrawals
 from cartnet.shop.withdrawals.rules import UNKNOWN
 
 if TYPE_CHECKING:
@@ -41,6 +41,7 @@ separate limit for that order.
 """
 
 _decode_page = msgspec.json.Decoder(Withdrawals).decode
+_decode_discarded = msgspec.json.Decoder(DiscardedWithdrawals).decode
 
 
 class WithdrawalRoutes:
@@ -60,6 +61,7 @@ class WithdrawalRoutes:
         routes.add(calls.WITHDRAW, self._withdraw)
         routes.add(calls.LIST_WITHDRAWALS, self._list)
         routes.add(calls.RESOLVE_WITHDRAWAL, self._resolve)
+        routes.add(calls.DISCARD_WITHDRAWALS, self._discard)
 
     # --- Customers -------------------------------------------------------------------
 
@@ -117,13 +119,15 @@ class WithdrawalRoutes:
         if not address or is_loopback(address):
             return False
         sender = client_network(address)
-        # A customer with an order's access key gets a separate limit for that order, so
-        # that others at the same IP address cannot block her.
-        if self._mailed.seconds_to_wait(sender) and await self._proves_order(context):
-            sender = f"order {context.args.order}"
-        self._stored.admit(sender)
         is_held_back = self._mailed.seconds_to_wait(sender) is not None
-        self._mailed.count(sender)
+        # A customer with an order's access key gets a separate limit for that order, so
+        # that others at the same IP address cannot block her. The shard releases the
+        # mails about her first statement when the key has been checked.
+        if is_held_back and await self._proves_order(context):
+            self._stored.admit(f"order {context.args.order}")
+        else:
+            self._stored.admit(sender)
+            self._mailed.count(sender)
         return is_held_back
 
     async def _proves_order(self, context: RequestContext[calls.WithdrawArgs]) -> bool:
@@ -180,9 +184,37 @@ class WithdrawalRoutes:
         self, context: RequestContext[calls.ResolveWithdrawalArgs]
     ) -> object:
         """Mark a withdrawal as dealt with, on every shard that has a copy of it."""
+        results = await self._forward_to_all(context)
+        for result in results:
+            if not isinstance(result, ApiError):
+                return result
+        for error in results:
+            assert isinstance(error, ApiError)
+            if error.code != "not_found" and not calls.is_not_upgraded(error):
+                raise error
+        return UNKNOWN.raise_()
+
+    async def _discard(
+        self, context: RequestContext[calls.DiscardWithdrawalsArgs]
+    ) -> object:
+        """Delete withdrawals. Fail if one may be on a shard that did not do so."""
+        results = await self._forward_to_all(context)
+        discarded: set[str] = set()
+        for result in results:
+            if not isinstance(result, ApiError):
+                discarded.update(_decode_discarded(result).discarded)
+        errors = [each for each in results if isinstance(each, ApiError)]
+        if errors and not discarded.issuperset(context.args.withdrawals):
+            raise errors[0]
+        return DiscardedWithdrawals(tuple(sorted(discarded)))
+
+    async def _forward_to_all(
+        self, context: RequestContext
+    ) -> list[msgspec.Raw | ApiError]:
+        """Check the caller's right, and return every shard's response or error."""
         staff = await self._routes.require_right(context)
 
-        async def resolve_on(shard: Client) -> msgspec.Raw | ApiError:
+        async def forward(shard: Client) -> msgspec.Raw | ApiError:
             try:
                 return await self._forwarder.forward_as_staff(
                     hurried, shard, staff.user
@@ -192,15 +224,7 @@ class WithdrawalRoutes:
 
         shards = await self._forwarder.shards.all(context.deadline)
         hurried = replace(context, deadline=self._halfway(context))
-        results = await gather(map(resolve_on, shards))
-        for result in results:
-            if not isinstance(result, ApiError):
-                return result
-        for error in results:
-            assert isinstance(error, ApiError)
-            if error.code != "not_found" and not calls.is_not_upgraded(error):
-                raise error
-        return UNKNOWN.raise_()
+        return await gather(map(forward, shards))
 
 
 def _hash(value: object) -> str:

@@ -13,12 +13,14 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import to_wall_time
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.withdrawals.commands import (
+    DiscardWithdrawals,
     FinishWithdrawalTask,
     ResolveWithdrawal,
     StoreWithdrawal,
 )
 from cartnet.shop.withdrawals.queries import to_response
 from cartnet.shop.withdrawals.results import (
+    DiscardedWithdrawals,
     Outcome,
     TaskName,
     Withdrawal,
@@ -125,6 +127,19 @@ def resolve(
     return to_response(tables, row)
 
 
+def discard(
+    tables: Tables, index: int, now: int, command: DiscardWithdrawals
+) -> DiscardedWithdrawals:
+    """Delete open withdrawals, unless they are protected or have an unchecked key."""
+    discarded = []
+    for withdrawal in command.withdrawals:
+        row = tables.get(WithdrawalRow, withdrawal)
+        if row and row.resolved_at is None and not (row.protected or row.access_key):
+            erase(tables, row)
+            discarded.append(withdrawal)
+    return DiscardedWithdrawals(tuple(discarded))
+
+
 def finish_task(
     tables: Tables, index: int, now: int, command: FinishWithdrawalTask
 ) -> None:
@@ -145,7 +160,10 @@ def finish_task(
                 replace(row, acknowledged_at=sent_at, mail_problem=outcome.problem)
             )
         case "match":
-            tables.put(_with_match(row, outcome))
+            row = _with_match(row, outcome)
+            if outcome.match is not None and outcome.match.has_key:
+                row = _protect_if_first(tables, now, row)
+            tables.put(row)
         case "erase":
             erase(tables, row)
 
@@ -161,6 +179,18 @@ def _with_match(row: WithdrawalRow, outcome: Outcome) -> WithdrawalRow:
         verified=int(found is not None and found.verified),
         access_key=None,
     )
+
+
+def _protect_if_first(tables: Tables, now: int, row: WithdrawalRow) -> WithdrawalRow:
+    """Exempt the first withdrawal with an order's key from the limits on mails."""
+    if tables.select(WithdrawalRow, "order_id = ? AND protected = 1", row.order_id):
+        return row
+    if row.mail_at is None:
+        _add_task(tables, row, "notify", now)
+    if row.mail_at is None or row.mail_at > now:
+        _add_task(tables, row, "acknowledge", now)
+        row = replace(row, mail_at=now, mail_problem=None)
+    return replace(row, protected=1)
 
 
 def erase(tables: Tables, row: WithdrawalRow) -> None:

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 import msgspec
 
-from cartnet.replication.objects.layout import stored
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since, stored
 
 
 @stored(
@@ -31,6 +34,7 @@ class WithdrawalRow(msgspec.Struct, frozen=True, gc=False):
     :ivar access_key: The secret of the order's private link, if the customer gave it.
         It is kept only until it has been checked.
     :ivar verified: 1 if the order has that access key, or the same e-mail address.
+    :ivar protected: 1 if it is this shard's first withdrawal with that order's key.
     """
 
     withdrawal: str
@@ -50,6 +54,7 @@ class WithdrawalRow(msgspec.Struct, frozen=True, gc=False):
     resolved_at: int | None = None
     resolved_by: str | None = None
     internal_note: str | None = None
+    protected: Annotated[int, Since(versions.V9)] = 0
 
 
 @stored(

@@ -10,7 +10,7 @@ import { orderName } from "./order_labels.js";
 import { section } from "./sections.js";
 
 /** Create the card of a statement. `onResolved` is called after staff have resolved it. */
-export function withdrawalCard(withdrawal, shop, onResolved) {
+export function withdrawalCard(withdrawal, shop, onResolved, checkbox = null) {
   const { id, name, email, contract, text, resolved_at: resolvedAt } = withdrawal;
   const mailto = `mailto:${email.split("@").map(encodeURIComponent).join("@")}`;
   const facts = [
@@ -44,6 +44,7 @@ export function withdrawalCard(withdrawal, shop, onResolved) {
         ),
       ),
       !resolvedAt && warnings(withdrawal),
+      checkbox,
     ),
     resolvedAt
       ? h("span", { class: "badge ok" }, "Resolved")

@@ -6,6 +6,7 @@ import { plural } from "../lib/format.js";
 import { errorNotice, warningNotice } from "./error_notice.js";
 import { icon } from "./icons.js";
 import { withdrawalCard } from "./withdrawal_card.js";
+import { WithdrawalSelection } from "./withdrawal_selection.js";
 
 const REFRESH_MS = 15_000;
 const FILTERS = { open: "Open", resolved: "Resolved" };
@@ -91,6 +92,7 @@ export class Withdrawals {
     for (const chip of this.actions.children)
       setAttribute(chip, "aria-current", chip.dataset.show === show && "true");
     const before = query.get("before");
+    this.selection = new WithdrawalSelection(() => this.#load());
     this.panel = new WithdrawalsPanel(
       { resolved: show === "resolved", ...(before && { before }) },
       (page) => this.#list(page, show),
@@ -119,7 +121,10 @@ export class Withdrawals {
           "This list may be incomplete",
           `Part of the shop (${missing.join(", ")}) is not responding.`,
         ),
-      withdrawals.map((each) => withdrawalCard(each, this.shop, () => this.#load())),
+      this.selection.toolbar(withdrawals),
+      withdrawals.map((each) =>
+        withdrawalCard(each, this.shop, () => this.#load(), this.selection.checkbox(each)),
+      ),
       withdrawals.length === 0 &&
         h("p", { class: "card card-pad muted" }, `There are no ${show} withdrawals.`),
       next && h("div", {}, h("a", { class: "button", href: older }, "Older withdrawals")),
