@@ -99,6 +99,8 @@ class Mail:
         depends on ``tls``.
     :ivar sender: the address that mail is sent from.
     :ivar owner: the address that is notified of each new order, or None.
+    :ivar unpaid_per_client: the most mails in an hour about one client address's
+        orders that were never paid or shipped, or 0 for no limit.
     """
 
     server: Annotated[str, Setting(_host)]
@@ -108,6 +110,7 @@ class Mail:
     password: Annotated[str | None, SECRET] = field(default=None, repr=False)
     sender: Annotated[str, Setting(_email_address, key="from", is_required=True)] = ""
     owner: Annotated[str | None, Setting(_email_address)] = None
+    unpaid_per_client: Annotated[int, integer(0, 1000)] = 30
 
 
 @dataclass(frozen=True)

@@ -40,6 +40,7 @@ from cartnet.shop.accounts.commands import (
 )
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.catalogue.commands import ImportItems, SetStock, StageItems
+from cartnet.shop.checkout import clients
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.orders import rules as orders
@@ -343,6 +344,8 @@ class DatabaseStore:
             objects = self._runner.objects(transaction, now)
             accounts.delete_expired_sessions(objects, now)
             idempotency.delete_expired(objects, now)
+            if self.group.kind == "shard":
+                clients.delete_expired(objects, now)
             objects.flush()
 
         await self._pool.sync_clock(connection)

@@ -69,10 +69,16 @@ class ArgumentDecoder(Generic[A]):
                 colons = line.count(COLON)
                 if colons == self._required_count:
                     return decoded
-                may_have_all = trusted or not self.trusted_fields
+                may_have_all = trusted or not self._has_trusted_field(decoded)
                 if may_have_all and colons == self.count_keys(decoded):
                     return decoded
         return self._decode_strictly(line, trusted)
+
+    def _has_trusted_field(self, decoded: A) -> bool:
+        return any(
+            getattr(decoded, name) != self._optional.get(name, msgspec.NODEFAULT)
+            for name in self.trusted_fields
+        )
 
     def count_keys(self, decoded: A) -> int:
         """Return a lower bound on the number of JSON keys, including nested ones."""

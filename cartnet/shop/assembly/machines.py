@@ -10,6 +10,7 @@ from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.carts import read_ahead
+from cartnet.shop.checkout import clients
 from cartnet.shop.machines.machine import RuleTable
 
 if TYPE_CHECKING:
@@ -76,7 +77,10 @@ class ShardMachine:
     ) -> CommandResult:
         """Apply the command in the log entry at ``index``, and return its result."""
         stamped = self.rules.decode(payload)
+        before = group.time_at(tables, 0)
         now = accounts.advance(tables, stamped.time)
+        if now > before:
+            clients.delete_expired(tables, now)
         return self.rules.apply(tables, index, now, stamped.command)
 
 

@@ -3,12 +3,13 @@
 Read in this order::
 
     calls.py         the API calls and their arguments
-    tables.py        the inventory's allocations, rejections and restocks
+    tables.py        allocations, rejections, restocks and client hashes
     commands.py      the commands of both groups, and the inventory's decisions
     results.py       the results that start a saga, and those of a batch
     allocation.py    allocates stock in the inventory's state machine
     restocks.py      puts allocated units back into stock
     machine.py       lists the tables, and passes each command to its rule
+    clients.py       remembers which orders came from one client address
     unpaid_limit.py  limits the units that a customer may order without paying
     rejections.py    the errors of a failed checkout
     messages.py      builds the commands that pass between the two groups

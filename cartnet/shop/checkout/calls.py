@@ -27,7 +27,7 @@ from cartnet.shop.api.field_types import (
     SingleLine,
     Total,
 )
-from cartnet.shop.api.marks import Advertised, Omittable, marked_fields
+from cartnet.shop.api.marks import Advertised, Omittable, Trusted, marked_fields
 from cartnet.shop.checkout.commands import (
     RequestedLine,
 )
@@ -73,9 +73,14 @@ class CheckoutArgs(QuoteArgs, frozen=True):
     payment_method: MethodId | None = None
     billing_address: AddressField | None = None
     vat_id: VatId | None = None
+    client: Annotated[Trusted[Total], Omittable(versions.V9)] | None = None
 
     def __post_init__(self) -> None:
         check_email("contact.email", self.contact.email if self.contact else None)
+
+    @property
+    def has_email(self) -> bool:
+        return self.contact is not None and self.contact.email is not None
 
 
 def _count_set_fields(*objects: msgspec.Struct | None) -> int:

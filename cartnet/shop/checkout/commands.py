@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from hashlib import sha256
-from typing import Any
+from typing import Annotated, Any
 
 import msgspec
 from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.pricing.declines import Declined
@@ -36,6 +37,7 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
         been saved.
     :ivar unpaid_max: The most units of one item that the customer may have in unpaid
         orders; since format version 8.
+    :ivar client: A hash of the client address, for the limit on mails.
     """
 
     call = "checkout"
@@ -52,6 +54,7 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
     seller: Seller | None = None
     choice: Choice | None = None
     unpaid_max: int | None = None
+    client: Annotated[int | None, Since(versions.V9)] = None
 
     @override
     def key_arguments(self) -> list[Any]:

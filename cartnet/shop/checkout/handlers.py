@@ -14,7 +14,7 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.api.errors import LeadershipLostError, still_upgrading
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.results import Cart
-from cartnet.shop.checkout import calls, unpaid_limit
+from cartnet.shop.checkout import calls, clients, unpaid_limit
 from cartnet.shop.checkout.calls import checkout_arguments
 from cartnet.shop.checkout.commands import (
     AllocateBatch,
@@ -137,6 +137,14 @@ class CheckoutHandlers:
             )
         if versions.UNPAID_LIMIT.is_available(self._store.version):
             command = replace(command, unpaid_max=self._unpaid_max())
+        if args.has_email and versions.CLIENT_MAIL_LIMIT.is_available(
+            self._store.version
+        ):
+            caller = context.caller
+            client = (
+                args.client if caller.trusted else clients.hash_address(caller.address)
+            )
+            command = replace(command, client=client)
         return command
 
     def _unpaid_max(self) -> int | None:

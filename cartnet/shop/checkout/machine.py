@@ -13,7 +13,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.erasure import erase_user
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.results import CartFrozen
-from cartnet.shop.checkout import allocation, restocks, unpaid_limit
+from cartnet.shop.checkout import allocation, clients, restocks, unpaid_limit
 from cartnet.shop.checkout.commands import (
     AllocateBatch,
     Allocated,
@@ -35,6 +35,7 @@ from cartnet.shop.checkout.rejections import (
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.checkout.tables import (
     AllocationRow,
+    OrderClientRow,
     PartialRestockRow,
     RejectedAllocationRow,
     RestockRow,
@@ -103,11 +104,11 @@ def _begin_once(
         return UNAUTHENTICATED
     keyed = idempotency.keyed_call(username, command)
     if keyed is None:
-        return _begin(tables, index, username, command)
+        return _begin(tables, index, now, username, command)
     stored = _stored_result(tables, keyed, now)
     if stored is not None:
         return stored
-    result = _begin(tables, index, username, command)
+    result = _begin(tables, index, now, username, command)
     match result:
         case (
             CartFrozen()
@@ -126,7 +127,7 @@ def _begin_once(
 
 
 def _begin(
-    tables: Tables, index: int, username: str, command: BeginCheckout
+    tables: Tables, index: int, now: int, username: str, command: BeginCheckout
 ) -> CheckoutBegun | CartFrozen | CommandRejected:
     cart = carts.find(tables, username)
     if cart.pending is not None:
@@ -147,6 +148,8 @@ def _begin(
     if group_id is None:
         return group.NOT_BOOTSTRAPPED
     order = orders.begin(tables, index, group_id, cart, command)
+    if command.client is not None:
+        clients.remember(tables, index, now, command.client)
     carts.freeze(tables, cart, order.order_id)
     return orders.to_checkout_begun(order)
 
@@ -189,6 +192,8 @@ def _apply_decision(
         case _:
             assert_never(decision)
     tables.remove(order)
+    if (client := clients.find(tables, order.log_index)) is not None:
+        tables.remove(client)
     carts.unfreeze(tables, order.username)
     if order.key is not None:
         idempotency.store_checkout_rejection(
@@ -221,7 +226,7 @@ def _change_stock(
             assert_never(command)
 
 
-SHARD: Final = Part(rules=(_begin_once, _finish, _finish_restock))
+SHARD: Final = Part((OrderClientRow,), (_begin_once, _finish, _finish_restock))
 
 INVENTORY: Final = Part(
     (

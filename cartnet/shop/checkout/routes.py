@@ -8,7 +8,7 @@ import msgspec
 from twisted.internet.defer import Deferred, ensureDeferred
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.checkout import calls
+from cartnet.shop.checkout import calls, clients
 from cartnet.shop.pricing.cart_prices import ShardCart
 
 if TYPE_CHECKING:
@@ -31,9 +31,13 @@ class CheckoutRoutes:
         self._pricer = pricer
         routes.add(calls.CHECKOUT, guesses.wrap(self._checkout))
 
-    def _checkout(self, context: RequestContext) -> Deferred[msgspec.Raw]:
+    def _checkout(
+        self, context: RequestContext[calls.CheckoutArgs]
+    ) -> Deferred[msgspec.Raw]:
         shard = self._forwarder.shard_of(context.request)
-        response = self._forwarder.forward(context, shard, write=True)
+        response = self._forwarder.forward(
+            context, shard, _with_client(context), write=True
+        )
         return response.addErrback(self._price_cart_in_error, context.deadline)
 
     def _price_cart_in_error(self, failure: Failure, deadline: float) -> Any:
@@ -49,3 +53,10 @@ class CheckoutRoutes:
             raise error
 
         return ensureDeferred(raise_with_prices())
+
+
+def _with_client(context: RequestContext[calls.CheckoutArgs]) -> object:
+    """Return the arguments with a hash of the client address, if mails will need it."""
+    args, address = context.request.args, context.caller.address
+    client = clients.hash_address(address) if context.args.has_email else None
+    return args if client is None else {**msgspec.json.decode(args), "client": client}

@@ -1,4 +1,4 @@
-"""The inventory group's tables of stock allocations, rejections and restocks."""
+"""Tables of the inventory's allocations and restocks, and a shard's client hashes."""
 
 from __future__ import annotations
 
@@ -110,3 +110,20 @@ class ShardProgressRow(msgspec.Struct, frozen=True, gc=False):
     finished_index: int
     events: Annotated[int, Since(4)] = 0
     shard: Annotated[str | None, Since(7)] = None
+
+
+@stored(
+    "order_clients",
+    "log_index",
+    indexes=("order_clients_by_expiry ON order_clients (expires_at, log_index)",),
+)
+class OrderClientRow(msgspec.Struct, frozen=True, gc=False):
+    """A shard's record of where an order came from (since format version 9).
+
+    :ivar log_index: The log index of the order.
+    :ivar client: A 16-bit hash of the client address.
+    """
+
+    log_index: int
+    client: int
+    expires_at: int

@@ -86,6 +86,19 @@ RETRY_MAIL: Final = Call(
     audit="staff",
 )
 
+DISCARD_MAIL: Final = Call(
+    "discard_mail",
+    OrderMailArgs,
+    "staff",
+    "Discard the mails that were held back to prevent spam",
+    UndeliveredMails,
+    http="POST /mail/discard",
+    right="orders",
+    group="inventory",
+    since=versions.V9,
+    audit="staff",
+)
+
 SEND_TEST_MAIL: Final = Call(
     "send_test_mail",
     SendTestMailArgs,
@@ -115,6 +128,7 @@ CALLS: Final = (
     RESUME_RECEIVER,
     LIST_UNDELIVERED_MAIL,
     RETRY_MAIL,
+    DISCARD_MAIL,
     SEND_TEST_MAIL,
     READ_RECIPIENT,
 )

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.notifications.tables import AlertRow
 
@@ -72,9 +75,19 @@ class RetryMail(Command, frozen=True, tag="retry_mail"):
     order: str | None = None
 
 
-class CountMail(Command, frozen=True, tag="count_mail"):
-    """Count a mail towards its mailbox's hourly limit, just before it is sent.
+class DiscardMail(Command, frozen=True, tag="discard_mail"):
+    """Delete one batch of the held-back mails of one order, or of all orders."""
 
+    since = versions.V9
+    locks = (Lock.ALL_SUBSCRIBERS,)
+
+    order: str | None = None
+
+
+class CountMail(Command, frozen=True, tag="count_mail"):
+    """Count a mail towards the hourly limits, just before it is sent.
+
+    :ivar client_max: The limit for ``client``.
     :ivar name: The name of the order feed subscriber that sends the mail. The other
         fields are those of :class:`RecentMailRow`.
     """
@@ -85,6 +98,8 @@ class CountMail(Command, frozen=True, tag="count_mail"):
     name: str
     place: int
     mailbox: str
+    client: Annotated[int | None, Since(versions.V9)] = None
+    client_max: Annotated[int, Since(versions.V9)] = 0
 
 
 class DeferDocumentMail(Command, frozen=True, tag="defer_document_mail"):

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
+from cartnet.shop.checkout import clients
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.notifications.results import Recipient
 from cartnet.shop.notifications.tables import DocumentMailRow
@@ -94,7 +95,9 @@ def recipient(shard: Tables, order_id: str) -> Recipient:
     order = orders.find(shard, None, order_id)
     if order is None or order.user == GUEST_PREFIX or order.contact is None:
         return Recipient()
-    return Recipient(order.contact.email or "", order.access_key)
+    origin = clients.find(shard, orders.parse_log_index(order_id))
+    client = None if origin is None else origin.client
+    return Recipient(order.contact.email or "", order.access_key, client)
 
 
 def _undelivered(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from heapq import merge
 from typing import TYPE_CHECKING, Final
 
@@ -11,9 +12,11 @@ from cartnet.config.notifications import CUSTOMERS
 from cartnet.shop.notifications import calls, document_rules
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.notifications.commands import (
+    DiscardMail,
     RetryMail,
     UpdateSubscriber,
 )
+from cartnet.shop.notifications.mail_limit import HELD_BACK_REASONS
 from cartnet.shop.notifications.results import (
     Receivers,
     ReceiverState,
@@ -45,6 +48,7 @@ class SubscriberHandlers:
         dispatcher.serve(calls.RESUME_RECEIVER, self._resume_subscriber)
         dispatcher.serve(calls.LIST_UNDELIVERED_MAIL, self._list_undelivered_mail)
         dispatcher.serve(calls.RETRY_MAIL, self._retry_mail)
+        dispatcher.serve(calls.DISCARD_MAIL, self._discard_mail)
 
     async def _list_subscribers(self, context: RequestContext) -> object:
         def query(tables: Tables) -> Receivers:
@@ -81,6 +85,15 @@ class SubscriberHandlers:
         await self._dispatcher.propose(RetryMail(context.args.order), context.deadline)
         return await self._list_undelivered_mail(context)
 
+    async def _discard_mail(
+        self, context: RequestContext[calls.OrderMailArgs]
+    ) -> object:
+        order = context.args.order
+        held_back = partial(undelivered.held_back, order=order)
+        while await self._dispatcher.read_linearizable(context, held_back):
+            await self._dispatcher.propose(DiscardMail(order), context.deadline)
+        return await self._list_undelivered_mail(context)
+
 
 def _list_mails(tables: Tables, order: str | None, now: int) -> UndeliveredMails:
     """List the undelivered mails about order events and documents, newest first."""
@@ -90,7 +103,14 @@ def _list_mails(tables: Tables, order: str | None, now: int) -> UndeliveredMails
 
     mails = [
         UndeliveredMail(
-            m.name, m.order_id, m.number, m.event, m.first_tried_at, m.why, retry_at(m)
+            m.name,
+            m.order_id,
+            m.number,
+            m.event,
+            m.first_tried_at,
+            m.why,
+            retry_at(m),
+            held_back=bool(m.failed) and m.why in HELD_BACK_REASONS,
         )
         for m in undelivered.newest(tables, order, MAILS_LISTED_MAX)
     ]

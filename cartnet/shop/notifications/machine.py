@@ -81,6 +81,6 @@ def _apply(
 
 INVENTORY: Final = Part(
     (SubscriberRow, UndeliveredMailRow, RecentMailRow, DocumentMailRow, AlertRow),
-    rules=(_apply, alert_rules.replace_alerts),
+    rules=(_apply, rules.discard, alert_rules.replace_alerts),
     opening_rules=(_update_subscriber,),
 )

@@ -80,6 +80,7 @@ class MailSubscriber:
     :ivar compose: returns the message for an order's latest change, if there is one.
     :ivar when_ready: waits until ``compose`` knows the shop's saved settings.
     :ivar is_limited: whether the hourly limit on mails about unpaid orders applies.
+    :ivar client_max: that limit for each client address, or 0 for none.
     """
 
     name: str
@@ -87,6 +88,7 @@ class MailSubscriber:
     mailer: Mailer
     when_ready: Callable[[], Awaitable[None]]
     is_limited: bool = False
+    client_max: int = 0
 
 
 def _mailbox(configured: str) -> str:

@@ -1,7 +1,9 @@
-"""Limits the mails to one mailbox about orders that were never paid or shipped.
+"""Limits the mails about orders that were never paid or shipped.
 
-Anyone can place such orders with a stranger's address. The count is in the inventory
-group's state machine, so it covers all shards and survives a change of leader.
+Anyone can place such orders with a stranger's address. Mails are counted for each
+mailbox, and for each client address that placed the orders. The counts are in the
+inventory group's state machine, so they cover all shards and survive a change of
+leader.
 """
 
 from __future__ import annotations
@@ -29,9 +31,16 @@ _HOUR_SECONDS: Final = 3600
 _EXPIRED_AT_ONCE_MAX: Final = 16
 """The most expired rows that one log entry deletes."""
 
-_LIMIT_REACHED: Final = CommandRejected(
-    "rate_limited", "This mailbox has had too many mails: try again in an hour."
+BUSY_MAILBOX: Final = (
+    "held back to prevent spam, because this address got "
+    f"{UNPAID_MAILS_PER_HOUR_MAX} emails about unpaid orders within an hour"
 )
+BUSY_CLIENT: Final = (
+    "held back to prevent spam, because unpaid orders from the same network address "
+    "caused too many emails within an hour"
+)
+HELD_BACK_REASONS: Final = (BUSY_MAILBOX, BUSY_CLIENT)
+"""Stored mails are recognised as held back by these texts, so do not reword them."""
 
 
 def applies_to(order: Order) -> bool:
@@ -42,7 +51,7 @@ def applies_to(order: Order) -> bool:
 
 
 def count(tables: Tables, now: int, command: CountMail) -> NoResult | CommandRejected:
-    """Count an attempt to send a mail, or reject it if the mailbox is at its limit.
+    """Count an attempt to send a mail, or reject it if a limit has been reached.
 
     Repeated attempts to send the same mail count once, at the time of the latest
     attempt. The mail subscriber's position in the order feed is also advanced to just
@@ -55,8 +64,15 @@ def count(tables: Tables, now: int, command: CountMail) -> NoResult | CommandRej
     others = "mailbox = ? AND sent_at >= ? AND place <> ?"
     recent = tables.select(RecentMailRow, others, command.mailbox, since, command.place)
     if len(recent) >= UNPAID_MAILS_PER_HOUR_MAX:
-        return _LIMIT_REACHED
-    tables.put(RecentMailRow(command.place, command.mailbox, now))
+        return CommandRejected("rate_limited", BUSY_MAILBOX)
+    if command.client is not None:
+        others = "client = ? AND sent_at >= ? AND place <> ?"
+        recent = tables.select(
+            RecentMailRow, others, command.client, since, command.place
+        )
+        if len(recent) >= command.client_max:
+            return CommandRejected("rate_limited", BUSY_CLIENT)
+    tables.put(RecentMailRow(command.place, command.mailbox, now, command.client))
     subscriber = tables.get(SubscriberRow, command.name)
     if subscriber is not None:
         tables.put(replace(subscriber, place=max(subscriber.place, command.place - 1)))

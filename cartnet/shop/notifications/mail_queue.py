@@ -33,6 +33,7 @@ from cartnet.shop.notifications.commands import (
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mail_retries import after_failure
 from cartnet.shop.notifications.mail_texts import latest_change
+from cartnet.shop.notifications.results import Recipient
 from cartnet.shop.notifications.tables import UndeliveredMailRow
 from cartnet.shop.orders.results import Order
 
@@ -68,12 +69,6 @@ UNRECORDED_SECONDS_MAX: Final = 15 * 60
 """The longest that a temporarily rejected mail may hold up later mails. This applies
 only during an upgrade, until the format version can record undelivered mails.
 """
-
-HELD_BACK: Final = (
-    "held back to prevent spam, because this address got "
-    f"{mail_limit.UNPAID_MAILS_PER_HOUR_MAX} emails about unpaid orders within an hour"
-)
-"""The reason that is recorded for a mail whose recipient has hit the hourly limit."""
 
 _ORDER: Final = msgspec.json.Decoder(Order | None)
 
@@ -193,8 +188,8 @@ class MailQueue:
         try:
             message = subscriber.compose(order)
             if message is not None:
-                if not (is_exempt or await self._admit(cursor, order, message.to)):
-                    return MailRejected(HELD_BACK, permanent=True)
+                if not is_exempt:
+                    await self._admit(cursor, order, message.to)
                 message_id = f"{cursor}.{subscriber.name.rpartition(' ')[2]}"
                 await subscriber.mailer.send(message, message_id)
         except (MailRejected, Undelivered) as error:
@@ -209,32 +204,46 @@ class MailQueue:
             return MailRejected(why, permanent=True)
         return None
 
-    async def _admit(self, cursor: str, order: Order, address: str) -> bool:
-        """Return whether the recipient's hourly limit allows a mail to be sent.
+    async def _admit(self, cursor: str, order: Order, address: str) -> None:
+        """Count a mail towards the hourly limits, if they apply to it.
 
-        If the limit applies to this mail, the mail is counted towards it.
-
-        :raises MailRejected: the mailbox is at its limit, and the order cannot be read
-            to check whether the limit still applies.
+        :raises MailRejected: a limit has been reached, or the order cannot be read.
         """
+        subscriber, version = self._subscriber, self._store.version
         if (
-            not self._subscriber.is_limited
+            not subscriber.is_limited
             or not mail_limit.applies_to(order)
-            or self._store.version < CountMail.since
+            or version < CountMail.since
         ):
-            return True
+            return
         mailbox = sha256(mailbox_key(address).encode()).hexdigest()[:8]
-        command = CountMail(self._subscriber.name, _offset(cursor), mailbox)
-        if not isinstance(await self._propose(command), CommandRejected):
-            return True
-        # The order may have been paid or shipped since this event.
+        command = CountMail(subscriber.name, _offset(cursor), mailbox)
+        if subscriber.client_max and versions.CLIENT_MAIL_LIMIT.is_available(version):
+            to = await self._ask_shard("read_recipient", order, Recipient)
+            if to is not None and to.client is not None:
+                command = replace(
+                    command, client=to.client, client_max=subscriber.client_max
+                )
+        result = await self._propose(command)
+        if isinstance(result, CommandRejected):
+            # The order may have been paid or shipped since this event.
+            current = await self._ask_shard("get_order", order, Order)
+            if current is None or mail_limit.applies_to(current):
+                raise MailRejected(result.message, permanent=True)
+
+    async def _ask_shard(self, call: str, order: Order, response: type[T]) -> T | None:
+        """Ask about an order. Return None if its shard is lost, or lacks the call.
+
+        :raises MailRejected: the shard did not respond.
+        """
         deadline = self._clock.seconds() + self._request_timeout
         try:
-            found = await self._orders.read_order(order.id, deadline)
-        except ApiError:
+            found = await self._orders.ask_shard(call, order.id, deadline)
+        except ApiError as error:
+            if error.code == "bad_request" or error.details.get("upgrading"):
+                return None
             raise MailRejected("the order cannot be read", permanent=False) from None
-        current = None if found is None else _ORDER.decode(found)
-        return current is not None and not mail_limit.applies_to(current)
+        return None if found is None else msgspec.json.decode(found, type=response)
 
     # --- Retries ---------------------------------------------------------------------
 
@@ -271,7 +280,8 @@ class MailQueue:
         else:
             # A mail that the hourly limit held back only becomes due when staff ask for
             # a retry. It is then exempt from the limit.
-            attempt = self._attempt(*found, is_exempt=mail.why == HELD_BACK)
+            is_exempt = mail.why in mail_limit.HELD_BACK_REASONS
+            attempt = self._attempt(*found, is_exempt=is_exempt)
             await self._record_outcome(mail, attempt)
 
     async def _event_of(self, mail: UndeliveredMailRow) -> tuple[str, Order] | None:

@@ -37,7 +37,7 @@ class Receivers(msgspec.Struct):
     receivers: tuple[ReceiverState, ...]
 
 
-class UndeliveredMail(msgspec.Struct):
+class UndeliveredMail(msgspec.Struct, omit_defaults=True):
     """A mail about an order that was deferred or has failed.
 
     :ivar receiver: ``mail to customers`` or ``mail to the owner``.
@@ -46,6 +46,7 @@ class UndeliveredMail(msgspec.Struct):
         of document that the mail brings, ``invoice`` or ``credit_note``.
     :ivar why: The outcome of the last attempt.
     :ivar retry_at: The time of the next attempt; null if the mail has failed.
+    :ivar held_back: Whether it has failed because it exceeded a limit against spam.
     """
 
     receiver: str
@@ -55,6 +56,7 @@ class UndeliveredMail(msgspec.Struct):
     first_tried_at: int
     why: str
     retry_at: int | None
+    held_back: bool = False
 
 
 class UndeliveredMails(msgspec.Struct):
@@ -77,8 +79,12 @@ class MailCheck(msgspec.Struct, frozen=True):
     advice: str | None = None
 
 
-class Recipient(msgspec.Struct, frozen=True):
-    """An order's current email address, if any, and the secret of its private link."""
+class Recipient(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An order's current email address, if any, and the secret of its private link.
+
+    :ivar client: A hash of the client address that placed the order, while it is kept.
+    """
 
     email: str = ""
     access_key: str | None = None
+    client: int | None = None

@@ -2,20 +2,25 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.results import NoResult
+from cartnet.shop.notifications.commands import DiscardMail
+from cartnet.shop.notifications.mail_limit import HELD_BACK_REASONS
 from cartnet.shop.notifications.tables import SubscriberRow, UndeliveredMailRow
 
 if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
     from cartnet.shop.notifications.commands import (
         RecordMailFailure,
         RemoveMailFailure,
         RetryMail,
     )
+
+DISCARDED_AT_ONCE_MAX: Final = 500
+"""The most held-back mails that one log entry discards."""
 
 
 def record(tables: Tables, command: RecordMailFailure) -> NoResult:
@@ -51,6 +56,24 @@ def retry(tables: Tables, command: RetryMail) -> NoResult:
         if command.order is not None or not mail.failed:
             tables.put(replace(mail, due_at=0, failed=0))
     return NoResult()
+
+
+def discard(tables: Tables, index: int, now: int, command: DiscardMail) -> None:
+    for mail in held_back(tables, command.order):
+        tables.remove(mail)
+
+
+def held_back(tables: Tables, order: str | None) -> list[UndeliveredMailRow]:
+    """Return a batch of the mails that exceeded a limit, of one order or of all."""
+    condition = "TRUE" if order is None else "order_id = ?"
+    values = () if order is None else (order,)
+    return tables.select(
+        UndeliveredMailRow,
+        f"{condition} AND failed = 1 AND why IN (?, ?) ORDER BY name, place LIMIT ?",
+        *values,
+        *HELD_BACK_REASONS,
+        DISCARDED_AT_ONCE_MAX,
+    )
 
 
 def of_order(tables: Tables, order: str | None) -> list[UndeliveredMailRow]:

@@ -44,7 +44,12 @@ def make_subscribers(
         compose = partial(customer_mail, settings)
         subscribers.append(
             MailSubscriber(
-                CUSTOMERS, compose, mailer, settings.when_loaded, is_limited=True
+                CUSTOMERS,
+                compose,
+                mailer,
+                settings.when_loaded,
+                is_limited=True,
+                client_max=mail.unpaid_per_client,
             )
         )
         if mail.owner is not None:

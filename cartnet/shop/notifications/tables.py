@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 import msgspec
 
-from cartnet.replication.objects.layout import stored
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since, stored
 
 
 @stored("receivers", "name", kept=True)
@@ -68,6 +71,7 @@ class UndeliveredMailRow(msgspec.Struct, frozen=True, gc=False):
     indexes=(
         "recent_mails_to_mailbox ON recent_mails (mailbox)",
         "recent_mails_by_time ON recent_mails (sent_at)",
+        "recent_mails_of_client ON recent_mails (client) WHERE client IS NOT NULL",
     ),
 )
 class RecentMailRow(msgspec.Struct, frozen=True, gc=False):
@@ -76,11 +80,13 @@ class RecentMailRow(msgspec.Struct, frozen=True, gc=False):
     :ivar place: The feed offset of its event.
     :ivar mailbox: A 32-bit hash of the mailbox, from which no address can be recovered.
     :ivar sent_at: The time of the latest attempt to send it.
+    :ivar client: A 16-bit hash of the client address that placed the order, or null.
     """
 
     place: int
     mailbox: str
     sent_at: int
+    client: Annotated[int | None, Since(versions.V9)] = None
 
 
 @stored(

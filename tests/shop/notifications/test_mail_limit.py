@@ -5,8 +5,8 @@ from __future__ import annotations
 from twisted.internet.defer import Deferred
 
 from cartnet.base import versions
+from cartnet.shop.notifications.mail_limit import BUSY_MAILBOX
 from cartnet.shop.notifications.mail_limit import UNPAID_MAILS_PER_HOUR_MAX as LIMIT
-from cartnet.shop.notifications.mail_queue import HELD_BACK
 from cartnet.shop.notifications.mail_retries import RETRY_SECONDS_MAX
 from cartnet.shop.notifications.tables import RecentMailRow
 from tests.shop.notifications.test_mail_queue import (
@@ -32,7 +32,8 @@ class MailLimitTests(MailQueueCase):
         self.assertEqual(self.sent(), [*[ANN] * LIMIT, BOB])
         [mail] = self.undelivered()
         self.assertEqual(
-            (mail["order"], mail["why"], mail["retry_at"]), (held_back, HELD_BACK, None)
+            (mail["order"], mail["why"], mail["retry_at"]),
+            (held_back, BUSY_MAILBOX, None),
         )
         self.assertEqual(self.state("deferred", "failed"), (0, 1))
         self.assertNotIn(b"example", b"".join(self.market.groups["it"].entries))

@@ -67,6 +67,8 @@ class ScriptedMailer:
 class MailQueueCase(SynchronousTestCase):
     """Mail to customers, with the real inventory and shards in memory."""
 
+    client_max = 0
+
     def setUp(self) -> None:
         self.market = Market()
         self.addCleanup(self.market.stop)
@@ -89,6 +91,7 @@ class MailQueueCase(SynchronousTestCase):
                 self.mailer,
                 market.settings.when_loaded,
                 is_limited=self.is_limited,
+                client_max=self.client_max,
             ),
             market.groups["it"].members["it0"],
             orders,

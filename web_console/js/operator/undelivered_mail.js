@@ -5,6 +5,7 @@ import { ApiError, api, newIdempotencyKey } from "../lib/api.js";
 import { h, setChildren } from "../lib/dom.js";
 import { toast } from "../lib/toast.js";
 import { errorNotice } from "./error_notice.js";
+import { openFormDialog } from "./form_dialog.js";
 import { icon } from "./icons.js";
 import { CHANGE_LABELS, orderName } from "./order_labels.js";
 import { section, table } from "./sections.js";
@@ -27,6 +28,11 @@ export class UndeliveredMail {
       { type: "button", class: "button small", onclick: () => this.#retry() },
       "Retry now",
     );
+    this.discard = h(
+      "button",
+      { type: "button", class: "button small", onclick: () => this.#discard() },
+      "Discard held-back emails …",
+    );
     this.card = section(
       "undelivered",
       "Undelivered email",
@@ -34,7 +40,7 @@ export class UndeliveredMail {
         ? "These emails about this order have not been sent."
         : `These emails have not been sent. At most the newest ${MAILS_LISTED_MAX} are listed.`,
       [this.problem, this.list],
-      this.retry,
+      h("div", { class: "row-s" }, this.discard, this.retry),
     );
     this.outage = h("div", { class: "notice warn" });
     this.element = h("div", { class: "stack", hidden: true }, this.outage, this.card);
@@ -61,6 +67,7 @@ export class UndeliveredMail {
     this.card.hidden = mails.length === 0;
     // A failed email may be out of date, so it can only be retried from its order's page.
     this.retry.hidden = !this.order && mails.every(({ retry_at: retryAt }) => retryAt === null);
+    this.discard.hidden = !mails.some((mail) => mail.held_back);
     this.outage.hidden = outage === null;
     this.element.hidden = this.card.hidden && this.outage.hidden;
     setChildren(
@@ -105,6 +112,20 @@ export class UndeliveredMail {
       RECIPIENTS[receiver] ?? receiver,
       state,
     ];
+  }
+
+  #discard() {
+    openFormDialog({
+      title: `Discard ${this.order ? "this order's" : "all"} held-back emails?`,
+      description: "They were held back to prevent spam. You will no longer be able to send them.",
+      confirmLabel: "Discard",
+      danger: true,
+      send: (_values, { key }) => api("POST", "/mail/discard", { body: this.filter, key }),
+      done: () => {
+        toast("The held-back emails were discarded.");
+        this.load();
+      },
+    });
   }
 
   async #retry() {
