@@ -92,8 +92,10 @@ class OrderFeed:
                 f"cannot decode a response, probably from another release: {error}",
             ) from None
 
-    async def read_order(self, order: str, deadline: float) -> msgspec.Raw | None:
-        """Return an order as it is now, or None if its shard is lost.
+    async def ask_shard(
+        self, call: str, order: str, deadline: float
+    ) -> msgspec.Raw | None:
+        """Make a call about an order to its shard. Return None if that is lost.
 
         :raises ApiError: The shard did not respond.
         """
@@ -101,7 +103,7 @@ class OrderFeed:
         if shard is None:
             return None
         args = {"order": order}
-        return await shard.call("get_order", args, resend=True, deadline=deadline)
+        return await shard.call(call, args, resend=True, deadline=deadline)
 
     async def _read(
         self, after: str | None, limit: int, deadline: float

@@ -54,6 +54,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "export_guest": {"email": "ann@example.com"},
     "erase_guest": {"email": "ann@example.com"},
     "resolve_withdrawal": {"withdrawal": "0" * 16},
+    "discard_withdrawals": {"withdrawals": ["0" * 16]},
     "issue_invoice": {"order": "s1-1"},
     "start_invoice_series": {"prefix": "R-", "first": 1},
 }
