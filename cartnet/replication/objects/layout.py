@@ -97,17 +97,17 @@ class Table:
             parts.append(f"PRIMARY KEY ({', '.join(self.primary)})")
         parts += [f"UNIQUE ({columns})" for columns in self.unique]
         cursor.execute(f"CREATE TABLE IF NOT EXISTS {self.name} ({', '.join(parts)})")
-        self.create_indexes(cursor, 0, versions.FIRST)
+        self.create_indexes(cursor, versions.FIRST)
 
-    def create_indexes(self, cursor: Cursor, above: int, version: int) -> None:
-        """Create the SQL indexes that were added between two format versions.
+    def create_indexes(self, cursor: Cursor, version: int) -> None:
+        """Create any missing SQL indexes on the columns that a format version has.
 
-        The range excludes ``above`` and includes ``version``.
+        Every upgrade does this, because a release may add an index on older columns.
         """
         for index in self.indexes:
             words = set(re.findall(r"\w+", index))
             since = max(each.since for each in self.columns if each.name in words)
-            if above < since <= version:
+            if since <= version:
                 cursor.execute(f"CREATE INDEX IF NOT EXISTS {index}")
 
     @cached_property
@@ -391,4 +391,4 @@ def add_columns(
                     f"ALTER TABLE {table.name}"
                     f" ADD COLUMN {column.name} {column.type} DEFAULT {default}"
                 )
-        table.create_indexes(cursor, above, version)
+        table.create_indexes(cursor, version)
