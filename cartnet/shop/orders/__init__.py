@@ -16,6 +16,7 @@ Read in this order::
     contacts.py           encodes a customer's contact details
     contact_arguments.py  builds contact details from a call's arguments
     private_links.py      creates the secret in an order's private link
+    references.py         reads an order number from a transfer reference
     search.py             searches a shard's orders
     views.py              the parts of an order that each audience may see
     handlers.py           handles order calls in a shard

@@ -84,6 +84,7 @@ class FindOrders(Arguments, frozen=True):
     until: Timestamp | None = None
     refund: Flag = False
     any_refund: Flag = False
+    owed_on_delivery: Flag = False
     limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
     before: PageCursor | None = None
     partial: Flag = False
@@ -276,7 +277,9 @@ FIND_ORDERS: Final = Call(
     FindOrders,
     "staff",
     "Search all customers' orders, newest first. `text` is an order number, order"
-    " id, SKU, tracking number or payment reference, or part of a name or address."
+    " id, invoice or credit note number, SKU, tracking number or payment reference, or"
+    " part of a name or address. `owed_on_delivery` selects the orders that are still"
+    " to be paid on delivery."
     " `any_refund` selects the orders for which a refund is due, and `refund` those"
     " whose whole payment is due to be refunded. With `partial`, shards that do not"
     " respond are left out, and named in `missing_shards`",

@@ -11,6 +11,7 @@ from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.base.timeouts import gather
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts.usernames import canonical_username
+from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.orders import calls, views
 from cartnet.shop.orders.feed import OrderFeed, OrderSubscription
@@ -230,6 +231,10 @@ async def _find_in(shard: Client, filters: dict[str, Any], deadline: float) -> _
             await shard.call("find_orders", filters, resend=True, deadline=deadline)
         )
     except ApiError as error:
+        if error.code == "bad_request" and "owed_on_delivery" in filters:
+            raise still_upgrading(
+                shard.group.name, "omit owed_on_delivery until the upgrade has finished"
+            ) from None
         if error.code != "bad_request" or "any_refund" not in filters:
             raise
     # The shard runs an older release, where every refund is of a whole payment.

@@ -10,6 +10,7 @@ import msgspec
 from cartnet.replication.objects import group
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.contacts import normalise
+from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.orders.results import Order, Orders
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.refunds.shipping_hold import MAY_BE_PACKED
@@ -21,12 +22,15 @@ if TYPE_CHECKING:
 class OrderFilter(msgspec.Struct, frozen=True):
     """The criteria of a search. A null field matches every order.
 
-    :ivar text: An order number, order id, SKU, payment reference or any tracking number
-        that the order has had; or part of a username or of the contact details.
+    :ivar text: An order's number, id or transfer reference, a document's number, a SKU,
+        a payment reference or any tracking number that the order has had; or part of a
+        username or of the contact details.
     :ivar since: The earliest time of placement. ``until`` is the exclusive upper bound.
     :ivar refund: Whether to select only the orders whose whole payment is due to be
         refunded.
     :ivar any_refund: Whether to select only the orders for which any refund is due.
+    :ivar owed_on_delivery: Whether to select only the orders that are to be paid on
+        delivery, and are neither paid nor cancelled.
     :ivar before: The :class:`OrderPosition` after which the page starts, as a string.
     """
 
@@ -38,6 +42,7 @@ class OrderFilter(msgspec.Struct, frozen=True):
     until: int | None = None
     refund: bool = False
     any_refund: bool = False
+    owed_on_delivery: bool = False
     limit: int = 100
     before: str | None = None
 
@@ -50,6 +55,15 @@ HAS_REFUND_DUE: Final = (
 
 It repeats the condition of the partial index on ``refunds``, so that SQLite uses it.
 """
+
+_IS_OWED_ON_DELIVERY: Final = (
+    "status IS NULL AND total > 0"
+    """ AND breakdown LIKE '%"payment_method":{"id":"on_delivery"%'"""
+    " AND NOT EXISTS"
+    " (SELECT 1 FROM payments WHERE payments.log_index = orders.log_index)"
+)
+
+_DOCUMENT_NUMBER: Final = re.compile(r"[a-z0-9#/._-]*[0-9]")
 
 _POSITION: Final = re.compile(r"[0-9]{1,15}-[^-]+-[0-9]{1,15}")
 
@@ -151,25 +165,35 @@ def _conditions(criteria: OrderFilter) -> tuple[list[str], list[Any]]:
         conditions.append("log_index IN (SELECT log_index FROM payments WHERE due = 1)")
     if criteria.any_refund:
         conditions.append(HAS_REFUND_DUE)
+    if criteria.owed_on_delivery:
+        conditions.append(_IS_OWED_ON_DELIVERY)
     if criteria.text is not None:
-        typed = criteria.text.strip()
-        text = normalise(typed)
-        number = text.removeprefix("#")
-        pattern = containing(text)
-        conditions.append(
-            "(number = ? OR order_id = ? OR username LIKE ? ESCAPE '~'"
-            " OR found_by LIKE ? ESCAPE '~'"
-            " OR log_index IN (SELECT order_index FROM order_events"
-            " WHERE tracking IS NOT NULL AND LOWER(tracking) = LOWER(?))"
-            " OR log_index IN (SELECT log_index FROM order_lines"
-            " WHERE LOWER(item) = LOWER(?))"
-            " OR log_index IN (SELECT log_index FROM payments"
-            " WHERE LOWER(reference) = LOWER(?)))"
-        )
-        is_number = number.isascii() and number.isdecimal() and len(number) < 18
-        values += [int(number) if is_number else None, text, pattern, pattern]
-        values += [typed, typed, typed]
+        alternatives = _text_conditions(criteria.text.strip())
+        conditions.append(f"({' OR '.join(alternatives)})")
+        values += alternatives.values()
     return conditions, values
+
+
+def _text_conditions(typed: str) -> dict[str, object]:
+    """Return the SQL conditions by which a text can match, each with its parameter."""
+    text = normalise(typed)
+    conditions: dict[str, object] = {
+        "number = ?": parse_order_number(typed),
+        "order_id = ?": text,
+        "username LIKE ? ESCAPE '~'": containing(text),
+        "found_by LIKE ? ESCAPE '~'": containing(text),
+        "log_index IN (SELECT order_index FROM order_events"
+        " WHERE tracking IS NOT NULL AND LOWER(tracking) = LOWER(?))": typed,
+        "log_index IN (SELECT log_index FROM order_lines"
+        " WHERE LOWER(item) = LOWER(?))": typed,
+        "log_index IN (SELECT log_index FROM payments"
+        " WHERE LOWER(reference) = LOWER(?))": typed,
+    }
+    if _DOCUMENT_NUMBER.fullmatch(text):
+        # No user's text can imitate this field, because JSON escapes its quotes.
+        documents = "SELECT order_index FROM documents WHERE content LIKE ? ESCAPE '~'"
+        conditions[f"log_index IN ({documents})"] = containing(f'"number":"{text}"')
+    return conditions
 
 
 def containing(text: str) -> str:
