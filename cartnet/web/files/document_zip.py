@@ -10,6 +10,7 @@ from zipfile import ZipFile, ZipInfo
 import msgspec
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.accounts.results import MyRights
 from cartnet.shop.api.field_types import ORDERS_PER_PAGE_MAX
 from cartnet.shop.books.results import LedgerEntry, LedgerPage
 from cartnet.shop.documents.pdf.extra import require_pdfs
@@ -66,10 +67,20 @@ class ZipDownload:
         reject_cross_origin(request)
         period = read_query(request, ("since", "until"))
         entries = await self._list(request, period)
+        await self._require_orders_right(request)
         require_pdfs()
         name = f"{name_with_period('documents', period)}.zip"
         chunks = self._chunks(request, entries)
         return await send_download(request, name, ZIP_TYPE, chunks, self._logger)
+
+    async def _require_orders_right(self, request: HttpRequest) -> None:
+        caller = await self._call(request, "get_rights", {}, MyRights)
+        if "orders" not in caller.rights:
+            raise ApiError(
+                "forbidden",
+                "Invoices name the customers, so this download also needs the"
+                " permission Orders. Ask the operator for it.",
+            )
 
     async def _list(
         self, request: HttpRequest, period: Mapping[str, str]
@@ -119,6 +130,8 @@ class ZipDownload:
         except ApiError as error:
             if error.code != "not_found":
                 raise
+            # An account that has just lost the right gets this error too.
+            await self._require_orders_right(request)
             raise PdfFailed("it was lost in a restore, or with its shard") from None
         if document.number is None or document.date is None:
             raise PdfFailed("it is still being numbered, so download the ZIP again")

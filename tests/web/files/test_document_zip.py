@@ -107,3 +107,16 @@ def test_refusals(shop, monkeypatch):
     assert status(shop.operator, '?until="%0d%0a') == 400
     monkeypatch.setattr(document_zip, "ZIP_DOCUMENTS_MAX", 1)
     assert status(shop.operator) == 413
+
+
+@pytest.mark.quick
+def test_staff_account_needs_both_rights(shop):
+    """Without Orders, an account gets ``not_found`` for other customers' orders."""
+    account = {"username": "pam", "password": "correct horse"}
+    shop.ask("create_account", **account)
+    session = shop.ask("login", **account)["session"]
+    sell(shop)
+    for rights, status in ((["payments"], 403), (["orders", "payments"], 200)):
+        shop.staff("put_staff", user="pam", rights=rights)
+        for query in ("", "?until=2000-01-01"):
+            assert shop.get(f"/documents.zip{query}", session).status == status
