@@ -39,6 +39,7 @@ _PUBLISHED_NAMES: Final = {
     "Contact": "cartnet.shop.answers.Contact",
     "ContactArgs": "cartnet.wire.arguments.Contact",
     "CartItemArgs": "CartItem",
+    "GuestData": "Orders",
     "RequestedLineArgs": "RequestedLine",
     "StagedItemArgs": "StagedItem",
 }
@@ -213,6 +214,10 @@ def _operation(route: HttpRoute, schemas: dict[str, Any]) -> dict[str, Any]:
         ],
         "responses": _responses(route),
     }
+    if "access_key" in route.query:
+        in_header = _parameter("Access-Key", "header", fields, "access_key")
+        purpose = "Takes the place of `access_key`, because proxies log queries."
+        operation["parameters"].append({**in_header, "description": purpose})
     if route.call.is_read:
         operation["parameters"].append(_STALE)
     if route.takes_key:

@@ -117,6 +117,8 @@ def read_call(
     }
     query = _read_query(route, request)
     stale = query.pop("stale", False)
+    if "access_key" in route.query and (access_key := header(request, "Access-Key")):
+        query["access_key"] = access_key
     for name, value in (*query.items(), *_read_body(route, request).items()):
         if name in args:
             raise ApiError("bad_request", f"{name} is already given in the path")

@@ -42,12 +42,18 @@ export function newIdempotencyKey() {
  *
  * @param path the path below /api/v1, with a leading slash; the caller must URL-encode user input
  * @param key the idempotency key of a write
+ * @param accessKey the secret of an order's private link, which must stay out of the URL
  * @throws ApiError
  */
-export async function api(method, path, { body, key, signal, timeout = TIMEOUT_MS } = {}) {
+export async function api(
+  method,
+  path,
+  { body, key, accessKey, signal, timeout = TIMEOUT_MS } = {},
+) {
   const headers = { Accept: "application/json" };
   if (body !== undefined) headers["Content-Type"] = "application/json";
   if (key !== undefined) headers["Idempotency-Key"] = key;
+  if (accessKey) headers["Access-Key"] = accessKey;
   const signals = [AbortSignal.timeout(timeout)];
   if (signal) signals.push(signal);
   let response, text;
