@@ -104,7 +104,7 @@ class ReplicaCommands(AdminTests):
         """``list`` prints one aligned line per replica, with no role for a dead one."""
         self.type("kill s1r1")
 
-        log = "term=3 commit=120 applied=118  version=8\n"
+        log = "term=3 commit=120 applied=118  version=9\n"
         self.assertEqual(
             self.type("list"),
             f"lb0   127.0.0.1:8005  alive  leader    {log}"
@@ -132,7 +132,7 @@ class ReplicaCommands(AdminTests):
             "  role=leader term=3 leader=s1r0\n"
             "  log first=1 last=121 commit=120 applied=118\n"
             "  digest=5e5e5e5e5e5e5e5e... after 64\n"
-            "  version=8\n"
+            "  version=9\n"
             "  up 90 s, writes=12 p50=2.25 ms p99=8 ms\n"
             "  peer s1r1 match=119 lag=2\n"
             "  peer s1r2 match=119 lag=2\n"

@@ -120,7 +120,8 @@ class Version8Customers(Customers):
                 self._by_staff(commands.MarkOrder, order, "shipped", note="For Ann")
                 groups.shard(commands.EraseGuestOrder(order.id, digest))
                 self._by_staff(commands.IssueInvoice, order, True)
-                self._by_staff(commands.CorrectOrder, order, "", digest, "{}", "", "")
+                same = "hash", digest, row.contact or "{}", "ann", "key"
+                self._by_staff(commands.CorrectOrder, order, *same)
             case 4:
                 parcel = "shipped", groups.unique("T")
                 self._by_staff(commands.MarkOrder, order, *parcel, another_parcel=True)
