@@ -7,8 +7,8 @@ with the parent's key.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Iterable
-from dataclasses import dataclass
+from collections.abc import Callable, Collection, Iterable, Mapping
+from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
 from hashlib import blake2b
 from operator import attrgetter
@@ -76,6 +76,7 @@ class Table:
 
     :ivar key: the columns by which a row is looked up.
     :ivar primary: the primary key, which may differ from ``key``.
+    :ivar indexes: each index's SQL, with the format version that added the index.
     """
 
     name: str
@@ -83,7 +84,7 @@ class Table:
     key: tuple[str, ...]
     primary: tuple[str, ...]
     unique: tuple[str, ...] = ()
-    indexes: tuple[str, ...] = ()
+    indexes: Mapping[str, int] = field(default_factory=dict)
 
     def create(self, cursor: Cursor) -> None:
         """Create the table with its original columns, unless it exists."""
@@ -97,17 +98,15 @@ class Table:
             parts.append(f"PRIMARY KEY ({', '.join(self.primary)})")
         parts += [f"UNIQUE ({columns})" for columns in self.unique]
         cursor.execute(f"CREATE TABLE IF NOT EXISTS {self.name} ({', '.join(parts)})")
-        self.create_indexes(cursor, versions.FIRST)
+        self.create_indexes(cursor, 0, versions.FIRST)
 
-    def create_indexes(self, cursor: Cursor, version: int) -> None:
-        """Create any missing SQL indexes on the columns that a format version has.
+    def create_indexes(self, cursor: Cursor, above: int, version: int) -> None:
+        """Create the SQL indexes that were added between two format versions.
 
-        Every upgrade does this, because a release may add an index on older columns.
+        The range excludes ``above`` and includes ``version``.
         """
-        for index in self.indexes:
-            words = set(re.findall(r"\w+", index))
-            since = max(each.since for each in self.columns if each.name in words)
-            if since <= version:
+        for index, since in self.indexes.items():
+            if above < since <= version:
                 cursor.execute(f"CREATE INDEX IF NOT EXISTS {index}")
 
     @cached_property
@@ -293,7 +292,7 @@ def stored(
     ordered_by: str = "",
     primary: str = "",
     unique: tuple[str, ...] = (),
-    indexes: tuple[str, ...] = (),
+    indexes: tuple[str | tuple[str, Since], ...] = (),
     always: bool = False,
     kept: bool | Callable[[Any], bool] = False,
     caches_absence: bool = False,
@@ -304,12 +303,15 @@ def stored(
     :param key: the fields that identify an object.
     :param lines: the child table for the last field, ``lines``. That field is a tuple
         of structs, each identified by its first field.
+    :param indexes: the SQL after ``CREATE INDEX``. An index is created together with
+        its newest column. Pair it with :class:`Since` if a later version adds it.
     """
 
     def define(kind: type[S]) -> type[S]:
         columns = _columns(kind)
+        versioned = dict(_with_version(index, columns) for index in indexes)
         table = Table(
-            name, columns, key, (primary,) if primary else key, unique, indexes
+            name, columns, key, (primary,) if primary else key, unique, versioned
         )
         TABLES[name] = table
         line, line_table = None, None
@@ -336,6 +338,15 @@ def stored(
         return kind
 
     return define
+
+
+def _with_version(
+    index: str | tuple[str, Since], columns: Iterable[Column]
+) -> tuple[str, int]:
+    if not isinstance(index, str):
+        return index[0], index[1].version
+    words = set(re.findall(r"\w+", index))
+    return index, max(each.since for each in columns if each.name in words)
 
 
 def _columns(kind: Any) -> tuple[Column, ...]:
@@ -391,4 +402,4 @@ def add_columns(
                     f"ALTER TABLE {table.name}"
                     f" ADD COLUMN {column.name} {column.type} DEFAULT {default}"
                 )
-        table.create_indexes(cursor, version)
+        table.create_indexes(cursor, above, version)
