@@ -178,6 +178,9 @@ PRODUCT_FIELDS: Final = Capability(V8)
 and a description in Markdown.
 """
 
+HASHED_KEY_ARGUMENTS: Final = Capability(V9)
+"""Anonymising an order replaces the arguments in its idempotency keys with a hash."""
+
 CLIENT_MAIL_LIMIT: Final = Capability(V9)
 """Mails about unpaid orders are also counted for each client address."""
 

@@ -84,7 +84,9 @@ def make_leader_jobs(
     jobs: list[LeaderTask] = [
         BooksJob(store, inventory, shards, settings, clock, timeout, logger),
         DocumentMailJob(store, ids, settings, send_mail, pdfs, clock, timeout, logger),
-        WithdrawalsJob(shards, settings, send_mail, owner, clock, timeout, logger),
+        WithdrawalsJob(
+            shards, settings, send_mail, owner, clock, timeout, logger, store
+        ),
     ]
     notifications = _make_notification_job(
         configuration,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from cartnet.replication.objects.layout import stored
+from cartnet.replication.objects.layout import Since, stored
 
 
 @stored(
@@ -13,6 +13,7 @@ from cartnet.replication.objects.layout import stored
     indexes=(
         "ledger_by_document ON ledger (group_id, log_index, part, lost)",
         "ledger_by_day ON ledger (day, position)",
+        ("ledger_by_number ON ledger (number)", Since(9)),
     ),
 )
 class LedgerRow(msgspec.Struct, frozen=True, gc=False):

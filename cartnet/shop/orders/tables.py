@@ -28,6 +28,7 @@ class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
     indexes=(
         "orders_of_user ON orders (username, log_index)",
         "orders_pending ON orders (log_index) WHERE placed_at IS NULL",
+        ("orders_by_number ON orders (number) WHERE number IS NOT NULL", Since(9)),
         "orders_by_time ON orders (placed_at)",
         "orders_to_pack ON orders (placed_at)"
         " WHERE delivery IS NULL AND status IS NULL",

@@ -18,6 +18,7 @@ Read in this order::
     machine.py   lists the tables and the rules
     handlers.py  lists a shard's due tasks, and records their outcomes
     routes.py    rate-limits new statements, picks their shard, and merges shards' lists
+    invoices.py  looks up the invoice numbers that a withdrawal mentions
     job.py       the background job, which carries out the due tasks
     mails.py     the acknowledgement, and the mail to the shop's owner
 """

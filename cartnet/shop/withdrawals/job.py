@@ -13,8 +13,10 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.shards.job import POLL_SECONDS, ShardJob
 from cartnet.shop.withdrawals.calls import is_not_upgraded
+from cartnet.shop.withdrawals.invoices import find_mentioned
 from cartnet.shop.withdrawals.queries import contract_numbers
 from cartnet.shop.withdrawals.results import Match, Matches, Outcome, Task, Tasks
 
@@ -25,6 +27,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.objects.store import Store
     from cartnet.shop.notifications.mail_layout import MailMessage
     from cartnet.shop.settings.cache import SettingsCache
 
@@ -55,6 +58,7 @@ class WithdrawalsJob(ShardJob):
     :param send_mail: A function that takes a mail and its id, and tries once to send
         the mail. It is None if the shop sends no mail.
     :param owner: The address of the shop's owner, if one is configured.
+    :param inventory: The inventory's state, which has the ledger of invoice numbers.
     """
 
     def __init__(
@@ -66,11 +70,13 @@ class WithdrawalsJob(ShardJob):
         clock: IReactorTime,
         request_timeout: float,
         logger: Logger,
+        inventory: Store,
     ) -> None:
         super().__init__("acknowledge the withdrawals", shards, clock, logger)
         self._settings = settings
         self._send_mail = send_mail
         self._owner = owner
+        self._inventory = inventory
         self._request_timeout = request_timeout
         self._idle_until: dict[str, float] = {}
         # The attempts under way, by shard, withdrawal and task.
@@ -196,12 +202,25 @@ class WithdrawalsJob(ShardJob):
             if withdrawal.order is not None:
                 found = await self._ask_shards(task, withdrawal.order)
             if not found:
-                found = await self._ask_shards(task, None)
+                found = await self._match_contract(task)
         except ApiError as error:
             return _retry(task, error.code)
-        numbers: list[int | None] = [*contract_numbers(withdrawal.contract)]
-        found.sort(key=lambda m: numbers.index(m.number) if m.number in numbers else 0)
         return Outcome(match=found[0] if found else None)
+
+    async def _match_contract(self, task: Task) -> list[Match]:
+        """Return the orders that the customer's text may name, the likeliest first."""
+        contract = task.withdrawal.contract.strip().lower()
+        by_invoice = []
+        for row in await self._inventory.read(lambda t: find_mentioned(t, contract)):
+            for match in await self._ask_shards(task, row.order_id):
+                if match.verified or contract == row.number.lower():
+                    if parse_order_number(row.number) is None:
+                        return [match]  # "INV-7" does not mean order 7.
+                    by_invoice.append(match)
+        found = await self._ask_shards(task, None)
+        numbers: list[int | None] = [*contract_numbers(contract)]
+        found.sort(key=lambda m: numbers.index(m.number) if m.number in numbers else 0)
+        return sorted(found + by_invoice, key=lambda match: not match.verified)
 
     async def _ask_shards(self, task: Task, order: str | None) -> list[Match]:
         """Return the matching orders of all shards that respond.

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal, cast
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.addresses.mail_addresses import mailbox_key
 from cartnet.shop.orders import contacts
+from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.orders.rules import by_id
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.withdrawals.results import (
@@ -34,7 +35,6 @@ if TYPE_CHECKING:
 TASKS_LISTED_MAX: Final = 16
 
 _NUMBER: Final = re.compile(r"\b[0-9]{1,15}\b")
-_ONLY_NUMBER: Final = re.compile(r"\s*#?\s*([0-9]{1,15})\s*")
 _NUMBERS_TRIED_MAX: Final = 8
 
 
@@ -112,19 +112,19 @@ def match_orders(tables: Tables, args: MatchOrderArgs) -> Matches:
     """Return this shard's orders that a customer's withdrawal may refer to.
 
     The customer describes the contract in free text, where a number could also be a
-    date or a quantity. Unless the text is only an order number, an order therefore
-    matches only if it has the withdrawal's e-mail address or access key.
+    date or a quantity. Unless the text is only an order number or a transfer reference,
+    an order therefore matches only if it has the withdrawal's e-mail address or key.
     """
     if args.order is not None:
         order = by_id(tables, args.order)
         return Matches([] if order is None else [_to_match(order, args)])
-    numbers = contract_numbers(args.contract)
+    named = parse_order_number(args.contract)
+    numbers = contract_numbers(args.contract) if named is None else [named]
     if not numbers:
         return Matches([])
     condition = f"number IN ({', '.join('?' * len(numbers))})"
     found = [_to_match(o, args) for o in tables.select(OrderRow, condition, *numbers)]
-    is_only_number = _ONLY_NUMBER.fullmatch(args.contract) is not None
-    return Matches([each for each in found if each.verified or is_only_number])
+    return Matches([each for each in found if each.verified or named is not None])
 
 
 def contract_numbers(contract: str) -> list[int]:

@@ -29,8 +29,9 @@ class Shop(Market):
 
     def make_job(self, send):
         logger = Logger(observer=self.logged.append)
+        store = self.groups["it"].members["it0"]
         job = WithdrawalsJob(
-            self.shards, self.settings, send, OWNER, self.clock, TIMEOUT, logger
+            self.shards, self.settings, send, OWNER, self.clock, TIMEOUT, logger, store
         )
         job.on_elected()
         return job

@@ -10,6 +10,7 @@ export const FILTERS = {
   packed: ["Packed", { status: "placed", delivery: "packed" }],
   shipped: ["Shipped", { status: "placed", delivery: "shipped" }],
   unpaid: ["Unpaid", { status: "unpaid" }],
+  owed: ["Pays on delivery", { owed_on_delivery: true }],
   "pay-back": ["Refund due", { any_refund: true }],
   cancelled: ["Cancelled", { status: "cancelled" }],
   all: ["All", {}],
