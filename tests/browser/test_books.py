@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import csv
+import json
 import re
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
@@ -26,6 +27,7 @@ from tests.browser.test_operator_refunds import (
     confirm,
     place_order,
 )
+from tests.browser.test_shop_accounts import account_page
 from tests.system.conditions import eventually
 
 ALL_TIME = "books?since=2000-01-01&until=2999-12-31"
@@ -298,10 +300,14 @@ def test_pdf_files(browsers: Browsers, shop: ShopHelper) -> None:
     order = paid_order(shop)
     (invoice,) = numbered(shop, order)
     customer, staff = browsers.page(), open_order(browsers, shop, order)
+    urls: list[str] = []
+    customer.on("request", lambda request: urls.append(request.url.partition("#")[0]))
     customer.goto(private_link(order, "/invoice"))
 
-    pdf = download(customer.get_by_role("link", name="Download PDF"))
+    pdf = download(customer.get_by_role("button", name="Download PDF"))
 
+    assert any(url.endswith(".pdf") for url in urls)
+    assert not any(order["access_key"] in url for url in urls)
     assert pdf.read_bytes().startswith(b"%PDF-")
     same = download(staff.get_by_role("button", name="Download PDF"))
     assert same.read_bytes() == pdf.read_bytes()
@@ -309,3 +315,31 @@ def test_pdf_files(browsers: Browsers, shop: ShopHelper) -> None:
     with ZipFile(download(staff.get_by_role("button", name="ZIP of PDFs"))) as files:
         (name,) = [n for n in files.namelist() if f"{invoice['number']}." in n]
         assert files.read(name) == pdf.read_bytes()
+
+
+def test_customers_own_data_has_her_invoices(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    order = paid_order(shop)
+    (invoice,) = numbered(shop, order)
+    page = account_page(browsers, order["user"], "Your data", width=360)
+
+    data = json.loads(
+        download(page.get_by_role("button", name="Download")).read_bytes()
+    )
+
+    assert [each["number"] for each in data["documents"]] == [invoice["number"]]
+
+
+def test_orders_with_money_owed_on_delivery(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    owed, paid = (place_order(shop, "on_delivery", paid=each) for each in (False, True))
+    page = open_order(browsers, shop, owed)
+    page.goto("/operator#orders")
+    expect(page.locator(f'a[href$="/{paid["id"]}"]')).to_be_visible()
+
+    page.get_by_role("link", name="Pays on delivery").click()
+
+    expect(page.locator(f'a[href$="/{paid["id"]}"]')).to_have_count(0)
+    expect(page.locator(f'a[href$="/{owed["id"]}"]')).to_be_visible()

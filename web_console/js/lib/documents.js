@@ -20,17 +20,16 @@ export function documentsOf(order, shop) {
 
 /** Resolve to the whole of one of `documentsOf(order)`. It lacks a `date` until it is numbered. */
 export async function loadDocument(order, summary, accessKey) {
-  return order.documents ? api("GET", documentPath(order, summary, "", accessKey)) : summary;
+  return order.documents ? api("GET", documentPath(order, summary), { accessKey }) : summary;
 }
 
 /** Return the path of a document's PDF file below /api/v1, or null if it has none. */
-export function pdfPath(order, summary, shop, accessKey) {
-  return shop?.pdf && order.documents ? documentPath(order, summary, ".pdf", accessKey) : null;
+export function pdfPath(order, summary, shop) {
+  return shop?.pdf && order.documents ? `${documentPath(order, summary)}.pdf` : null;
 }
 
-function documentPath(order, { id }, suffix, accessKey) {
-  const query = accessKey ? `?${new URLSearchParams({ access_key: accessKey })}` : "";
-  return `/orders/${encodeURIComponent(order.id)}/documents/${id}${suffix}${query}`;
+function documentPath(order, { id }) {
+  return `/orders/${encodeURIComponent(order.id)}/documents/${id}`;
 }
 
 /** Return the invoice that is in force among an order's documents, or undefined. */

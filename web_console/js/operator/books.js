@@ -2,11 +2,11 @@
 
 import { ApiError, api } from "../lib/api.js";
 import { h, setChildren } from "../lib/dom.js";
+import { downloadFile } from "../lib/download.js";
 import { toast } from "../lib/toast.js";
 import { lossNotices, noSeriesNotice } from "./books_notices.js";
 import { PeriodPicker, periodIn } from "./books_period.js";
 import { journalTable, reportTable } from "./books_tables.js";
-import { downloadFile } from "./download.js";
 import { errorNotice } from "./error_notice.js";
 import { csvFormatFields } from "./order_export.js";
 import { section } from "./sections.js";

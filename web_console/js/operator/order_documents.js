@@ -9,11 +9,11 @@ import {
   pdfPath,
 } from "../lib/documents.js";
 import { h } from "../lib/dom.js";
+import { downloadFile } from "../lib/download.js";
 import { formatMoney } from "../lib/format.js";
 import { documentTitle, formatDate, printDocument, renderDocument } from "../lib/invoice.js";
 import { sleep } from "../lib/store.js";
 import { toast } from "../lib/toast.js";
-import { downloadFile } from "./download.js";
 import { openFormDialog } from "./form_dialog.js";
 import { updateOrder } from "./order_api.js";
 import { orderName } from "./order_labels.js";

@@ -1,8 +1,8 @@
 // The export of orders in a date range as a CSV file.
 
 import { h } from "../lib/dom.js";
+import { downloadFile } from "../lib/download.js";
 import { toast } from "../lib/toast.js";
-import { downloadFile } from "./download.js";
 import { openFormDialog, TextField } from "./form_dialog.js";
 import { FILTERS } from "./order_labels.js";
 

@@ -3,9 +3,9 @@
 import { REDIRECT_FILE_BYTES_MAX, REDIRECTS_MAX } from "../../generated/constants.js";
 import { ApiError, api } from "../lib/api.js";
 import { h, setChildren, setText } from "../lib/dom.js";
+import { downloadFile } from "../lib/download.js";
 import { formatInteger, plural } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
-import { downloadFile } from "./download.js";
 import { DropZone } from "./drop_zone.js";
 import { errorNotice } from "./error_notice.js";
 import { openFormDialog } from "./form_dialog.js";

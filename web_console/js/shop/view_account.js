@@ -2,6 +2,7 @@
 
 import { api, newIdempotencyKey } from "../lib/api.js";
 import { openDialog } from "../lib/dialog.js";
+import { loadDocument } from "../lib/documents.js";
 import { h, setChildren } from "../lib/dom.js";
 import { gettext, interpolateNodes } from "../lib/i18n.js";
 import { readStored, writeStored } from "../lib/storage.js";
@@ -230,8 +231,12 @@ function downloadSection({ user }) {
         orders.push(...page.orders);
         next = page.next;
       }
+      const documents = [];
+      for (const order of orders) {
+        for (const each of order.documents ?? []) documents.push(await loadDocument(order, each));
+      }
       const cart = await api("GET", "/cart");
-      const text = JSON.stringify({ account, cart: cart.items, orders }, null, 2);
+      const text = JSON.stringify({ account, cart: cart.items, orders, documents }, null, 2);
       const link = h("a", {
         href: URL.createObjectURL(new Blob([text], { type: "application/json" })),
         download: `${user}.json`,

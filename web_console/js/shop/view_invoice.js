@@ -1,6 +1,5 @@
 // The page that shows one of an order's invoices or credit notes.
 
-import { BASE } from "../lib/api.js";
 import {
   creditNoteFor,
   currentInvoice,
@@ -10,9 +9,12 @@ import {
   pdfPath,
 } from "../lib/documents.js";
 import { h, setChildren, setText } from "../lib/dom.js";
+import { downloadFile } from "../lib/download.js";
 import { gettext } from "../lib/i18n.js";
 import { renderDocument } from "../lib/invoice.js";
+import { toast } from "../lib/toast.js";
 import { emptyState, heading, linkButton } from "./components.js";
+import { errorText } from "./error_texts.js";
 import { accessKey, fetchOrder, orderUrl } from "./order_api.js";
 import { orderTitle } from "./order_labels.js";
 import { orderLoader } from "./order_loader.js";
@@ -44,7 +46,7 @@ export function invoiceView(shop) {
   function draw() {
     const { order = null, doc, sheet } = loaded;
     setText(title, orderTitle(order));
-    setChildren(actions, back, sheet && buttons(pdfPath(order, doc, settings, accessKey())));
+    setChildren(actions, back, sheet && buttons(pdfPath(order, doc, settings)));
     setChildren(body, h("div", { class: "card card-pad document" }, sheet ?? placeholder(doc)));
     // Browsers name a saved PDF file after the title.
     view.title = body.querySelector("h2").textContent;
@@ -89,11 +91,22 @@ function buttons(pdf) {
   return [
     printButton(gettext("Print"), "small"),
     h(
-      "a",
-      { class: "button primary small", href: BASE + pdf, download: true },
+      "button",
+      { type: "button", class: "button primary small", onclick: (event) => download(event, pdf) },
       gettext("Download PDF"),
     ),
   ];
+}
+
+async function download({ currentTarget: button }, pdf) {
+  if (button.ariaBusy === "true") return;
+  button.ariaBusy = "true";
+  try {
+    await downloadFile(pdf, accessKey());
+  } catch (error) {
+    toast(errorText(error));
+  }
+  button.ariaBusy = null;
 }
 
 function placeholder(doc) {

@@ -1,19 +1,20 @@
 // Downloads of files that the server generates.
 
-import { ApiError, BASE } from "../lib/api.js";
-import { h } from "../lib/dom.js";
+import { ApiError, BASE } from "./api.js";
+import { h } from "./dom.js";
 
 /**
  * Download a file. It is fetched by script first, so that an error can be shown on the page.
  *
  * @param path the path below /api/v1
+ * @param accessKey the secret of an order's private link, which must stay out of the URL
  * @returns the file's name
  * @throws ApiError
  */
-export async function downloadFile(path) {
+export async function downloadFile(path, accessKey) {
   let file, response;
   try {
-    response = await fetch(BASE + path);
+    response = await fetch(BASE + path, { headers: accessKey ? { "Access-Key": accessKey } : {} });
     file = await response.blob();
   } catch {
     throw new ApiError("unavailable", "The download was interrupted. Try again");
