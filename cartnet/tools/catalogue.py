@@ -17,6 +17,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_FILE_BYTES_MAX
 from cartnet.ops.errors import ToolError
 from cartnet.shop.catalogue.results import DescribedItems
+from cartnet.shop.catalogue.spreadsheets.comparison import SIMILAR_ID
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
 from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan
@@ -121,8 +122,10 @@ def _raise_errors(report: Report) -> None:
         lines.append(f"and {report.errors_count - len(lines)} more")
     for notice in report.notices:
         columns = notice.options.get("columns")
-        if notice.options.keys() & {"skip_bad_rows", "keep_repeats", "encoding"} or (
-            columns and not (notice.warning and columns.endswith("TITLE"))
+        if (
+            notice.options.keys() & {"skip_bad_rows", "keep_repeats", "encoding"}
+            or notice.text.startswith(SIMILAR_ID.text)
+            or (columns and not (notice.warning and columns.endswith("TITLE")))
         ):
             lines += format_notice(notice)
     lines.append("nothing was imported")
@@ -201,6 +204,8 @@ def _parse_options(parsed: Namespace) -> ImportOptions:
         omit_zero_prices=parsed.omit_zero_prices,
         heading_categories=parsed.heading_categories,
         heading_names=parsed.heading_names,
+        all_cells=parsed.all_cells,
+        ignore_tax=parsed.ignore_tax,
     )
     # With several sheets, each has its own --columns. Otherwise the last --columns
     # counts, as with any repeated option.
@@ -254,7 +259,9 @@ def export_catalogue(
 
     def download(client: OperatorClient) -> None:
         decimals = fetch_currency(client).decimals
-        export = CsvExport(decimals, parsed.separator, parsed.decimal)
+        export = CsvExport(
+            decimals, parsed.separator, parsed.decimal, for_editing=parsed.for_editing
+        )
         after, count = None, 0
         while True:
             client.check_interrupt()

@@ -99,15 +99,14 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument(
         "--prices",
-        choices=("whole", "cents"),
-        help="how to read a price without decimals: 50 means 50.00 (whole) or 0.50 "
-        "(cents)",
+        choices=("whole", "cents", "thousands", "decimals"),
+        help="how to read an ambiguous price: 50 means 50.00 (whole) or 0.50 "
+        "(cents), and 1.279 means 1279.00 (thousands) or 1.28 (decimals)",
     )
     parser.add_argument(
         "--weights",
         choices=("g", "kg", "oz", "lb"),
-        help="the unit of the weights in another shop's export, if the file does not"
-        " state one",
+        help="the unit of the weights, if the file does not state one",
     )
     parser.add_argument(
         "--skip-bad-rows",
@@ -132,6 +131,16 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
         help="leave out the rows whose price is 0",
     )
     parser.add_argument(
+        "--ignore-tax",
+        action="store_true",
+        help="ignore the file's tax rates and tax classes",
+    )
+    parser.add_argument(
+        "--all-cells",
+        action="store_true",
+        help="import even the unedited cells of a file exported with --for-editing",
+    )
+    parser.add_argument(
         "--replace",
         action="store_true",
         help="also remove the shop's items that are not in the imported file",
@@ -145,6 +154,12 @@ def add_export_options(parser: argparse.ArgumentParser) -> None:
         type=Path,
         metavar="FILE",
         help="the CSV file to write [default: standard output]",
+    )
+    parser.add_argument(
+        "--for-editing",
+        action="store_true",
+        help="add a column by which an import finds the cells that you have edited,"
+        " and leaves the others as they are in the shop",
     )
     parser.add_argument(
         "--separator",

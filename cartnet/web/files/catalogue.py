@@ -64,6 +64,8 @@ PARAMETERS: Final = (
     "omit_zero_prices",
     "correct",
     "preview",
+    "all_cells",
+    "ignore_tax",
 )
 _REPEATABLE: Final = frozenset(
     ("sheet", "header_row", "columns", "omit_rows", "correct")
@@ -180,13 +182,15 @@ class CatalogueFileHandlers:
         )
 
         reject_cross_origin(request)
-        query = read_query(request, ("separator", "decimal"))
+        query = read_query(request, ("separator", "decimal", "for_editing"))
+        for_editing = _parse_flag(query, "for_editing")
         separator = _one_of("separator", query.get("separator", ","), SEPARATORS)
         decimal = _one_of("decimal", query.get("decimal", "."), DECIMALS)
         clock = self._environment.clock
         await require_catalogue_permission(self._calls, clock, request)
         shop = StaffShop(self._calls, clock, request)
-        export = CsvExport((await shop.currency()).decimals, separator, decimal)
+        decimals = (await shop.currency()).decimals
+        export = CsvExport(decimals, separator, decimal, for_editing=for_editing)
 
         def format_page(response: bytes) -> tuple[bytes, str | None]:
             page = msgspec.json.decode(response, type=DescribedItems)
@@ -335,13 +339,13 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
         ImportOptions,
         WeightUnit,
     )
-    from cartnet.shop.catalogue.spreadsheets.fields.money import IntegerUnit
+    from cartnet.shop.catalogue.spreadsheets.fields.money import PriceReading
     from cartnet.shop.catalogue.spreadsheets.options import with_layout
 
     stock = query.get("stock")
     prices: Any = None
     if "prices" in query:
-        prices = _one_of("prices", query["prices"], get_args(IntegerUnit))
+        prices = _one_of("prices", query["prices"], get_args(PriceReading))
     weights: Any = None
     if "weights" in query:
         weights = _one_of("weights", query["weights"], get_args(WeightUnit))
@@ -361,6 +365,8 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
         merge_repeats=_parse_flag(query, "merge_repeats"),
         omit_hidden_rows=_parse_flag(query, "omit_hidden_rows"),
         omit_zero_prices=_parse_flag(query, "omit_zero_prices"),
+        all_cells=_parse_flag(query, "all_cells"),
+        ignore_tax=_parse_flag(query, "ignore_tax"),
         preview=_parse_flag(query, "preview"),
     )
     try:

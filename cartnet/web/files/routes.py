@@ -131,15 +131,14 @@ FILE_ROUTES: Final = (
             },
             "prices": {
                 "type": "string",
-                "enum": ["whole", "cents"],
+                "enum": ["whole", "cents", "thousands", "decimals"],
                 "description": "whether a price without decimals is in whole"
-                " currency units or in cents",
+                " currency units or in cents, or what the last digits of 1.279 are",
             },
             "weights": {
                 "type": "string",
                 "enum": ["g", "kg", "oz", "lb"],
-                "description": "the unit of the weights in another shop's export, if"
-                " the file does not name one",
+                "description": "the unit of the weights, if the file names none",
             },
             "keep_repeats": {
                 **_FLAG,
@@ -170,6 +169,14 @@ FILE_ROUTES: Final = (
                 **_FLAG,
                 "description": "leave out the rows whose price is 0",
             },
+            "all_cells": {
+                **_FLAG,
+                "description": "import the unedited cells of an export for editing too",
+            },
+            "ignore_tax": {
+                **_FLAG,
+                "description": "ignore the file's tax rates and tax classes",
+            },
             "skip_bad_rows": {
                 **_FLAG,
                 "description": "list the rows that cannot be read, and import the rest",
@@ -186,6 +193,10 @@ FILE_ROUTES: Final = (
         query={
             "separator": {"type": "string", "enum": list(SEPARATORS), "default": ","},
             "decimal": {"type": "string", "enum": list(DECIMALS), "default": "."},
+            "for_editing": {
+                **_FLAG,
+                "description": "add a column by which an import finds the edited cells",
+            },
         },
     ),
     FileRoute(

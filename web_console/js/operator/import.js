@@ -50,6 +50,10 @@ const HEADING_OPTIONS = {
   heading_categories: ["Use headings as categories", null],
   heading_names: ["Put headings before the names", "A sheet's name counts as its first heading."],
 };
+const OFFERED_OPTIONS = {
+  all_cells: ["Import unedited cells too", "This undoes the sales and changes since the export."],
+  ignore_tax: ["Ignore the file's tax", null],
+};
 
 /** The import view. */
 export class ImportPage {
@@ -60,6 +64,7 @@ export class ImportPage {
   #memory = new ImportMemory();
   #stockInput = null; // The field for the stock of new items, or null if it is not shown.
   #shownLayout = ""; // The parameters of the layout whose report is shown.
+  #confirmation = null; // The checkbox that confirms tenfold price changes, if there are any.
   #previewId = 0;
   #previewRequest = new AbortController();
   #isImporting = false;
@@ -168,6 +173,11 @@ export class ImportPage {
     return [...this.#layout.parameters(), ...Object.entries(this.#options)];
   }
 
+  /** The choices that decide which cells are imported, as text. */
+  get #chosenLayout() {
+    return String([this.#layout.parameters(), this.#options.all_cells]);
+  }
+
   /** Add options to those that the user has already chosen, and preview the result. */
   #choose(options) {
     for (const [name, value] of Object.entries(options)) {
@@ -263,7 +273,7 @@ export class ImportPage {
     const counts = changeCounts(report);
     const request = columnRequest(report);
     const summary = request ?? reportSummary(report);
-    this.#shownLayout = String(this.#layout.parameters());
+    this.#shownLayout = this.#chosenLayout;
     this.problem.replaceChildren();
     this.grid.show(this.#layout, rowRemarks(report), [
       h("strong", {}, summary),
@@ -302,7 +312,9 @@ export class ImportPage {
           this.#stockField(report),
           this.#headingFields(report),
           this.#keepStockField(report),
+          this.#offeredFields(report),
           this.#replaceField(removed),
+          this.#confirmationField(report),
           errorCount > 0
             ? h("p", { class: "muted" }, "Deal with the errors above to continue.")
             : count + removed > 0
@@ -356,6 +368,9 @@ export class ImportPage {
   /** Create the checkbox that keeps the current stock, if the file would overwrite it. */
   #keepStockField({ columns, changed, unchanged }) {
     const kept = this.#layout.keepsStock;
+    const usesOnlyEdits =
+      this.#options.all_cells !== "true" &&
+      this.#layout.chosenSheets.every(({ titles }) => titles.includes("export_digest"));
     const overwrites = changed > 0 && columns.some(({ field }) => field === "stock");
     if (!(overwrites || (kept && changed + unchanged > 0))) return null;
     const onchange = (checked) => {
@@ -364,9 +379,30 @@ export class ImportPage {
     };
     const hint = kept
       ? "The stock in the file will be ignored."
-      : "Unless you tick this, the stock in the file will replace the current stock, and " +
-        "units sold since the file was created will be for sale again.";
+      : usesOnlyEdits
+        ? "Tick this to ignore even the stock that you have edited."
+        : "Unless you tick this, the stock in the file will replace the current stock, and " +
+          "units sold since the file was created will be for sale again.";
     return optionField("import-keep-stock", "Keep current stock", kept, onchange, hint);
+  }
+
+  /** Create the checkboxes that are shown only once a notice has offered their option. */
+  #offeredFields({ notices }) {
+    return Object.entries(OFFERED_OPTIONS)
+      .filter(([name]) => this.#options[name] || notices.some(({ options = {} }) => options[name]))
+      .map(([name, [label, hint]]) => {
+        const onchange = (checked) => this.#choose({ [name]: String(checked) });
+        return optionField(`import-${name}`, label, this.#options[name] === "true", onchange, hint);
+      });
+  }
+
+  /** Create the checkbox without which prices cannot change tenfold. */
+  #confirmationField({ notices }) {
+    this.#confirmation = notices.some(({ confirm }) => confirm)
+      ? h("input", { type: "checkbox", id: "import-confirm", required: true })
+      : null;
+    const label = "The tenfold price changes are right";
+    return this.#confirmation && h("label", { class: "check" }, this.#confirmation, label);
   }
 
   #replaceField(removed) {
@@ -398,7 +434,8 @@ export class ImportPage {
       return;
     }
     // A new choice of columns must not be imported before its result and warnings were shown.
-    if (this.#shownLayout !== String(this.#layout.parameters())) return;
+    if (this.#shownLayout !== this.#chosenLayout) return;
+    if (this.#confirmation?.reportValidity() === false) return;
     this.#previewRequest.abort();
     this.#previewId += Number(this.report.ariaBusy === "true"); // Disregard an unfinished preview.
     this.problem.replaceChildren();

@@ -6,6 +6,7 @@ import { decimals, formatDateTime, formatInteger, formatMoney, plural } from "..
 import { parseAmount } from "../lib/input.js";
 import { icon } from "./icons.js";
 import { encodingLabel } from "./import_encodings.js";
+import { capitalise } from "./quorum.js";
 
 const OPEN_ROWS_MAX = 20;
 const NAME_CHARACTERS_MAX = 60;
@@ -21,14 +22,17 @@ const ALTERNATIVES = {
   merge_repeats: { true: "Import rows with the same name and price once" },
   omit_hidden_rows: { true: "Leave out the hidden rows" },
   omit_zero_prices: { true: "Leave out the rows with a price of 0" },
+  prices: { thousands: "Read 1.279 as 1279.00", decimals: "Read 1.279 as 1.28" },
   weights: { kg: "The weights are in kilograms", lb: "The weights are in pounds" },
 };
 
 /** Return the label of the button that applies a notice's option, if it has one. */
-function optionLabel(name, value) {
+function optionLabel(name, value, isQuestion) {
   if (name === "encoding") return `Read it as ${encodingLabel(value)}`;
-  if (name === "prices")
-    return `Yes, ${value === "whole" ? "multiply" : "divide"} the prices by ${10 ** decimals}`;
+  if (name === "prices" && !ALTERNATIVES.prices[value]) {
+    const action = `${value === "whole" ? "multiply" : "divide"} the prices by ${10 ** decimals}`;
+    return isQuestion ? `Yes, ${action}` : capitalise(action);
+  }
   // TITLE stands for a column that the owner has to choose in the grid.
   if (name === "columns") return value.endsWith("TITLE") ? null : "Use these amounts unconverted";
   return ALTERNATIVES[name]?.[value];
@@ -163,11 +167,15 @@ export function importNotices({ notices }, preview) {
         "div",
         { class: "stack-s grow wrap-anywhere" },
         h("p", {}, text),
-        options.prices && h("p", {}, "If not, do nothing: the prices stay as they are shown."),
+        options.prices &&
+          text.endsWith("?") &&
+          h("p", {}, "If not, do nothing: the prices stay as they are shown."),
         Object.entries(options)
           .filter(([name, value]) => optionLabel(name, value))
           .map(([name, value]) =>
-            optionButton(optionLabel(name, value), () => preview({ [name]: value })),
+            optionButton(optionLabel(name, value, text.endsWith("?")), () =>
+              preview({ [name]: value }),
+            ),
           ),
       ),
     );
@@ -339,7 +347,9 @@ export function memoryNotice({ recalled, newSheets, isSaved }, layout, onForget)
         "This file looks like ",
         h("strong", {}, h("bdi", {}, recalled.fileName)),
         `, so your choices of ${formatDateTime(recalled.savedAt)} were used again.`,
-        prices && ` A price of 50 means ${prices === "whole" ? "50.00" : "0.50"}.`,
+        prices && ` A price of 50 means ${prices === "cents" ? "0.50" : "50.00"}.`,
+        ALTERNATIVES.prices[prices] &&
+          ` 1.279 means ${prices === "decimals" ? "1.28" : "1279.00"}.`,
         layout.keepsStock && " The stock in the file is ignored.",
         newSheets.length > 0 && ` Check these new or changed sheets: ${newSheets.join(", ")}.`,
       ]

@@ -19,6 +19,11 @@ function isLowOnStock({ stock }, shop) {
   return stock <= (shop.info?.low_stock ?? 0);
 }
 
+/** Return whether an item gets the standard tax rate only because its class has no rate. */
+function lacksTaxRate({ tax, tax_class: taxClass }, { info }) {
+  return Boolean(taxClass && !tax && info?.tax_rates?.every((rate) => rate.class !== taxClass));
+}
+
 /** Create the cell with a row's checkbox. */
 function selectCell(checkbox) {
   return h("td", { role: "cell", class: "item-box" }, h("label", { class: "check" }, checkbox));
@@ -87,6 +92,7 @@ export class ItemRow {
     });
     this.name = h("a", { href: itemUrl(id), dir: "auto" });
     this.hidden = h("span", { class: "badge" }, "Hidden");
+    this.taxWarning = h("span", { class: "badge warn" });
     this.category = h("span", { class: "wrap-anywhere", dir: "auto" });
     this.price = h("span", {});
     this.formerPrice = h("s", { class: "muted small", title: "Compare-at price" });
@@ -124,6 +130,8 @@ export class ItemRow {
             this.name,
             " ",
             this.hidden,
+            " ",
+            this.taxWarning,
             this.options,
             h("div", { class: "item-id mono" }, id),
             this.note,
@@ -145,6 +153,8 @@ export class ItemRow {
     this.checkbox.checked = this.selection.has(item);
     this.element.classList.toggle("chosen", this.checkbox.checked);
     this.hidden.hidden = !item.hidden;
+    this.taxWarning.hidden = !lacksTaxRate(item, this.shop);
+    setText(this.taxWarning, this.taxWarning.hidden ? "" : `No tax rate for ${item.tax_class}`);
     this.element.classList.toggle("in-group", Boolean(item.isUnderHeading));
     setText(this.category, item.category ?? "");
     setText(this.price, formatMoney(item.price));

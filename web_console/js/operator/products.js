@@ -36,7 +36,11 @@ export class Products {
     this.actions = [
       h("a", { class: "button primary", href: "#add-item" }, "Add product"),
       h("a", { class: "button", href: "#import" }, "Import"),
-      h("a", { class: "button", href: `${BASE}/catalogue.csv`, download: true }, "Export"),
+      h(
+        "a",
+        { class: "button", href: `${BASE}/catalogue.csv?for_editing=true`, download: true },
+        "Export",
+      ),
     ];
     this.notice = h("div", { class: "notice warn", role: "status", hidden: true });
     this.problem = h("div", { role: "alert" });

@@ -21,6 +21,7 @@ Read in this order::
     scratch.py      collections that are kept in a temporary database
     copied_pictures.py  replaces picture links with the shop's own copies
     comparison.py   compares a file's items with the catalogue
+    review/         checks the items against the shop's, and merges edited exports
     changes.py      finds the fields of an item that differ from the shop's
     newer_fields.py the fields that an import leaves out during an upgrade
     report.py       the import report, for the terminal and the operator's page

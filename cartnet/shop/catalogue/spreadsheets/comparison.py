@@ -33,6 +33,7 @@ from cartnet.shop.catalogue.spreadsheets.parsed_file import (
     IMPORT_BAD_ROWS_SHOWN_MAX,
     ParsedFile,
 )
+from cartnet.shop.catalogue.spreadsheets.products.rows import Note
 from cartnet.shop.catalogue.spreadsheets.report import (
     Notice,
     Outcome,
@@ -40,14 +41,30 @@ from cartnet.shop.catalogue.spreadsheets.report import (
     Sample,
     abbreviate,
 )
+from cartnet.shop.catalogue.spreadsheets.review.damage import SimilarIds
+from cartnet.shop.catalogue.spreadsheets.review.items import ItemReview
+from cartnet.shop.catalogue.spreadsheets.review.price_changes import PriceChanges
+from cartnet.shop.catalogue.spreadsheets.scratch import DiskMap
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping
+    from collections.abc import Collection, Iterable, Iterator, Mapping
     from sqlite3 import Connection
 
 
 _LOOKUP_COST: Final = 20
 """The cost of looking up one item by id, measured in items read as part of a page."""
+
+_SIMILAR_ID_ITEMS: Final = 20_000
+"""The number of the shop's items among which an id like a new one is looked for.
+
+It grows with the number of new items, so a short file never reads a huge catalogue.
+"""
+
+SIMILAR_ID: Final = Note(
+    "These SKUs are new, but resemble SKUs in the shop. If a spreadsheet has changed"
+    " them, correct them, and format their column as Text",
+    is_warning=True,
+)
 
 _LOOKUPS_AT_ONCE: Final = 32
 _ITEMS_PER_STEP: Final = 10_000
@@ -104,6 +121,9 @@ class Comparison:
     :param stock: the default stock for new items that have none in the file.
     :param reads_all: whether to read the whole catalogue, even the parts with none of
         the file's ids, in order to count the items that would be removed.
+    :param tax_classes: the classes for which the shop has a rate.
+    :param protected_ids: a sheet's name for each id that must not be removed.
+    :ivar wrongly_removed: such an id that the file would remove, and its sheet's name.
     """
 
     def __init__(
@@ -116,7 +136,18 @@ class Comparison:
         *,
         replaces: bool,
         reads_all: bool,
+        tax_classes: Collection[str],
+        protected_ids: DiskMap[str] | None,
     ) -> None:
+        self.prices = PriceChanges(parsed, decimals)
+        self.wrongly_removed: tuple[str, str] | None = None
+        self._review = ItemReview(parsed, tax_classes)
+        self._similar_ids = SimilarIds(scratch)
+        self._protected_ids = protected_ids
+        # The cursor of the first page that has not been read, or None if all have.
+        self._first_unread: str | None = ""
+        self._has_skipped = False
+        self._searched: int | None = None
         self.errors = Sample[Remark](IMPORT_BAD_ROWS_SHOWN_MAX)
         self.valid_rows = 0
         self.replaces = replaces
@@ -125,7 +156,7 @@ class Comparison:
         self._execute = scratch.execute
         self._stock = stock
         self._decimals = decimals
-        self._reads_all = reads_all
+        self._reads_all = reads_all or protected_ids is not None
         self._items = items
         self._ahead: list[tuple[int, StagedItem]] = []
         self._after = ""
@@ -161,6 +192,12 @@ class Comparison:
             self._is_demo = has_demo_size and all(map(is_demo_item, page.items))
         if not self._after and self._parsed.header.may_have_former_ids:
             self._adopt_former_ids(page)
+        self._note_unlisted(list(existing))
+        if not self._has_skipped or self._searched is not None:
+            self._first_unread = page.next
+        if self._searched is not None:
+            self._searched += len(existing)
+            return self._finish()
         self._listed += len(existing)
         before = self._compared
         self._compare(
@@ -174,6 +211,28 @@ class Comparison:
         cost = len(existing) // _LOOKUP_COST
         self._lookups_left = cost if self._compared - before < cost else 0
         return self._next_query()
+
+    def _note_unlisted(self, ids: list[str]) -> None:
+        """Record which of the shop's ids the file lacks."""
+        unlisted = self._parsed.table.lacks(ids)
+        self._similar_ids.add_old(unlisted)
+        if self._protected_ids is not None:
+            for item_id in unlisted:
+                if sheet := self._protected_ids.get(item_id):
+                    self.wrongly_removed = self.wrongly_removed or (item_id, sheet)
+
+    def _finish(self) -> Query | None:
+        """Look for ids that resemble the new ones, in the skipped pages too."""
+        self._searched = self._searched or 0
+        new = self._added + self.errors.count
+        if not new or self._is_first:
+            return None
+        limit = _SIMILAR_ID_ITEMS + new * _LOOKUP_COST
+        if self._first_unread is not None and self._searched < limit:
+            return Query(self._first_unread, compared=self._compared)
+        for row, old_id in self._similar_ids.pairs():
+            self._review.findings.add(SIMILAR_ID, row, f"like {old_id}")
+        return None
 
     def _adopt_former_ids(self, first_page: DescribedItems) -> None:
         names = {item.id: item.name for item in first_page.items}
@@ -195,7 +254,7 @@ class Comparison:
         items, self._ahead = self._ahead, []
         self._compare(chain(items, islice(self._items, _ITEMS_PER_STEP)), {})
         if self._compared == self._parsed.item_count:
-            return None
+            return self._finish()
         return Query(compared=self._compared, is_past_end=True)
 
     def _take_until(self, last: str) -> Iterator[tuple[int, StagedItem]]:
@@ -214,9 +273,10 @@ class Comparison:
         lookups = min(self._lookups_left, _LOOKUPS_AT_ONCE)
         self._ahead += islice(self._items, max(0, (lookups or 1) - len(self._ahead)))
         if not self._ahead:
-            return None
+            return self._finish()
         after = max(self._after, _id_below(self._ahead[0][1].item))
         ids = tuple(item.item for _, item in self._ahead) if lookups else ()
+        self._has_skipped |= bool(ids) or after != self._after
         return Query(after, ids, self._compared)
 
     def _compare(
@@ -233,10 +293,13 @@ class Comparison:
                     # remove it.
                     self._record(row, item.item, old, {})
                 continue
+            if old is None:
+                self._similar_ids.add_new(row, item.item)
             if old is None and (not item.name or item.price is None):
                 self._reject_incomplete(row, item)
                 continue
             self.valid_rows += 1
+            item = self._review.adapt(row, old, item)
             if old is not None and self._has_options:
                 item = self._keep_identity(row, old, item)
             if is_stock_ignored(old, item):
@@ -248,6 +311,10 @@ class Comparison:
                 self._repriced_by_name.add(row, row)
             if old is not None and "name" in changes and self._is_demo:
                 self._renamed_demo_items.add(row, row)
+            elif old is not None and old.price and item.price:
+                self.prices.add(row, old.price, item.price)
+            if changes:
+                self._review.check(row, old, changes)
             if old is None and "stock" not in changes:
                 changes["stock"] = self._stock or 0
                 if self._stock is None and item.track_stock is not False:
@@ -344,6 +411,8 @@ class Comparison:
         return (item for (item,) in self._execute(query, (self._sends_unchanged,)))
 
     def notices(self, *, has_errors: bool) -> Iterator[Notice]:
+        yield from self.prices.notices()
+        yield from self._review.findings.notices()
         if self._unstocked.count:
             yield Notice(
                 "The file gives no stock for these new items, so they start with 0: "

@@ -107,14 +107,35 @@ class ImportPlan:
         self, file: IO[bytes], currency: Currency, today: date
     ) -> Iterator[float]:
         reader = FileReader(file, self._options, currency, today, self._scratch)
-        if self._options.preview:
-            self._preview = build_preview(reader.tables, reader.chosen)
+        self._reader = reader
+        yield from self._read_sheets()
+
+    def _read_sheets(self) -> Iterator[float]:
         try:
-            yield from reader.steps()
+            yield from self._reader.steps()
         except UnreadableFile as error:
-            error.preview = self._preview
+            error.preview = self._build_preview()
             raise
-        self._reader, self.parsed = reader, reader.parsed
+        self.parsed = self._reader.parsed
+        self._preview = self._preview or self._build_preview()
+
+    def _build_preview(self) -> Preview | None:
+        if not self._options.preview:
+            return None
+        return build_preview(self._reader.tables, self._reader.chosen)
+
+    def revise_prices(self) -> bool:
+        """Return whether the shop's prices show that the file's were misread.
+
+        If so, the caller must read and compare the file again.
+        """
+        if readings := self._comparison.prices.better_readings():
+            self._reader.use_readings(readings)
+            self._steps = self._read_sheets()
+        return bool(readings)
+
+    def has_tax_classes(self) -> bool:
+        return self.parsed.has_tax_classes
 
     def next_links(self, copies: dict[str, str]) -> list[str]:
         """Return the next batch of the file's picture links to look up in the shop.
@@ -123,8 +144,14 @@ class ImportPlan:
         """
         return self._copies.next_links(self.parsed.table, copies)
 
-    def begin_comparison(self, replace: bool, dry_run: bool) -> tuple[Query, int]:
-        """Start comparing afresh. Return the first query and the number of items."""
+    def begin_comparison(
+        self, replace: bool, dry_run: bool, tax_classes: Sequence[str] = ()
+    ) -> tuple[Query, int]:
+        """Start comparing afresh. Return the first query and the number of items.
+
+        :param tax_classes: the classes for which the shop has a rate.
+        """
+        reader = self._reader
         self._parts = iter(())
         self._has_compared = True
         self._comparison = Comparison(
@@ -135,6 +162,8 @@ class ImportPlan:
             self._decimals,
             replaces=replace,
             reads_all=replace and dry_run,
+            tax_classes=tax_classes,
+            protected_ids=reader.skipped_ids if replace and reader.skipped else None,
         )
         return Query(), self.parsed.item_count
 
@@ -196,9 +225,9 @@ class ImportPlan:
             errors = Sample[Remark]()
             errors.add(0, missing[0])
             notices.append(missing[1])
-        elif parsed.file_error is not None:
+        elif file_error := parsed.file_error or self._removal_error():
             errors = bad_rows.joined(Sample[Remark]())
-            errors.add(0, parsed.file_error)
+            errors.add(0, file_error)
         elif obstacle is not None:
             notices += [Notice(obstacle)] if self._options.skip_bad_rows else []
         elif self._options.skip_bad_rows:
@@ -238,6 +267,18 @@ class ImportPlan:
             bad_rows_count=skipped.count,
             preview=self._preview or msgspec.UNSET,
         )
+
+    def _removal_error(self) -> Remark | None:
+        """Return an error if skipping a sheet would remove an item that it lists."""
+        if not (self._has_compared and self._comparison.wrongly_removed):
+            return None
+        item_id, sheet = self._comparison.wrongly_removed
+        reason = (
+            "this sheet has other values for SKUs of an earlier sheet, but leaving it"
+            f" out would remove {item_id} from the shop: correct it, or choose the"
+            " sheets to import"
+        )
+        return Remark(1, None, reason, sheet)
 
     def _removal_notices(self) -> Iterator[Notice]:
         left_out = self._reader.left_out

@@ -129,6 +129,9 @@ class Importer:
         await self._find_picture_copies()
         while True:
             await self._compare(replace, dry_run)
+            if await self._plan.run(ImportPlan.revise_prices):
+                await read_plan(self._plan, self._progress)
+                continue
             report = await self._plan.run(ImportPlan.report, name)
             if report.errors_count:
                 return ImportResult(report)
@@ -175,7 +178,10 @@ class Importer:
     async def _compare(self, replace: bool, dry_run: bool) -> None:
         plan = self._plan
         query: Query | None
-        query, total = await plan.run(ImportPlan.begin_comparison, replace, dry_run)
+        classes = await self._fetch_tax_classes()
+        query, total = await plan.run(
+            ImportPlan.begin_comparison, replace, dry_run, classes
+        )
         while query is not None:
             self._progress(Progress("comparing", query.compared, total))
             if query.is_past_end:
@@ -185,6 +191,18 @@ class Importer:
             else:
                 page = await self._list_items(query.after)
                 query = await plan.run(ImportPlan.compare_page, page)
+
+    async def _fetch_tax_classes(self) -> list[str]:
+        """Return the classes for which the shop has a rate, if the file names any."""
+        if not await self._plan.run(ImportPlan.has_tax_classes):
+            return []
+        try:
+            shop = msgspec.json.decode(await self._call("get_shop", {}))
+        except ApiError as error:
+            if error.code not in ("bad_request", "not_found"):
+                raise
+            return []  # Release 0.1.0 lacks this call.
+        return [rate["class"] for rate in shop.get("tax_rates", ())]
 
     async def _list_items(self, after: str | None) -> bytes:
         return await self._call("list_items", {} if after is None else {"after": after})

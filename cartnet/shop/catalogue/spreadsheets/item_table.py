@@ -14,7 +14,7 @@ from cartnet.shop.catalogue.spreadsheets.products.completion import derive_id
 from cartnet.shop.catalogue.spreadsheets.text import short_hash, shorten_uniquely
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
+    from collections.abc import Iterator, Mapping, Sequence
     from sqlite3 import Connection
 
     from cartnet.shop.catalogue.spreadsheets.products.completion import ItemRow
@@ -75,6 +75,23 @@ class ItemTable:
         execute("CREATE INDEX copies ON repeats (item, token, ignored_hash)")
         scratch.create_function("derived_id", 1, derive_id)
         scratch.create_function("id_with_token", 2, _id_with_token)
+
+    def clear(self) -> None:
+        self._execute("DELETE FROM items")
+        self._execute("DELETE FROM repeats")
+
+    def ids_between(self, start: int, end: int) -> Iterator[str]:
+        """Yield the ids that first occur in the rows from ``start`` before ``end``."""
+        query = "SELECT id FROM items WHERE row >= ? AND row < ?"
+        return (item_id for (item_id,) in self._execute(query, (start, end)))
+
+    def lacks(self, ids: Sequence[str]) -> list[str]:
+        """Return those of the given ids that no row has."""
+        query = (
+            "SELECT value FROM json_each(?) WHERE value NOT IN (SELECT id FROM items)"
+        )
+        found = self._execute(query, (msgspec.json.encode(ids).decode(),))
+        return [item_id for (item_id,) in found]
 
     def add(self, row: ItemRow, item: StagedItem | None) -> int | None:
         """Store an item. If an earlier row has its id, return that row's number."""

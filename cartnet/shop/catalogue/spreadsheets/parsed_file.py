@@ -10,6 +10,7 @@ from cartnet.shop.catalogue.spreadsheets.columns.column_names import (
     FIELD_OF,
     mapped_field,
 )
+from cartnet.shop.catalogue.spreadsheets.fields.money import OtherReading
 from cartnet.shop.catalogue.spreadsheets.formats.file_types import IMPORT_ROWS_MAX
 from cartnet.shop.catalogue.spreadsheets.item_table import ItemTable
 from cartnet.shop.catalogue.spreadsheets.report import (
@@ -19,6 +20,8 @@ from cartnet.shop.catalogue.spreadsheets.report import (
     Sample,
     abbreviate,
 )
+from cartnet.shop.catalogue.spreadsheets.review.edits import Edits
+from cartnet.shop.catalogue.spreadsheets.scratch import DiskMap
 from cartnet.shop.catalogue.spreadsheets.text import quoted, shorten
 
 if TYPE_CHECKING:
@@ -64,13 +67,24 @@ class ParsedFile:
     :ivar file_error: an error that concerns all rows, if there is one.
     :ivar has_unknown_ids: whether it is unclear which item an invalid row describes.
     :ivar has_repeated_ids: whether rows are invalid because they share an id.
+    :ivar edits: the edits in each row that has a valid digest, by position.
+    :ivar other_readings: for each sheet, the other ways to read its prices.
+    :ivar contradicted: for each sheet, the indexes of the earlier sheets to whose SKUs
+        it gives other values.
     """
 
-    def __init__(self, tables: Sequence[Table], scratch: Connection) -> None:
+    def __init__(
+        self, tables: Sequence[Table], table: ItemTable, scratch: Connection
+    ) -> None:
         self.tables = tables
         self.sheet = tables[0].sheet
         self.header = tables[0].header
-        self.table = ItemTable(scratch)
+        self.options = tables[0].options
+        self.table = table
+        self.edits = DiskMap[Edits](scratch, "edits")
+        self.other_readings: list[list[OtherReading]] = [[] for _ in tables]
+        self.contradicted: list[set[int]] = [set() for _ in tables]
+        self.has_tax_classes = False
         self.item_rows = 0
         self.item_count = 0
         self.left_out = Sample[Remark](IMPORT_ERRORS_SHOWN_MAX)
@@ -86,6 +100,9 @@ class ParsedFile:
     def position(self, index: int, row: int, variant: int = 0) -> int:
         """Convert a row number in sheet ``index`` to a position in the whole file."""
         return (index * _ROWS_PER_SHEET + row) * self._prices_per_row + variant
+
+    def sheet_index(self, position: int) -> int:
+        return position // self._prices_per_row // _ROWS_PER_SHEET
 
     def remark(self, position: int, name: str | None, reason: str) -> Remark:
         """Build the report's remark on the row at a position.
@@ -115,7 +132,7 @@ class ParsedFile:
             None if self.header.source else self.table.name_behind_id(position)
         )
         if not derived_from and (item_id := self.table.id_of(position)):
-            is_for_page = self.tables[0].options.preview
+            is_for_page = self.options.preview
             item = self.table.find(item_id) if is_for_page else None
             if item and item.name and not self.header.source:
                 return f"{item_id} ({shorten(item.name, ITEM_ID_CHARACTERS_MAX)})"

@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import IO, TYPE_CHECKING, Final
 
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
 from cartnet.shop.catalogue.spreadsheets.columns.matrices import explain_matrix
 from cartnet.shop.catalogue.spreadsheets.errors import TOO_MANY_ITEMS, UnreadableFile
+from cartnet.shop.catalogue.spreadsheets.fields.money import OtherReading
 from cartnet.shop.catalogue.spreadsheets.formats.file_types import (
     count_lines,
     read_sheets,
 )
+from cartnet.shop.catalogue.spreadsheets.item_table import ItemTable
 from cartnet.shop.catalogue.spreadsheets.parsed_file import ParsedFile
 from cartnet.shop.catalogue.spreadsheets.products.rows import Note, is_certainly_an_item
 from cartnet.shop.catalogue.spreadsheets.report import Notice, abbreviate
+from cartnet.shop.catalogue.spreadsheets.review.price_changes import explain_reading
+from cartnet.shop.catalogue.spreadsheets.scratch import DiskMap
 from cartnet.shop.catalogue.spreadsheets.sheets import (
     Table,
     check_tables,
@@ -24,7 +29,7 @@ from cartnet.shop.catalogue.spreadsheets.table_reader import TableReader
 from cartnet.shop.catalogue.spreadsheets.text import quoted
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterator, Mapping
     from datetime import date
     from sqlite3 import Connection
 
@@ -65,6 +70,8 @@ class FileReader:
     :param scratch: an empty database for the items and the working data.
     :ivar tables: all sheets that have any content.
     :ivar chosen: those of them that are imported.
+    :ivar skipped: the names of the sheets that contradict an earlier one.
+    :ivar skipped_ids: the name of the sheet for each id that only such a sheet lists.
     :ivar parsed: the result, which is complete when :meth:`steps` has ended.
     :raises UnreadableFile: if the file is not a table.
     """
@@ -86,9 +93,21 @@ class FileReader:
         self._scratch = scratch
         self.tables = [
             find_table(sheet, options, currency.code)
-            for sheet in read_sheets(file, options.encoding)
+            for sheet in read_sheets(file, options.encoding, options.omits_row)
         ]
         self.chosen = choose_tables(self.tables, options)
+        self.skipped: list[str | None] = []
+        self.skipped_ids = DiskMap[str](scratch, "skipped_ids")
+        self._items = ItemTable(scratch)
+        self._readings: dict[int, OtherReading] = {}
+
+    def use_readings(self, readings: Mapping[int, OtherReading]) -> None:
+        """Make :meth:`steps` use other readings for the sheets with these indexes."""
+        self._readings |= readings
+        for index, reading in readings.items():
+            table = self.chosen[index]
+            options = replace(table.options, inferred_prices=reading.option)
+            self.chosen[index] = replace(table, options=options)
 
     def steps(self) -> Iterator[float]:
         """Read the file, and yield the fraction that is done after each step.
@@ -104,14 +123,10 @@ class FileReader:
         check_tables(self.tables, self.chosen, self._options)
         if count_lines(self._file) > CATALOGUE_ITEMS_MAX:
             _reject_too_many_items(self.chosen[0])
-        self.parsed = parsed = ParsedFile(self.chosen, self._scratch)
-        parsed.add_notices(*self._file_notices())
-        for index in range(len(self.chosen)):
-            reader = TableReader(
-                parsed, index, self._currency, self._today, self._scratch
-            )
-            for fraction in reader.steps():
-                yield (index + fraction) / len(self.chosen)
+        yield from self._read_tables()
+        while not (self._options.sheets or self._readings) and self._skip_sheets():
+            yield from self._read_tables()
+        parsed = self.parsed
         if not parsed.item_rows and not parsed.errors.count:
             raise UnreadableFile(self._explain_missing_items())
         parsed.add_notices(*self._unused_corrections())
@@ -120,6 +135,40 @@ class FileReader:
             for position in parsed.table.separate_products():
                 parsed.add_note(_SEPARATED, position)
         parsed.item_count = len(parsed.table)
+
+    def _read_tables(self) -> Iterator[float]:
+        self._items.clear()
+        self.parsed = parsed = ParsedFile(self.chosen, self._items, self._scratch)
+        parsed.add_notices(*self._file_notices())
+        for index, table in enumerate(self.chosen):
+            if reading := self._readings.get(index):
+                parsed.add_sheet_notices(table, [explain_reading(reading)])
+            reader = TableReader(
+                parsed, index, self._currency, self._today, self._scratch
+            )
+            for fraction in reader.steps():
+                yield (index + fraction) / len(self.chosen)
+
+    def _skip_sheets(self) -> bool:
+        """Drop the sheets that contradict an earlier one. Return whether there are any.
+
+        Such a sheet may hold last year's prices, which release 0.6.0 never read.
+        """
+        parsed, dropped = self.parsed, set[int]()
+        for index, table in enumerate(self.chosen):
+            if parsed.contradicted[index] <= dropped:
+                continue
+            ids = self._items.ids_between(
+                parsed.position(index, 0), parsed.position(index + 1, 0)
+            )
+            if self._options.skip_bad_rows and any(ids):
+                continue  # The user has asked for the rest of this sheet.
+            for item_id in ids:
+                self.skipped_ids[item_id] = table.sheet.name or ""
+            dropped.add(index)
+            self.skipped.append(table.sheet.name)
+        self.chosen = [each for at, each in enumerate(self.chosen) if at not in dropped]
+        return bool(dropped)
 
     def _rename_repeats(self) -> None:
         """Give new ids to rows that share an id, and warn of repeated names."""
@@ -142,14 +191,29 @@ class FileReader:
 
     @property
     def left_out(self) -> list[Table]:
-        """The sheets that have content, but are not imported."""
-        names = {table.sheet.name for table in self.chosen}
+        """The sheets that have content, but were not chosen."""
+        names = {*(table.sheet.name for table in self.chosen), *self.skipped}
         return [table for table in self.tables if table.sheet.name not in names]
 
     def _file_notices(self) -> Iterator[Notice]:
         if doubt := self.chosen[0].sheet.encoding_doubt:
             options = {"encoding": doubt.alternative} if doubt.alternative else {}
             yield Notice(doubt.text, options, warning=True)
+        if self.skipped:
+            yield Notice(
+                "These sheets were left out, because they have other values for SKUs of"
+                f" an earlier sheet: {', '.join(map(quoted, self.skipped))}",
+                {"sheet": self.skipped[0] or ""},
+                warning=True,
+            )
+        if len(self.chosen) > 1 and not self._options.sheets:
+            names = ", ".join(quoted(each.sheet.name) for each in self.chosen)
+            yield Notice(
+                f"Several sheets are imported: {names}. Check that each of them lists"
+                " products for sale.",
+                {"sheet": self.chosen[0].sheet.name or ""},
+                warning=True,
+            )
         if self.left_out:
             names = ", ".join(
                 quoted(each.sheet.name) + " (hidden)" * each.sheet.is_hidden

@@ -20,6 +20,9 @@ T = TypeVar("T")
 _NAMES_SHOWN: Final = 5
 _LEAD_INS: Final = {
     "prices": "if so",
+    "sheet": "to read only one sheet",
+    "all_cells": "to apply the unedited cells too",
+    "ignore_tax": "to ignore the file's tax",
     "encoding": "if so",
     "skip_bad_rows": "to do so",
     "keep_repeats": "to give them ids from their names",
@@ -70,11 +73,13 @@ class Notice(msgspec.Struct, frozen=True):
     :ivar options: if the file can be read in two ways, the import options that select
         the way that was not used.
     :ivar warning: whether it concerns prices or what is for sale, and may need action.
+    :ivar confirm: true if the import page asks the user to confirm it.
     """
 
     text: str
     options: dict[str, str] = {}
     warning: bool = False
+    confirm: bool | msgspec.UnsetType = msgspec.UNSET
 
 
 class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -239,4 +244,6 @@ def format_notice(notice: Notice) -> Iterator[str]:
             for name, value in notice.options.items()
         )
         lead_in = _LEAD_INS.get(next(iter(notice.options)), "to change this")
+        if "prices" in notice.options and not notice.text.endswith("?"):
+            lead_in = "if that is wrong"
         yield printable(f"  {lead_in}, import the file with {options}")

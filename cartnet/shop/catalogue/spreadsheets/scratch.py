@@ -20,8 +20,8 @@ def unpack(data: bytes) -> Any:
     return pickle.loads(data)  # noqa: S301 (only what `pack` has returned)
 
 
-def _create_empty(scratch: Connection, name: str, columns: str) -> None:
-    """Create a table, or empty the one that an earlier sheet of the file has used."""
+def create_empty(scratch: Connection, name: str, columns: str) -> None:
+    """Create a table, or empty the one that an earlier sheet or pass has used."""
     scratch.execute(f"CREATE TABLE IF NOT EXISTS {name} ({columns})")
     scratch.execute(f"DELETE FROM {name}")  # noqa: S608 (a constant)
 
@@ -33,7 +33,7 @@ class DiskList(Generic[V]):
     """
 
     def __init__(self, scratch: Connection, name: str) -> None:
-        _create_empty(scratch, name, "value BLOB")
+        create_empty(scratch, name, "value BLOB")
         self._scratch = scratch
         self._name = name
         self._insert = f"INSERT INTO {name} VALUES (?)"  # noqa: S608 (a constant)
@@ -67,7 +67,7 @@ class DiskMap(Generic[V]):
     """
 
     def __init__(self, scratch: Connection, name: str) -> None:
-        _create_empty(scratch, name, "key TEXT PRIMARY KEY, value BLOB")
+        create_empty(scratch, name, "key TEXT PRIMARY KEY, value BLOB")
         self._execute = scratch.execute
         self._select = f"SELECT value FROM {name} WHERE key = ?"  # noqa: S608 (a constant)
         self._replace = f"REPLACE INTO {name} VALUES (?, ?)"  # noqa: S608

@@ -45,6 +45,7 @@ from cartnet.shop.catalogue.spreadsheets.products.rows import (
     parse_rows,
 )
 from cartnet.shop.catalogue.spreadsheets.report import Notice
+from cartnet.shop.catalogue.spreadsheets.review.edits import find_edits
 from cartnet.shop.catalogue.spreadsheets.scratch import DiskList
 from cartnet.shop.catalogue.spreadsheets.text import SCIENTIFIC_ID, quoted, shorten
 
@@ -181,6 +182,7 @@ class TableReader:
         parsed = self._parsed
         if not parsed.file_error and (error := self._prices.currency_error()):
             parsed.file_error = msgspec.structs.replace(error, sheet=self._sheet_name)
+        parsed.other_readings[self._index] += self._prices.other_readings()
         parsed.add_sheet_notices(self._table, self._notices())
         yield 1
 
@@ -201,6 +203,10 @@ class TableReader:
             yield notice
         yield from self._prices.notices()
         yield from self._unknown_columns.notices(explained)
+        has_weights = self._header.positions.keys() & {"weight", "weight_grams"}
+        if self._table.options.weights and not has_weights:
+            text = "No weights were read. Choose the column that holds them."
+            yield Notice(text, {"columns": "weight_grams=TITLE"}, warning=True)
         if self._hidden_rows is None:
             yield Notice(
                 "This workbook does not reveal which rows are hidden, so all of them"
@@ -217,7 +223,7 @@ class TableReader:
     def _reason_to_omit(self, number: int) -> str:
         """Return why the user's options leave out a row, or an empty string."""
         options = self._table.options
-        if any(first <= number <= last for first, last in options.omit_rows):
+        if options.omits_row(number):
             return "you chose to leave it out"
         if options.omit_hidden_rows and number in (self._hidden_rows or ()):
             return "it is hidden in the workbook"
@@ -311,6 +317,11 @@ class TableReader:
         elif first is not None and not self._renames_repeats:
             self._reject_repeat(item_row.id, item, position, first)
         elif item is not None:
+            parsed.has_tax_classes |= bool(item.tax_class)
+            if digest := row.text("digest"):
+                edits = find_edits(digest, item, self._header)
+                if edits is not None:
+                    parsed.edits[str(position)] = edits
             for note in dict.fromkeys(row.notes):
                 parsed.add_note(note, position, item_row.id)
 
@@ -363,6 +374,9 @@ class TableReader:
             parsed.has_repeated_ids = True
             if first < parsed.position(self._index, 0):
                 parsed.add_note(_REPEATED_SHEET, first)
+                parsed.contradicted[self._index].add(parsed.sheet_index(first))
+                if not self._context.options.skip_bad_rows:
+                    return  # Further sheets are compared with the first row too.
         parsed.table.invalidate(first)
 
     def _item(self, item_row: ItemRow) -> StagedItem | None:
@@ -372,6 +386,8 @@ class TableReader:
                 raise InvalidCell("", f"its product's row {broken.row} cannot be read")
             if not (item_row.id or item_row.name):
                 raise InvalidCell("", "it has no SKU and no name")
+            if not item_row.id and self._header.is_own_export:
+                raise InvalidCell("item", "every row of an export needs an id (SKU)")
             if not item_row.id:
                 raise InvalidCell(
                     "name",
@@ -384,7 +400,8 @@ class TableReader:
             position = self._position(item_row.row)
             self._parsed.add_error(position, error.role or None, str(error))
             return None
-        if price == 0 and not self._header.is_own_export:
+        header = self._header
+        if price == 0 and not (header.is_own_export or header.has_only_sale_prices):
             item_row.row.notes.append(_FREE)
         has_option = item_row.label or fields.get("options")
         if self._has_guessed_groups and item_row.group and not has_option:

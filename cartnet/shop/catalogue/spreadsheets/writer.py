@@ -7,8 +7,12 @@ from typing import TYPE_CHECKING, Final
 from cartnet.base.currencies import format_amount
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.shop.catalogue.results import DescribedItem
-from cartnet.shop.catalogue.spreadsheets.columns.column_names import EXPORTED_FIELDS
+from cartnet.shop.catalogue.spreadsheets.columns.column_names import (
+    DIGEST_TITLE,
+    EXPORTED_FIELDS,
+)
 from cartnet.shop.catalogue.spreadsheets.fields.options import format_options
+from cartnet.shop.catalogue.spreadsheets.review.edits import make_digest
 from cartnet.shop.catalogue.spreadsheets.text import escape_cell
 
 if TYPE_CHECKING:
@@ -39,9 +43,20 @@ class CsvExport:
     For a small catalogue, the columns of a newer format version are left out unless
     some item uses one of them. Pages are held back until it is known which columns are
     needed.
+
+    :param for_editing: whether to add a column of digests, by which an import finds
+        the edited cells.
     """
 
-    def __init__(self, decimals: int, separator: str = ",", decimal: str = ".") -> None:
+    def __init__(
+        self,
+        decimals: int,
+        separator: str = ",",
+        decimal: str = ".",
+        *,
+        for_editing: bool = False,
+    ) -> None:
+        self._for_editing = for_editing
         self._decimals = decimals
         self._separator = separator
         self._decimal = decimal
@@ -60,8 +75,8 @@ class CsvExport:
                 self._held = items
                 return b""
             self._columns = self._needed
-            text = _BYTE_ORDER_MARK + self._open_row(EXPORTED_FIELDS)
-        text += "".join(f'"\r\n{self._open_row(self._cells(item))}' for item in items)
+            text = _BYTE_ORDER_MARK + self._open_row(None)
+        text += "".join(f'"\r\n{self._open_row(item)}' for item in items)
         return (f'{text}"\r\n' if page.next is None else text).encode()
 
     def _width_for(self, items: Sequence[DescribedItem]) -> int:
@@ -74,10 +89,13 @@ class CsvExport:
             if all(row[width:] == blank[width:] for row in rows)
         )
 
-    def _open_row(self, cells: Sequence[str]) -> str:
-        """Return a row without its closing quotation mark."""
+    def _open_row(self, item: DescribedItem | None) -> str:
+        """Return an item's row, or the header, without its closing quotation mark."""
+        cells = self._cells(item) if item else EXPORTED_FIELDS
         # Quoting every cell preserves leading spaces.
         escaped = [cell.replace('"', '""') for cell in cells[: self._columns]]
+        if self._for_editing:
+            escaped.append(make_digest(item) if item else DIGEST_TITLE)
         return '"' + f'"{self._separator}"'.join(escaped)
 
     def _cells(self, item: DescribedItem) -> tuple[str, ...]:

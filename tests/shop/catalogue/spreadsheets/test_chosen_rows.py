@@ -9,7 +9,10 @@ from pathlib import Path
 import pytest
 
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
-from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
+from cartnet.shop.catalogue.spreadsheets.fields.context import (
+    ImportOptions,
+    SheetChoice,
+)
 from cartnet.shop.catalogue.spreadsheets.options import with_layout
 from tests.shop.catalogue.spreadsheets.files import csv_text, items, parse, workbook
 
@@ -98,7 +101,8 @@ def test_sheets_that_repeat_their_skus_are_pointed_out():
         name: [["SKU", "Name", "Price"], ["m", "Mug", price]]
         for name, price in (("North", "1.50"), ("South", "1.70"))
     }
-    notices = parse(workbook(sheets)).notices
+    options = ImportOptions(sheets=tuple(map(SheetChoice, sheets)))
+    notices = parse(workbook(sheets), options).notices
     assert any("import only one sheet" in each.text for each in notices)
 
 

@@ -251,13 +251,13 @@ def test_hidden_rows_of_an_xls_workbook_get_a_warning(monkeypatch):
     """The file has two sheets, in which the rows Old mug and Old pot are hidden."""
     data = Path(__file__).with_name("hidden_rows.xls").read_bytes()
 
-    (warning,) = warnings(data)
+    _, warning = warnings(data)
     assert warning.endswith(
         'Old mug (row 3 of sheet "Mugs"), Old pot (row 2 of sheet "Pots")'
     )
 
     monkeypatch.setattr("xlrd.open_workbook", lambda **_: [][0])
-    (warning,) = warnings(data)
+    _, warning = warnings(data)
     assert "does not reveal which rows are hidden" in warning
     assert len(items(data)) == 5
 

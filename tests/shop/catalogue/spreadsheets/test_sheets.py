@@ -8,7 +8,10 @@ import pytest
 
 from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
-from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
+from cartnet.shop.catalogue.spreadsheets.fields.context import (
+    ImportOptions,
+    SheetChoice,
+)
 from cartnet.shop.catalogue.spreadsheets.options import with_layout
 from cartnet.shop.catalogue.spreadsheets.report import format_remark, format_report
 from tests.shop.catalogue.spreadsheets.files import (
@@ -44,7 +47,8 @@ def test_every_recognised_sheet_is_read_with_its_own_columns_and_unit():
 
     assert prices(data) == {"Blue mug": 850, "Red mug": 950, "Side plate": 650}
     assert report.format == "workbook, sheets Mugs, Plates"
-    left_out, unit = report.notices
+    several, left_out, unit = report.notices
+    assert several.text.startswith('Several sheets are imported: "Mugs", "Plates".')
     assert left_out.text.endswith('left out: "Cover", "Staff", "Old" (hidden)')
     assert left_out.warning
     assert unit.text.startswith('Sheet "Plates": Side plate will cost 6.50')
@@ -75,7 +79,8 @@ def test_ids_are_unique_across_sheets_and_errors_name_the_sheet():
         }
     )
 
-    report = compare(read(data)).report("")
+    options = ImportOptions(sheets=tuple(map(SheetChoice, ("All", "New", "Late"))))
+    report = compare(read(data, options)).report("")
 
     assert [format_remark(each) for each in report.errors] == [
         'row 3 of sheet "New", SKU: j is already used in row 3 of sheet "All"',

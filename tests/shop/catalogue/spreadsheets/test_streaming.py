@@ -91,6 +91,16 @@ def test_counts_do_not_depend_on_pages(seed: int) -> None:
         assert [item.id for item in plan.report("").items] == differing[:20]
 
 
+@pytest.mark.parametrize("new", ["I009000", "i9000"])
+def test_similar_id_is_found_in_a_skipped_page(new: str) -> None:
+    shop = [f"i{n:06}" for n in range(100_000)]
+    plan = read(f"id,name,price\n{new},Mug,2.00\n")
+
+    assert compare(plan, shop, 500, replace=False, dry_run=True) < 25_000
+
+    assert plan.report("").notices[0].text.endswith(f"{new} (like i009000)")
+
+
 def test_small_file_reads_little_of_a_large_shop() -> None:
     shop = [f"i{n:06}" for n in range(100_000)]
     plan = read("id,price\n" + "".join(f"{item},2.00\n" for item in shop[::2_500]))

@@ -79,7 +79,7 @@ def read_cell(title: str, cell: str, field: str) -> tuple[object, str]:
         ("EAN", "gtin", "4 006381 333931", "4006381333931", ""),
         ("EAN", "gtin", "4006381333931.0", "4006381333931", ""),
         ("EAN", "gtin", "36000291452", "036000291452", "Leading zeros"),
-        ("EAN", "gtin", "4.00638E+12", None, "GTINs that a spreadsheet"),
+        ("EAN", "gtin", "4.00638E+12", None, "!GTINs that a spreadsheet"),
         ("EAN", "gtin", "4006381333932", None, "GTINs with a wrong"),
         ("EAN", "gtin", "17", None, "GTINs with a wrong"),
         ("EAN", "gtin", "0", None, ""),

@@ -16,7 +16,7 @@ from cartnet.shop.catalogue.spreadsheets.columns.platforms import Platform
 
 _INDIRECT_FIELDS: Final = (
     *("hidden", "track_stock", "options", "compare_at_price", "weight_grams"),
-    *("visible", "sale_price"),
+    *("visible", "sale_price", "tax", "tax_class"),
 )
 """The fields that a platform's export may give indirectly.
 

@@ -53,6 +53,9 @@ FIELDS: Final[tuple[Field, ...]] = get_args(Field)
 EXPORTED_FIELDS: Final = FIELDS[: FIELDS.index("sale_price")]
 """All columns of cartnet's own export."""
 
+DIGEST_TITLE: Final = "export_digest"
+"""The title of the column that an export for editing adds. See ``review/edits.py``."""
+
 EXTRA_FIELDS: Final = (
     *FIELDS[FIELDS.index("tax_class") : FIELDS.index("title")],
     "sale_price",
@@ -185,6 +188,8 @@ _ROLES_BY_FIELD: Final[dict[Field, str]] = {
     "weight_grams": "weight|weight unit",
     "requires_shipping": "product type|virtual|gift card",
     "net_content": "content unit",
+    "tax": "taxable",
+    "tax_class": "tax class",
 }
 
 FIELD_OF: Final[dict[str, Field]] = {

@@ -17,6 +17,7 @@ from cartnet.shop.catalogue.spreadsheets.columns.chosen_columns import (
     locate_columns,
 )
 from cartnet.shop.catalogue.spreadsheets.columns.column_names import (
+    DIGEST_TITLE,
     FIELD_OF,
     FIELDS,
     LIST_ROLES,
@@ -86,6 +87,7 @@ class Header:
         user did not choose, each with its normalised title.
     :ivar variants: a variant name for each price column, if the user has chosen several
         price columns, such as one for each size.
+    :ivar has_only_sale_prices: whether a column of sale prices has the role ``price``.
     """
 
     row: int
@@ -100,6 +102,7 @@ class Header:
     unmatched: tuple[str, ...]
     is_workbook: bool
     variants: tuple[str, ...]
+    has_only_sale_prices: bool
 
     @property
     def is_usable(self) -> bool:
@@ -130,6 +133,12 @@ class Header:
         return self.source is not None and not self.is_own_export
 
     @cached_property
+    def digest_column(self) -> int | None:
+        """The index of the column of digests, if the file was exported for editing."""
+        names, wanted = map(normalise_title, self.titles), normalise_title(DIGEST_TITLE)
+        return next((at for at, name in enumerate(names) if name == wanted), None)
+
+    @cached_property
     def had_id_column(self) -> bool:
         """False if release 0.6.0 ignored the ``id`` column because of its title."""
         return not is_newer_id_title(self.title_of("id"))
@@ -150,7 +159,7 @@ class Header:
     @property
     def left_out(self) -> tuple[str, ...]:
         """The titles of the columns that are ignored."""
-        used = set(chain(*self.positions.values()))
+        used = {*chain(*self.positions.values()), self.digest_column}
         return tuple(
             title[:_TITLE_CHARACTERS_SHOWN]
             for position, title in enumerate(self.titles)
@@ -258,6 +267,7 @@ def parse_header(
         tuple(title for name, title in column_map.items() if name not in chosen),
         is_workbook,
         _variant_names({at: titles[at] for at in variant_columns}),
+        "price" in positions and not prices and "price" not in chosen,
     )
 
 

@@ -21,7 +21,13 @@ _SLASHED_PATH: Final = Categories(_NEVER, " / ")
 PRICE_LIST: Final = Platform(None, may_use_cents=True, has_addresses=True)
 
 CARTNET: Final = Platform(
-    "cartnet", ("id|name|price|stock|hidden|group|option",), columns={"title": "title"}
+    "cartnet",
+    (
+        "id|name|price|stock|hidden|group|option",
+        "id|name|price|description|category|picture|hidden|tax|group|option",
+        "export digest",
+    ),
+    columns={"title": "title"},
 )
 
 SHOPIFY: Final = Platform(
@@ -41,6 +47,7 @@ SHOPIFY: Final = Platform(
         "net_content": "unit price total measure",
         "content unit": "unit price total measure unit",
         "gift card": "gift card",
+        "taxable": "variant taxable, charge tax",
     },
     # Other markets have their own prices, which do not affect the home market.
     ignored="(compare at )?price .+, unit price .+, google shopping .+, .+metafields.+"
@@ -94,6 +101,8 @@ WOOCOMMERCE: Final = Platform(
         "sale end": "date sale price ends",
         "in stock": "in stock",
         "backorders": "backorders allowed",
+        "taxable": "tax status",
+        "tax class": "tax class",
         "listing": "visibility in catalog(ue)?",
         "option name": r"attribute \d+ name",
         "option value": r"attribute \d+ values?( s)?",

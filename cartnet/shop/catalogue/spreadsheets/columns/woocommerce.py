@@ -41,6 +41,10 @@ _TRANSLATIONS: Final = {
     "|einddatum actieprijs|data zakończenia promocji|дата окончания действия .+"
     "|indirimli fiyatın bittiği tarih|datum när reapriset upphör|セール価格の終了日"
     "|促销截止日期",
+    "tax status": "steuerstatus|état de la tva|estado del impuesto|stato delle imposte"
+    "|status do imposto|btw status|status podatku|статус налога",
+    "tax class": "steuerklasse|classe de tva|clase de impuesto|aliquota di imposta"
+    "|classe de imposto|belastingklasse|klasa podatkowa|налоговый класс",
     "in stock": "vorrätig|en stock|existencias|en inventario|em (estoque|stock)"
     "|op voorraad|w magazynie|в наличии|наличие|stokta|(i|på) lager|在庫の有無|有货",
     "weight": r"(gewicht|poids|peso|waga|вес|ağırlık|vikt|vægt|vekt|重量) \w+",

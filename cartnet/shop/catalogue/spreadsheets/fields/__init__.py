@@ -7,6 +7,8 @@ Read in this order::
     prices.py          reads the price columns, and checks their unit and currency
     price_remarks.py   separates a price from words such as "from" and "per kg"
     sales.py           decides from its dates whether a sale is running
+    dates.py           recognises the dates that spreadsheets make of prices and SKUs
+    taxes.py           reads the tax rate and the tax class
     stock.py           reads the stock, and decides whether it is tracked
     visibility.py      decides which items are hidden
     legends.py         recognises a colour legend, such as "Grey rows: sold out"

@@ -15,8 +15,8 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.spreadsheets.columns.headers import Header
     from cartnet.shop.catalogue.spreadsheets.corrections import Correction
     from cartnet.shop.catalogue.spreadsheets.fields.money import (
-        IntegerUnit,
         ParsedNumber,
+        PriceReading,
     )
     from cartnet.shop.catalogue.spreadsheets.formats.file_types import Cell
 
@@ -43,8 +43,8 @@ class ImportOptions:
     :ivar columns: the title or the letters of the column to use for each field. An
         empty title skips the field.
     :ivar stock: the default stock for new items that have none in the file.
-    :ivar prices: whether prices without decimals are in major units (euros) or minor
-        units (cents).
+    :ivar prices: the meaning of ambiguous prices.
+    :ivar inferred_prices: that meaning, if the shop's prices have decided it.
     :ivar weights: the unit of the weights, if the file does not name one.
     :ivar skip_bad_rows: whether to import the other rows if some have errors.
     :ivar sheets: the sheets to import. If empty, all recognised sheets are imported.
@@ -58,13 +58,15 @@ class ImportOptions:
     :ivar omit_rows: the rows to leave out.
     :ivar omit_hidden_rows: whether to leave out the rows that a workbook hides.
     :ivar omit_zero_prices: whether to leave out the rows whose price is 0.
+    :ivar all_cells: whether to import even the unedited cells of an export for editing.
+    :ivar ignore_tax: whether to ignore the file's tax rates and classes.
     :ivar corrections: the user's replacements for the text of certain cells.
     :ivar preview: whether the report or the error is to show the file's first rows.
     """
 
     columns: dict[Field, str] = field(default_factory=dict)
     stock: int | None = None
-    prices: IntegerUnit | None = None
+    prices: PriceReading | None = None
     weights: WeightUnit | None = None
     skip_bad_rows: bool = False
     sheets: tuple[SheetChoice, ...] = ()
@@ -79,6 +81,12 @@ class ImportOptions:
     omit_zero_prices: bool = False
     corrections: tuple[Correction, ...] = ()
     preview: bool = False
+    all_cells: bool = False
+    ignore_tax: bool = False
+    inferred_prices: PriceReading | None = None
+
+    def omits_row(self, number: int) -> bool:
+        return any(first <= number <= last for first, last in self.omit_rows)
 
     @property
     def uses_headings(self) -> bool:

@@ -13,8 +13,12 @@ from cartnet.base.limits import PRICE_MAX
 from cartnet.shop.catalogue.spreadsheets.fields.currencies import currency_in
 from cartnet.shop.catalogue.spreadsheets.text import quoted
 
-IntegerUnit = Literal["whole", "cents"]
-"""The meaning of an integer in a price column: 50 is either 50.00 or 0.50."""
+PriceReading = Literal["whole", "cents", "thousands", "decimals"]
+"""The meaning of ambiguous prices.
+
+50 is 0.50 with ``cents``, and otherwise 50.00. 1.279 is 1279.00 with ``thousands``, and
+1.28 with ``decimals``.
+"""
 
 _PLAIN: Final = re.compile(r"[0-9]{1,15}(?:([.,])[0-9]{2})?")
 """Matches a plain number such as 12 or 12.50. It is tried first, for speed."""
@@ -41,6 +45,20 @@ _DIGITS_MAX: Final = 18
 _FLOAT_ERROR_MAX: Final = Decimal("0.0001")
 _SCIENTIFIC: Final = re.compile(r"\d+([.,]\d+)?E[+-]?\d{1,9}", re.IGNORECASE)
 """Scientific notation, which a spreadsheet uses when a column is too narrow."""
+
+
+class OtherReading(NamedTuple):
+    """A reading of a price column that was not used, but that the file allows.
+
+    :ivar factor: the factor by which it changes the prices from ``lowest_price`` up.
+    :ivar items_min: the number of the shop's items that it takes to prefer it.
+    """
+
+    option: PriceReading
+    instead_of: PriceReading
+    factor: float
+    lowest_price: int = 0
+    items_min: int = 2
 
 
 class ParsedNumber(NamedTuple):

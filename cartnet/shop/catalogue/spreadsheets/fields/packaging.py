@@ -85,7 +85,8 @@ def read_gtin(row: ProductRow, header: Header) -> str | None:
     if SCIENTIFIC_ID.fullmatch(digits):
         row.note(
             "GTINs that a spreadsheet has shortened to a form such as 4.00638E+12 were"
-            " left out; format their column as Text"
+            " left out; format their column as Text",
+            is_warning=True,
         )
     else:
         row.note("GTINs with a wrong length or check digit were left out")

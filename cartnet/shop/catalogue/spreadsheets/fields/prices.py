@@ -13,7 +13,9 @@ from cartnet.shop.catalogue.spreadsheets.columns.column_names import normalise_t
 from cartnet.shop.catalogue.spreadsheets.corrections import CorrectedText
 from cartnet.shop.catalogue.spreadsheets.errors import InvalidCell
 from cartnet.shop.catalogue.spreadsheets.fields.currencies import can_mean, currency_in
+from cartnet.shop.catalogue.spreadsheets.fields.dates import names_month
 from cartnet.shop.catalogue.spreadsheets.fields.money import (
+    OtherReading,
     parse_number,
     to_minor_units,
 )
@@ -102,9 +104,9 @@ class PriceReader:
         # case.
         spelling = title if header.is_workbook else title.lower()
         is_plain_list = header.source is None and spelling == "price"
-        self._are_cents = options.prices == "cents" or (
-            options.prices is None and is_plain_list
-        )
+        self._reading = reading = options.prices or options.inferred_prices
+        self._are_cents = reading == "cents" or (reading is None and is_plain_list)
+        self._has_fractions = self._has_guessed_thousands = False
         self._money_roles: set[str] = set()
         self._long_fraction_points: set[str] = set()
         self._are_unambiguous = False
@@ -152,8 +154,9 @@ class PriceReader:
             # file uses the dash as a decimal point.
             self._is_dash_a_point |= int(dashed[2]) <= int(dashed[1].replace(" ", ""))
         if (number := self._survey_cell(row, "price")) is not None:
-            if number.is_money and self._options.prices is None:
+            if number.is_money and self._reading is None:
                 self._are_cents = False
+            self._has_fractions |= number.value != number.value.to_integral_value()
             # A price that the user has typed does not prove the unit of the others.
             if not isinstance(row.text("price"), CorrectedText):
                 self._are_unambiguous |= number.is_unambiguous
@@ -401,11 +404,18 @@ class PriceReader:
         figure = self._figure(row, role)
         decimals = self._currency.decimals
         is_money = role in self._money_roles
+        if isinstance(cell, str) and names_month(cell):
+            raise InvalidCell(
+                role,
+                f"{quoted(cell)} is a date, which a spreadsheet may have made of a"
+                " price: format the column as Number, and enter the price again",
+            )
         try:
-            number = self._context.parse_number(figure, decimals)
+            number = parse_number(figure, decimals)
             is_doubtful = bool(number.thousands) and self._is_doubtful(number)
-            if number.thousands in self._long_fraction_points:
+            if number.thousands and self._is_decimal_point(number.thousands):
                 number = parse_number(figure, decimals=3)
+            self._has_guessed_thousands |= bool(number.thousands)
             amount, is_rounded = to_minor_units(
                 cell, number.value, decimals, is_cents=self._are_cents and not is_money
             )
@@ -439,13 +449,49 @@ class PriceReader:
             self._doubtful = Notice(
                 f"{quoted(cell)} in row {row.row} was read as "
                 f"{format_amount(amount, decimals)}. Please check that this is right.",
+                {"prices": "decimals" if number.thousands else "thousands"},
                 warning=True,
             )
         return amount
 
+    def _is_decimal_point(self, separator: str) -> bool:
+        """Return whether a separator before three digits is a decimal point."""
+        if self._reading in ("thousands", "decimals"):
+            return self._reading == "decimals"
+        can_round = self._currency.decimals >= 2 and not self._are_cents
+        return separator in self._long_fraction_points or (
+            {separator} == self._context.decimal_points
+            and (can_round or self._header.is_platform_export)
+        )
+
+    def other_readings(self) -> Iterator[OtherReading]:
+        """Yield the readings that neither an option nor the file itself rules out."""
+        header, unit = self._header, 10**self._currency.decimals
+        if self._reading or unit == 1:
+            return
+        if self._has_guessed_thousands and len(self._context.decimal_points) != 1:
+            yield OtherReading("decimals", "thousands", 1 / 1000, 1000 * unit)
+        # Release 0.7.0 read an export without its stock as a list with prices in cents.
+        was_list = header.is_own_export and "stock" not in header.titles
+        may_use_cents = header.platform.may_use_cents or (
+            was_list and header.digest_column is None
+        )
+        if self._are_cents:
+            yield OtherReading("whole", "cents", unit)
+        elif may_use_cents and not (self._are_unambiguous or self._has_fractions):
+            # Release 0.6.0 read a workbook's column "Price" as cents.
+            was_cents = header.is_workbook and self._title.lower() == "price"
+            yield OtherReading(
+                "cents", "whole", 1 / unit, items_min=1 if was_cents else 2
+            )
+
     def _is_doubtful(self, number: ParsedNumber) -> bool:
         """Return whether a number's thousands separator could be a decimal point."""
         points = self._context.decimal_points
+        if self._reading in ("thousands", "decimals") or (
+            self._header.source and {number.thousands} == points
+        ):
+            return False
         return number.thousands in points or (
             self._header.is_platform_export and not points
         )
@@ -454,7 +500,7 @@ class PriceReader:
         """Yield the notices about the whole column."""
         is_unit_known = (
             self._are_unambiguous
-            or self._options.prices
+            or self._reading
             or not self._header.platform.may_use_cents
             or (self._header.is_workbook and not self._may_be_for_cartnet())
         )

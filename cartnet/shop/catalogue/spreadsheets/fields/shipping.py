@@ -50,8 +50,9 @@ def read_weight(row: ProductRow, context: Context) -> int | None:
     if not row.text(role).strip():
         return 0 if header.is_own_export and role in row.texts else None
     try:
-        if role == "weight":
-            grams = _convert(row, context)
+        unit = _stated_unit(row, role, context)
+        if role == "weight" or (unit and header.title_of(role).lower() != role):
+            grams = _convert(row, role, unit, context)
         else:
             grams = parse_number(row.number(role), decimals=0).value
         if grams != grams.to_integral_value() or not 0 <= grams <= WEIGHT_GRAMS_MAX:
@@ -65,12 +66,17 @@ def read_weight(row: ProductRow, context: Context) -> int | None:
     return int(grams)
 
 
-def _convert(row: ProductRow, context: Context) -> Decimal:
-    """Convert an export's weight to whole grams."""
-    header, cell = context.header, row.number("weight")
-    texts = (str(cell), row.text("weight unit"), header.title_of("weight"))
-    units = (*map(_unit_in, texts), context.options.weights)
-    unit: WeightUnit | None = next((each for each in units if each), None)
+def _stated_unit(row: ProductRow, role: str, context: Context) -> WeightUnit | None:
+    """Return the unit that the file gives for a weight, or else the user's choice."""
+    texts = (row.text(role), row.text("weight unit"), context.header.title_of(role))
+    return next(filter(None, map(_unit_in, texts)), context.options.weights)
+
+
+def _convert(
+    row: ProductRow, role: str, unit: WeightUnit | None, context: Context
+) -> Decimal:
+    """Convert a weight to whole grams."""
+    header, cell = context.header, row.number(role)
     figure = _WORD.sub("", cell) if isinstance(cell, str) and _unit_in(cell) else cell
     local: WeightUnit = "lb" if context.currency.code in (None, "USD") else "kg"
     usual = unit or header.platform.weight_unit or local

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from decimal import Decimal
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import unquote
@@ -36,6 +35,7 @@ from cartnet.shop.catalogue.spreadsheets.fields.shipping import (
     requires_shipping,
 )
 from cartnet.shop.catalogue.spreadsheets.fields.stock import read_stock
+from cartnet.shop.catalogue.spreadsheets.fields.taxes import tax_fields
 from cartnet.shop.catalogue.spreadsheets.fields.visibility import is_hidden
 from cartnet.shop.catalogue.spreadsheets.text import (
     SCIENTIFIC_ID,
@@ -68,6 +68,7 @@ _TEXT_LIMITS: Final = (
     ("brand", "Brands", LABEL_CHARACTERS_MAX),
 )
 _CATEGORY_CELL_CHARACTERS_MAX: Final = 2_000
+_DIGITAL: Final = ("digital", "d")
 
 _TYPES: Final = {
     each.name: each.type for each in msgspec.structs.fields(StagedItemArgs)
@@ -96,11 +97,10 @@ def read_fields(item: ItemRow, context: Context) -> dict[str, Any]:
         **description_fields(row, header),
         "category": _category(row, header),
         **picture_fields(item, header),
-        "tax": _tax(row, header),
+        **tax_fields(item, context),
         "group": item.group,
         "option": item.label,
         "options": _options(item, header),
-        "tax_class": row.text("tax_class").strip().lower(),
         "weight_grams": read_weight(row, context),
         "requires_shipping": requires_shipping(row, context),
         "title": _line(row.text("title"), header) or item.title or "",
@@ -111,6 +111,12 @@ def read_fields(item: ItemRow, context: Context) -> dict[str, Any]:
     }
     if yes_or_no(row.text("gift card")):
         text = "These are gift cards, but cartnet does not issue codes for them"
+        row.note(text, is_warning=True)
+    if "downloadable" in row.word("kind") or row.word("product type") in _DIGITAL:
+        text = (
+            "The files of these downloads were left out. cartnet delivers no files, so"
+            " you must send them to each buyer"
+        )
         row.note(text, is_warning=True)
     for name, plural, limit in () if header.is_own_export else _TEXT_LIMITS:
         if len(fields[name]) > limit:
@@ -223,19 +229,6 @@ def _category_levels(text: str, notation: Categories) -> tuple[str, ...]:
         if path := tuple(filter(None, names)):
             paths.append(path)
     return paths[notation.position] if paths else ()
-
-
-def _tax(row: ProductRow, header: Header) -> str:
-    """Return a tax rate as a percentage. Workbooks store 19% as 0.19."""
-    text = row.text("tax")
-    rate = text.replace("%", "").strip()
-    if rate and re.fullmatch(r"0\.[0-9]{1,4}", rate) and "%" not in text:
-        rate = format((Decimal(rate) * 100).normalize(), "f")
-    if rate and header.is_platform_export and not is_valid(rate, _TYPES["tax"]):
-        text = f"Tax rates in {header.title_of('tax')} were not understood"
-        row.note(f"{text}, so the shop's rate applies", is_warning=True)
-        return ""
-    return rate
 
 
 def _validate(name: str, value: object) -> None:

@@ -6,8 +6,8 @@ import csv
 import io
 import re
 from collections import Counter
-from collections.abc import Iterator
-from itertools import chain, count
+from collections.abc import Callable, Iterator
+from itertools import chain
 from typing import Final
 
 from cartnet.base.limits import IMPORT_HEADER_ROWS_MAX, IMPORT_ROW_CHARACTERS_MAX
@@ -50,24 +50,32 @@ def detect_separator(text: str) -> str:
     return max(SEPARATORS, key=score)
 
 
-def read_csv(chunks: Iterator[str], separator: str) -> Iterator[list[str]]:
+def read_csv(
+    chunks: Iterator[str],
+    separator: str,
+    is_omitted: Callable[[int], bool] | None = None,
+) -> Iterator[list[str]]:
     """Yield the cells of each row.
 
+    :param is_omitted: tells by its number whether the user leaves a row out. If it is
+        unclear where such a row ends, it and the omitted rows after it are one line
+        each.
     :raises UnreadableFile: if it is unclear where a row ends.
     """
     row_lines: list[str] = []
     length = 0
+    source = _split_lines(chunks)
 
     def read_lines() -> Iterator[str]:
         nonlocal length
-        for line in _split_lines(chunks):
+        for line in source:
+            row_lines.append(line)
             length += len(line)
             if length > IMPORT_ROW_CHARACTERS_MAX:
                 raise csv.Error(
                     f"expected at most {IMPORT_ROW_CHARACTERS_MAX} characters in a row;"
                     f" perhaps {_UNCLOSED}"
                 )
-            row_lines.append(line)
             yield line
 
     def read_row() -> list[str] | None:
@@ -82,17 +90,30 @@ def read_csv(chunks: Iterator[str], separator: str) -> Iterator[list[str]]:
 
     lines = read_lines()
     strict = csv.reader(lines, delimiter=separator, skipinitialspace=True, strict=True)
-    for number in count(1):
+    number = 1
+    while True:
         row_lines.clear()
         length = 0
         try:
             cells = read_row()
         except csv.Error as error:
             reason = _UNCLOSED if "unexpected end" in str(error) else error
-            raise UnreadableFile(f"row {number}: {reason}") from None
+            if not (is_omitted and is_omitted(number)):
+                raise UnreadableFile(f"row {number}: {reason}") from None
+            source = chain(row_lines.copy(), source)
+            while is_omitted(number) and (line := next(source, "")):
+                if len(line) > IMPORT_ROW_CHARACTERS_MAX:
+                    # The lines after this one cannot be read, and must not get lost.
+                    raise UnreadableFile(f"row {number} is too long") from None
+                yield [line]
+                number += 1
+            lines = read_lines()
+            strict = csv.reader(lines, strict.dialect)
+            continue
         if cells is None:
             return
         yield cells
+        number += 1
 
 
 def _check_quotes(cells: list[str], lines: list[str], separator: str) -> list[str]:

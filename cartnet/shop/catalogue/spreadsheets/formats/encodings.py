@@ -6,7 +6,7 @@ import codecs
 import re
 from collections.abc import Iterator
 from functools import partial
-from itertools import chain, islice
+from itertools import chain
 from typing import IO, Final, NamedTuple
 
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
@@ -183,11 +183,14 @@ def _sample(file: IO[bytes]) -> bytes:
 
 def _doubt(sample: bytes, encoding: str, rival: str | None) -> EncodingDoubt:
     """Build a warning that quotes some words, so the user can check the encoding."""
-    readings = (
-        [word.decode(each, errors="replace") for each in (encoding, rival or "ascii")]
+    # Without a rival, prefer the words that the likeliest other code page would change.
+    other = rival or ("cp1250" if encoding == "cp1252" else "cp1252")
+    readings = [
+        [word.decode(each, errors="replace") for each in (encoding, other)]
         for word in dict.fromkeys(_FOREIGN_WORD.findall(sample))
-    )
-    pairs = list(islice((p for p in readings if p[0] != p[1]), _WORDS_QUOTED))
+    ]
+    differing = [pair for pair in readings if pair[0] != pair[1]]
+    pairs = (differing if differing or rival else readings)[:_WORDS_QUOTED]
     words, others = (", ".join(quoted(pair[at]) for pair in pairs) for at in (0, 1))
     text = f"The file was read as {display_name(encoding)}"
     if not pairs:

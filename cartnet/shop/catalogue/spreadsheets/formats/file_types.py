@@ -99,10 +99,15 @@ class Sheet:
         return _check_limits(self._read())
 
 
-def read_sheets(file: IO[bytes], encoding: str | None = None) -> Iterator[Sheet]:
+def read_sheets(
+    file: IO[bytes],
+    encoding: str | None = None,
+    is_omitted: Callable[[int], bool] = lambda _: False,
+) -> Iterator[Sheet]:
     """Yield each sheet of a workbook, or the single table of a text file.
 
     :param encoding: the codec for text or Excel 2 to 4, if the user has chosen one.
+    :param is_omitted: tells by its number whether the user leaves out a CSV row.
     :raises UnreadableFile: if the file cannot be read.
     """
     size = file.seek(0, io.SEEK_END)
@@ -111,7 +116,7 @@ def read_sheets(file: IO[bytes], encoding: str | None = None) -> Iterator[Sheet]
     if not any(chunk.strip(b"\0 \r\n\t") for chunk in read_chunks(file)):
         raise UnreadableFile("the file is empty")
     if not is_workbook(file):
-        sheet = _text_sheet(file, encoding)
+        sheet = _text_sheet(file, encoding, is_omitted)
         yield replace(sheet, fraction_read=lambda: file.tell() / size)
         return
     if is_old_excel(file):
@@ -147,7 +152,9 @@ def _old_excel_sheets(data: bytes, chosen: str | None) -> Iterator[Sheet]:
         )
 
 
-def _text_sheet(file: IO[bytes], chosen: str | None) -> Sheet:
+def _text_sheet(
+    file: IO[bytes], chosen: str | None, is_omitted: Callable[[int], bool]
+) -> Sheet:
     encoding, doubt = choose_encoding(file, chosen)
     text = ""
     # A wrong encoding is reported later, when the rows are read.
@@ -175,7 +182,8 @@ def _text_sheet(file: IO[bytes], chosen: str | None) -> Sheet:
         chunks = decode(file, encoding)
         if is_declared:
             chunks = chain([next(chunks).partition("\n")[2]], chunks)
-        return enumerate(read_csv(chunks, separator), 1 + is_declared)
+        rows = read_csv(chunks, separator, lambda row: is_omitted(row + is_declared))
+        return enumerate(rows, 1 + is_declared)
 
     kind = SEPARATORS.get(separator, repr(separator))
     return Sheet(

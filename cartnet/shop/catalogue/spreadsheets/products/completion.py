@@ -55,6 +55,7 @@ _NOT_ALPHANUMERIC: Final = re.compile(r"[\W_]")
 _STORED_DIGITS_MAX: Final = 15
 """A spreadsheet keeps only this many digits of a number."""
 
+_CODE: Final = re.compile(r"(?=.*[\d_])\S+|[A-Z.-]+|[a-z]+-[a-z-]+")
 _SEPARATORS: Final = " -–—,/|:("
 
 
@@ -257,13 +258,8 @@ class RowCompleter:
             item.former_id = "" if former_id == item.id else former_id
         if "group" in header.positions:
             item.group, item.label = row.text("group"), row.text("option")
-            if (
-                name
-                and item.group
-                and has_group_keys(header)
-                and not (item.product.has_names or row.name_suffix)
-            ):
-                item.title = "" if name == item.group else name
+            if name and item.group and has_group_keys(header):
+                item.title = _group_title(item, name)
         elif labels or (item.label and header.is_platform_export):
             full_name = f"{name} - {item.label}"
             fits = len(full_name) <= ITEM_NAME_CHARACTERS_MAX
@@ -354,6 +350,18 @@ class RowCompleter:
             if rule.selects(item.row, item.options):
                 item.parents = [*item.parents, rule.row]
                 rule.change_price(item.row)
+
+
+def _group_title(item: ItemRow, name: str) -> str | None:
+    """Return the ``title`` of an item in a price list whose groups may be codes."""
+    product = item.product
+    if product.has_names or item.row.name_suffix:
+        if not _CODE.fullmatch(item.group):
+            return None
+        # Use the whole words with which the names of all variants begin.
+        shared = product.name_prefix.rpartition(" ")[0].rstrip(_SEPARATORS)
+        name = one_line(shared or item.row.text("name"))
+    return "" if name == item.group else name
 
 
 def _is_negative(cell: str) -> bool:

@@ -190,6 +190,10 @@ def _parse_row(header: Header, number: int, cells: Row) -> ProductRow:
                 texts[role] = text = "" if cell == "" else cell_text(cell, exact)
                 if text:
                     break
+    if exact and texts.get("tax") and str(cells[header.positions["tax"][0]])[0] == "'":
+        texts["tax"] += "%"  # An exported 0.25 is no fraction that stands for 25 %.
+    if header.digest_column is not None and header.digest_column < length:
+        texts["digest"] = cell_text(cells[header.digest_column])
     row = ProductRow(number, texts, lists)
     if kind := texts.get("kind"):
         word = kind.partition(",")[0].strip().lower()

@@ -43,7 +43,7 @@ _OWN_ROLES: Final = frozenset(
         *("id", "sku", "chosen id", "token", "kind", "own picture", "surcharge"),
         *("stock", "track_stock", "in stock", "availability"),
         *("option", "option 1", "option 2", "option 3", "options", "variant title"),
-        *("option values", "gtin", "net_content"),
+        *("option values", "gtin", "net_content", "taxable", "tax class"),
     )
 )
 """The roles of the cells that a variant never takes from its product's row."""
@@ -175,7 +175,14 @@ class _SharedHandle(RowStructure):
             if self._header.is_platform_export:
                 self._collect(row)
             elif first and len({"", row.text("name"), first.text("name")}) > 2:
-                self._products[row.product] = Product(has_names=True)
+                product = self.product(row)
+                before = (
+                    product.name_prefix if product.has_names else first.text("name")
+                )
+                prefix = _common_prefix(f"{before} ", f"{row.text('name')} ")
+                self._products[row.product] = Product(
+                    name_prefix=prefix, has_names=True
+                )
 
     @override
     def parents(self, row: ProductRow) -> list[ProductRow]:
