@@ -48,7 +48,8 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
         note. Changes that Stripe reports are ``clearing``, ``payment_failed``,
         ``dispute_open``, ``dispute_won`` and ``dispute_lost``. Version 9 adds
         ``refunding``, ``refunding_ended`` and ``refund_not_owed``.
-    :ivar by: The user who made the change; null if the order expired.
+    :ivar by: The user who made the change; null if the order expired. Customers see
+        ``staff`` for all staff and API tokens.
     :ivar note: Text that the customer sees.
     :ivar internal_note: Text that only staff see.
     :ivar refund: The id of the refund that the change created or completed.

@@ -6,25 +6,29 @@ orders.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
 from cartnet.shop.orders.results import NOTED
 from cartnet.shop.refunds.disputes import remove_disputes
-from cartnet.shop.sessions.users import GUEST_PREFIX
+from cartnet.shop.refunds.rules import STRIPE
+from cartnet.shop.sessions.users import GUEST_PREFIX, OPERATOR
 
 if TYPE_CHECKING:
     from cartnet.shop.orders.results import Order
 
+STAFF: Final = "staff"
+"""The word that customers see in place of a staff member's or an API token's name."""
+
 
 def for_customer(order: Order) -> Order:
-    """Remove the staff's notes, disputes, and Stripe's reasons for failed refunds."""
+    """Remove staff's names and notes, disputes, and the reasons for failed refunds."""
     if not order.changes:
         return order
     order = remove_disputes(order)
     changes = [
-        replace(change, internal_note=None)
+        replace(change, by=_hide_staff(change.by, order.user), internal_note=None)
         for change in order.changes or ()
         if change.what != NOTED
     ]
@@ -32,6 +36,13 @@ def for_customer(order: Order) -> Order:
         replace(refund, failure=None, disputed=False) for refund in order.refunds
     ]
     return replace(order, changes=tuple(changes), refunds=tuple(refunds))
+
+
+def _hide_staff(by: str | None, customer: str | None) -> str | None:
+    if by in (None, customer, STRIPE):
+        return by
+    # A customer may be called "staff", and must still recognise their own changes.
+    return OPERATOR if customer == STAFF else STAFF
 
 
 def for_staff(order: Order) -> Order:

@@ -76,7 +76,8 @@ class StaffTests(MarketCase):
 
         customer_view = self.market.ask("get_order", self.ann, order=order)
         del customer_view["access_key"]
-        self.assertEqual(customer_view, answer)
+        changes = [{**change, "by": "staff"} for change in answer["changes"]]
+        self.assertEqual(customer_view, {**answer, "changes": changes})
 
     def test_customers_have_no_staff_rights(self) -> None:
         """A customer cannot make staff calls, or see another customer's order."""

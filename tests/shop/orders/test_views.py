@@ -48,3 +48,14 @@ def test_staff_see_no_access_key():
 
 def test_payment_provider_sees_only_the_reference():
     assert visible(for_payments(for_staff(ORDER))) == {"reference"}
+
+
+def test_customer_sees_no_login_name_of_staff():
+    def authors(user, *names):
+        changes = tuple(Change(2, name, "paid", None) for name in names)
+        order = msgspec.structs.replace(ORDER, user=user, changes=changes)
+        return [change.by for change in for_customer(order).changes]
+
+    assert authors("ann", "pam@shop.example", "operator") == ["staff", "staff"]
+    assert authors("ann", "ann", None, "stripe") == ["ann", None, "stripe"]
+    assert authors("staff", "staff", "pam") == ["staff", "operator"]
