@@ -8,6 +8,7 @@ Read in this order::
     commands.py        the commands that these calls propose
     results.py         the responses about a guest's data
     guest_routes.py    exports and erases a guest's data across all shards
+    guest_export.py    collects a guest's orders, documents and withdrawals
     guest_handlers.py  erases a guest's data in one shard
     guest_data.py      finds a guest's orders by e-mail address, and anonymises them
     returns.py         makes a shard give up usernames reused while it was lost

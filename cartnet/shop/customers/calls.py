@@ -11,8 +11,7 @@ from cartnet.shop.accounts.calls import IdentityArgs
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Email, PageCursor
 from cartnet.shop.customers.commands import RaiseEpoch
-from cartnet.shop.customers.results import ErasedOrders
-from cartnet.shop.orders.results import Orders
+from cartnet.shop.customers.results import ErasedOrders, GuestData
 
 
 class GuestArgs(Arguments, frozen=True):
@@ -38,9 +37,10 @@ EXPORT_GUEST: Final = Call(
     ExportGuestArgs,
     "staff",
     "List the orders that guests have placed with an email address, in any letter"
-    " case, without staff notes. It also needs the right `orders`. Pass `next` as"
-    " `before` until it is null, even after an empty page",
-    Orders,
+    " case, with their documents and that address's withdrawals, but without staff"
+    " notes. It also needs the right `orders`. Pass `next` as `before` until it is"
+    " null, even after an empty page",
+    GuestData,
     http="POST /guests/export",
     errors=("not_found",),
     right="customers",

@@ -15,6 +15,8 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.erasure import erase_user
 from cartnet.shop.accounts.results import AccountDeleted
+from cartnet.shop.machines import idempotency
+from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
@@ -106,12 +108,14 @@ def has_open_orders(
 
 
 def anonymise(tables: Tables, orders: Sequence[OrderRow]) -> None:
-    """Remove the customer's personal data from orders and their events.
+    """Remove the customer's personal data from orders, their events and their keys.
 
     Invoices and credit notes still name the buyer.
     """
     version = group.version(tables)
     _anonymise_events(tables, orders, version)
+    if orders and versions.HASHED_KEY_ARGUMENTS.is_available(version):
+        _anonymise_keys(tables, orders)
     keeps_place = versions.ANONYMISED_COUNTRY.is_available(version)
     for order in orders:
         country, region = contacts.decode_place(order.contact if keeps_place else None)
@@ -138,3 +142,17 @@ def _anonymise_events(tables: Tables, orders: Sequence[OrderRow], version: int) 
             erased = replace(erased, internal_note=None)
         if erased != event:
             tables.put(erased)
+
+
+def _anonymise_keys(tables: Tables, orders: Sequence[OrderRow]) -> None:
+    """Erase the notes and the region that some orders' idempotency keys hold.
+
+    The keys themselves stay, or a late retry could refund or order a second time.
+    """
+    keys = idempotency.staff_keys_about(tables, [order.order_id for order in orders])
+    for order in orders:
+        checkout = tables.get(IdempotencyKeyRow, (order.username, order.key))
+        if checkout is not None and checkout.order_index == order.log_index:
+            keys.append(checkout)
+    for key in keys:
+        idempotency.erase_arguments(tables, key)

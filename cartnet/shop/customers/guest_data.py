@@ -33,7 +33,12 @@ def is_guest_with(user: str | None, contact: Contact | None, email: str) -> bool
     No state machine may call this, because Unicode differs between Python versions.
     """
     stored = contact.email if contact is not None and is_guest(user or "") else None
-    return stored is not None and _fold(stored) == _fold(email)
+    return stored is not None and is_same_address(stored, email)
+
+
+def is_same_address(one: str, other: str) -> bool:
+    """Return whether two e-mail addresses differ at most in letter case."""
+    return _fold(one) == _fold(other)
 
 
 def _fold(email: str) -> str:

@@ -7,14 +7,10 @@ from typing import TYPE_CHECKING, TypeVar
 import msgspec
 
 from cartnet.base.timeouts import gather
-from cartnet.shop.api.field_types import CONTACT_CHARACTERS_MAX
 from cartnet.shop.customers import calls
 from cartnet.shop.customers.deletion import OPEN_ORDERS_LISTED_MAX, has_open_orders
-from cartnet.shop.customers.guest_data import is_guest_with
+from cartnet.shop.customers.guest_export import GuestExport
 from cartnet.shop.customers.results import ErasedOrders, OpenOrders
-from cartnet.shop.orders.calls import FIND_ORDERS, FindOrders
-from cartnet.shop.orders.results import Orders
-from cartnet.shop.orders.views import for_customer
 
 if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
@@ -33,19 +29,9 @@ class GuestRoutes:
         routes.add(calls.EXPORT_GUEST, self._export)
         routes.add(calls.ERASE_GUEST, self._erase)
 
-    async def _export(self, context: RequestContext[calls.ExportGuestArgs]) -> Orders:
-        """Return a page of the orders that guests placed with the given address.
-
-        This runs the ordinary text search for orders, and keeps only those whose e-mail
-        address matches exactly.
-        """
+    async def _export(self, context: RequestContext[calls.ExportGuestArgs]) -> object:
         await self._routes.require_right(context)
-        email, before = context.args.email, context.args.before
-        search = FindOrders(text=email[:CONTACT_CHARACTERS_MAX], before=before)
-        response = await self._routes.call(FIND_ORDERS, search, context)
-        page = msgspec.json.decode(msgspec.json.encode(response), type=Orders)
-        own = [o for o in page.orders if is_guest_with(o.user, o.contact, email)]
-        return Orders(tuple(map(for_customer, own)), page.next)
+        return await GuestExport(self._routes, context).read_page()
 
     async def _erase(self, context: RequestContext[calls.GuestArgs]) -> ErasedOrders:
         """Erase a guest's orders on all shards, unless any of them is still open."""

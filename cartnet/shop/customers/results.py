@@ -4,6 +4,21 @@ from __future__ import annotations
 
 import msgspec
 
+from cartnet.shop.documents.results import Document
+from cartnet.shop.orders.results import Orders
+from cartnet.shop.withdrawals.results import Withdrawal
+
+
+class GuestData(Orders, frozen=True):
+    """A page of a guest's data. ``next`` is null on the last page.
+
+    :ivar documents: The invoices and credit notes of this page's orders.
+    :ivar withdrawals: Statements of withdrawal from the guest's address.
+    """
+
+    documents: tuple[Document, ...] = ()
+    withdrawals: tuple[Withdrawal, ...] = ()
+
 
 class ErasedOrders(msgspec.Struct, frozen=True):
     """The number of orders that this call has anonymised."""

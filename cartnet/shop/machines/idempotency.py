@@ -11,6 +11,7 @@ use the table of keys.
 
 from __future__ import annotations
 
+from hashlib import sha256
 from typing import TYPE_CHECKING, Final
 from zlib import crc32
 
@@ -21,7 +22,7 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Collection
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.machines.commands import KeyedCommand
@@ -99,7 +100,8 @@ def find_outcome(
     key = tables.get(IdempotencyKeyRow, (keyed.username, keyed.key))
     if key is None or now - key.remembered_at >= KEY_SECONDS_MAX:
         return None
-    if key.call != keyed.call or key.arguments != keyed.arguments:
+    is_same = key.arguments in (keyed.arguments, _hash_arguments(keyed.arguments))
+    if key.call != keyed.call or not is_same:
         return CONFLICT
     rejection = None if key.refusal is None else _REJECTION.decode(key.refusal)
     return StoredOutcome(key.order_index, rejection)
@@ -221,6 +223,25 @@ def delete_for_user(tables: Tables, username: str) -> None:
         tables.remove(key)
     # Restart the numbering for a later account with the same name.
     tables.note(username, (0, b""), tables.keys_used)
+
+
+def staff_keys_about(
+    tables: Tables, order_ids: Collection[str]
+) -> list[IdempotencyKeyRow]:
+    """Return the staff's keys whose first argument is the id of one of some orders."""
+    starts = tuple(f'["{order_id}"' for order_id in order_ids)
+    of_staff = "username > 'staff:' AND username < 'staff;' ORDER BY username, key"
+    keys = tables.select(IdempotencyKeyRow, of_staff)
+    return [key for key in keys if key.arguments.startswith(starts)]
+
+
+def erase_arguments(tables: Tables, key: IdempotencyKeyRow) -> None:
+    """Replace a key's arguments with their hash, which still identifies a retry."""
+    tables.put(msgspec.structs.replace(key, arguments=_hash_arguments(key.arguments)))
+
+
+def _hash_arguments(arguments: str) -> str:
+    return sha256(arguments.encode()).hexdigest()
 
 
 def read_ahead(tables: Tables, username: str) -> int:

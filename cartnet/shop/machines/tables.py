@@ -21,7 +21,7 @@ class IdempotencyKeyRow(msgspec.Struct, frozen=True, gc=False):
     """The stored outcome of a call that had an idempotency key.
 
     :ivar arguments: The call's arguments as canonical JSON, so that equal arguments
-        compare equal as strings.
+        compare equal as strings. Once their order is anonymised, only a hash is left.
     :ivar order_index: For a checkout, the log index of its ``begin_checkout``.
     :ivar refusal: The rejection as JSON, including its message, or null.
     """

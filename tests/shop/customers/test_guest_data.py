@@ -6,9 +6,14 @@ import json
 
 import pytest
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.config.notifications import CUSTOMERS
+from cartnet.shop.accounts.commands import DeleteAccount
+from cartnet.shop.customers import guest_export
 from cartnet.shop.customers.commands import EraseGuestOrder
 from cartnet.shop.customers.results import ErasedOrders
+from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
 from tests.shop.books.bookshop import ADDRESS, Bookshop
@@ -18,7 +23,7 @@ EMAIL = "zoë_m@straße.de"
 
 @pytest.fixture
 def shop():
-    shop = Bookshop()
+    shop = Bookshop(receivers=(CUSTOMERS,))
     yield shop
     shop.stop()
 
@@ -143,3 +148,70 @@ def test_export_needs_the_right_to_see_orders_too(shop):
     assert is_allowed("export_guest", "orders", "customers")
     assert not is_allowed("erase_guest", "orders")
     assert is_allowed("erase_guest", "customers")
+
+
+def withdraw(shop, email=EMAIL, **args):
+    return shop.ask("withdraw", name="Zoë", email=email, contract="a mug", **args)
+
+
+def test_export_has_documents_and_withdrawals_but_nothing_about_staff(shop):
+    shop.change_settings(withdrawal=True)
+    order = finish(shop, buy(shop, new_guest(shop)))
+    finish(shop, buy(shop, new_guest(shop), f"x{EMAIL}"))
+    documents = shop.documents(shop.refund(order, amount=100))
+    own, _ = withdraw(shop, EMAIL.title()), withdraw(shop, f"x{EMAIL}")
+    shop.staff("resolve_withdrawal", withdrawal=own["id"], internal_note="She rang")
+
+    export = shop.staff("export_guest", email=EMAIL)
+
+    assert (export["documents"], len(documents)) == (documents, 2)
+    assert (ids(export["withdrawals"]), export["next"]) == ([own["id"]], None)
+    assert not any(word in json.dumps(export) for word in ("rang", "operator"))
+
+
+@pytest.mark.parametrize("page_bytes", [1, 4_000])
+def test_large_export_lists_everything_once(shop, monkeypatch, page_bytes):
+    monkeypatch.setattr(guest_export, "ORDERS_PAGE_BYTES_MAX", page_bytes)
+    monkeypatch.setattr(guest_export, "WITHDRAWALS_PER_PAGE_MAX", 2)
+    shop.change_settings(withdrawal=True)
+    own = [finish(shop, buy(shop, new_guest(shop, s))) for s in ("s1", "s2", "s1")]
+    statements = [withdraw(shop, text=f"Mug {n}") for n in range(5)]
+
+    pages = [shop.staff("export_guest", email=EMAIL)]
+    while before := pages[-1]["next"]:
+        pages.append(shop.staff("export_guest", email=EMAIL, before=before))
+
+    assert len(pages[0]["orders"]) < len(own)
+    assert ids(order for page in pages for order in page["orders"]) == ids(own)
+    assert sorted(d["order"] for page in pages for d in page["documents"]) == ids(own)
+    assert ids(w for page in pages for w in page["withdrawals"]) == ids(statements)
+    shop.groups["s2"].elect(None)
+    with pytest.raises(ApiError, match="not responding"):
+        shop.staff("export_guest", email=EMAIL, before=pages[-2]["next"])
+
+
+@pytest.mark.parametrize("version", [versions.V8, versions.V9])
+@pytest.mark.parametrize("is_guest", [True, False])
+def test_erasure_removes_notes_from_idempotency_keys(request, version, is_guest):
+    """Retries still have no effect. At version 8, the rows stay as 0.7.0 keeps them."""
+    shop = Bookshop(version=version)
+    request.addfinalizer(shop.stop)
+    order = shop.pay(buy(shop, new_guest(shop) if is_guest else shop.ada))
+    notes = {"order": order["id"], "note": "Dear Ada", "internal_note": "Ada rang"}
+    shop.staff("mark_order", delivery="shipped", **notes)
+    (refund,) = shop.staff("refund_order", key="k", amount=100, **notes)["refunds"]
+    shop.staff("confirm_refund", refund=refund["id"], **notes)
+
+    if is_guest:
+        shop.staff("erase_guest", email=EMAIL)
+    else:
+        shop.wait(shop.groups["s1"].members["s1r0"].propose(DeleteAccount("ada")))
+
+    keys = shop.groups["s1"].query(lambda t: t.select(IdempotencyKeyRow, "TRUE"))
+    if version == versions.V8:
+        assert "Ada rang" in str(keys)
+    else:
+        assert not any(word in str(keys) for word in ("Ada", "country"))
+    assert len(shop.staff("refund_order", key="k", amount=100, **notes)["refunds"]) == 1
+    with pytest.raises(ApiError, match="key was used before"):
+        shop.staff("refund_order", key="k", amount=200, **notes)

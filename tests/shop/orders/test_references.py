@@ -2,9 +2,16 @@
 
 from __future__ import annotations
 
-import pytest
+import re
 
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from twisted.internet.defer import fail
+
+from cartnet.base.errors import ApiError
 from cartnet.base.translations import install_translations
+from cartnet.shop.orders.contacts import normalise
 from cartnet.shop.orders.references import parse_order_number
 from tests.shop.books.bookshop import GERMANY, Bookshop
 
@@ -82,3 +89,20 @@ def test_money_owed_on_delivery(shop):
 
     assert found(shop, owed_on_delivery=True) == [waiting["number"], shipped["number"]]
     assert found(shop, owed_on_delivery=True, delivery="shipped") == [shipped["number"]]
+
+
+def test_shard_of_an_older_release_cannot_list_money_owed(shop, monkeypatch):
+    def refuse(*args, **options):
+        return fail(ApiError("bad_request", "find_orders has no such argument"))
+
+    monkeypatch.setattr(shop.shards["s2"], "call", refuse)
+
+    with pytest.raises(ApiError, match="s2 is still being upgraded"):
+        found(shop, owed_on_delivery=True)
+
+
+@given(st.text(), st.integers(0, 10**15))
+def test_only_a_number_in_the_text_is_read(text, number):
+    text = re.sub("[0-9]", "", normalise(text))
+    assert parse_order_number(text) is None
+    assert parse_order_number(f"order {number}{text}") in (None, number)

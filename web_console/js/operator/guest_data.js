@@ -49,7 +49,7 @@ export class GuestData {
     this.button.setAttribute("aria-busy", "true");
     try {
       await this.shop.ready;
-      show(this.#orderList(email, await loadOrders(email)));
+      show(this.#orderList(email, (await loadData(email)).orders));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       show(h("div", { class: "card-pad" }, errorNotice(error, { read: true })));
@@ -112,15 +112,18 @@ export class GuestData {
   }
 }
 
-async function loadOrders(email) {
-  const orders = [];
+async function loadData(email) {
+  const data = { email, orders: [], documents: [], withdrawals: [] };
   let before;
   do {
     const page = await api("POST", "/guests/export", { body: { email, before } });
-    orders.push(...page.orders);
+    // A server of release 0.7.0 sends only the orders.
+    if (!page.documents)
+      throw new ApiError("unavailable", "The shop is still being upgraded. Try again later.");
+    for (const part of ["orders", "documents", "withdrawals"]) data[part].push(...page[part]);
     before = page.next;
   } while (before);
-  return orders;
+  return data;
 }
 
 /** Erase a guest's data. If that fails because of open orders, name them. */
@@ -141,7 +144,7 @@ function download(email) {
       "The file has the guest's orders, invoices, credit notes and withdrawals, without staff " +
       "notes. Send it only to this email address, because the person who asked may not be the guest.",
     confirmLabel: "Download",
-    send: () => collect(email),
+    send: () => loadData(email),
     done: (data) => {
       const file = new Blob([JSON.stringify(data, null, 2)], { type: "application/json" });
       const link = h("a", { href: URL.createObjectURL(file), download: `${email}.json` });
@@ -149,30 +152,4 @@ function download(email) {
       setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
     },
   });
-}
-
-async function collect(email) {
-  const orders = await loadOrders(email);
-  const documents = [];
-  for (const order of orders) {
-    for (const { id } of order.documents ?? [])
-      documents.push(await api("GET", `/orders/${encodeURIComponent(order.id)}/documents/${id}`));
-  }
-  return { email, orders, documents, withdrawals: await loadWithdrawals(email) };
-}
-
-/** Return the statements that came from an address, even those that name no existing order. */
-async function loadWithdrawals(email) {
-  const all = [];
-  let query = "";
-  do {
-    const page = await api("GET", `/withdrawals${query}`);
-    if (page.missing_shards)
-      throw new ApiError("unavailable", "Part of the shop is not responding. Try again later.");
-    all.push(...page.withdrawals);
-    query = page.next && `?before=${page.next}`;
-  } while (query);
-  return all
-    .filter((each) => each.email.toLowerCase() === email.toLowerCase())
-    .map((each) => ({ ...each, internal_note: undefined }));
 }

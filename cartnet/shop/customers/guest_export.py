@@ -1,0 +1,114 @@
+"""Collects a page of a guest's data for ``export_guest``.
+
+The pages list the orders with their documents first, and then the withdrawals. The
+cursor is therefore one of ``find_orders``, or one of ``list_withdrawals``.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Final, TypeVar
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
+from cartnet.base.timeouts import gather
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.field_types import CONTACT_CHARACTERS_MAX
+from cartnet.shop.books.calls import GET_DOCUMENT, GetDocumentArgs
+from cartnet.shop.customers.guest_data import is_guest_with, is_same_address
+from cartnet.shop.customers.results import GuestData
+from cartnet.shop.documents.results import Document
+from cartnet.shop.orders.calls import FIND_ORDERS, FindOrders
+from cartnet.shop.orders.results import Order, Orders
+from cartnet.shop.orders.search import OrderPosition
+from cartnet.shop.orders.views import for_customer
+from cartnet.shop.withdrawals.calls import (
+    HASH_DIGITS,
+    LIST_WITHDRAWALS,
+    WITHDRAWALS_PER_PAGE_MAX,
+    ListWithdrawalsArgs,
+)
+from cartnet.shop.withdrawals.results import Withdrawals
+
+if TYPE_CHECKING:
+    from cartnet.shop.api.call import Call
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.customers.calls import ExportGuestArgs
+    from cartnet.shop.routing.routes import Routes
+
+A = TypeVar("A", bound=Arguments)
+T = TypeVar("T")
+
+_WITHDRAWALS_CURSOR: Final = re.compile(rf"[0-9]{{1,15}}-[0-9a-f]{{{HASH_DIGITS}}}")
+
+_ALL_WITHDRAWALS: Final = f"{'9' * 15}-{'f' * HASH_DIGITS}"
+"""The cursor that precedes the newest withdrawal."""
+
+
+class GuestExport:
+    """Answers one request, by making other staff calls with the caller's rights."""
+
+    def __init__(
+        self, routes: Routes, context: RequestContext[ExportGuestArgs]
+    ) -> None:
+        self._routes = routes
+        self._context = context
+        self._email = context.args.email
+
+    async def read_page(self) -> GuestData:
+        before = self._context.args.before
+        if before is not None and _WITHDRAWALS_CURSOR.fullmatch(before):
+            return await self._add_withdrawals(GuestData((), before))
+        page = await self._read_orders(before)
+        if page.next != _ALL_WITHDRAWALS:
+            return page
+        longer = await self._add_withdrawals(page)
+        return longer if _size(longer) <= ORDERS_PAGE_BYTES_MAX else page
+
+    async def _read_orders(self, before: str | None) -> GuestData:
+        """Search for the address as text, and keep the orders that have exactly it."""
+        search = FindOrders(text=self._email[:CONTACT_CHARACTERS_MAX], before=before)
+        found = await self._call(FIND_ORDERS, search, Orders)
+        orders: list[Order] = []
+        documents: list[Document] = []
+        cursor, bytes_left = found.next or _ALL_WITHDRAWALS, ORDERS_PAGE_BYTES_MAX
+        for order in found.orders:
+            if not is_guest_with(order.user, order.contact, self._email):
+                continue
+            of_order = await gather(
+                self._call(GET_DOCUMENT, GetDocumentArgs(order.id, each.id), Document)
+                for each in order.documents or ()
+            )
+            bytes_left -= _size([order, of_order])
+            if orders and bytes_left < 0:
+                cursor = str(OrderPosition.of(orders[-1]))
+                break
+            orders.append(for_customer(order))
+            documents += of_order
+        return GuestData(tuple(orders), cursor, tuple(documents))
+
+    async def _add_withdrawals(self, page: GuestData) -> GuestData:
+        """Add the next statements from the address, even those that name no order."""
+        args = ListWithdrawalsArgs(limit=WITHDRAWALS_PER_PAGE_MAX, before=page.next)
+        found = await self._call(LIST_WITHDRAWALS, args, Withdrawals)
+        if found.missing_shards:
+            raise ApiError(
+                "unavailable", "Part of the shop is not responding. Try again later."
+            )
+        own = [
+            replace(each, resolved_by=None, internal_note=None)
+            for each in found.withdrawals
+            if is_same_address(each.email, self._email)
+        ]
+        return replace(page, withdrawals=tuple(own), next=found.next)
+
+    async def _call(self, call: Call[A], args: A, response_type: type[T]) -> T:
+        response = await self._routes.call(call, args, self._context)
+        return msgspec.json.decode(msgspec.json.encode(response), type=response_type)
+
+
+def _size(value: object) -> int:
+    return len(msgspec.json.encode(value))
