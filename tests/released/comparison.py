@@ -177,6 +177,8 @@ def differences(
         case list(), list() if len(released) == len(today):
             for n, pair in enumerate(zip(released, today, strict=True)):
                 yield from differences(request, *pair, f"{at}.{n}")
+        case _ if is_hidden_staff_name(key, released, today):
+            return
         case str(), str():
             if (missing := _missing_text(request, at, released, today)) is not None:
                 yield _difference(request, at, missing, today)
@@ -190,6 +192,11 @@ def has_only_new_names(key: str, released: Any, today: Any) -> bool:
     """Return whether a field lists the release's names, and then the new ones."""
     is_list = key in NEW_NAMES and isinstance(released, list)
     return is_list and today == released + NEW_NAMES[key]
+
+
+def is_hidden_staff_name(key: str, released: Any, today: Any) -> bool:
+    """Return whether a field had a login name that customers no longer see (0.8.0)."""
+    return key == "by" and isinstance(released, str) and today == "staff"
 
 
 def _difference(request: str, at: str, released: Any, today: Any) -> Difference:
