@@ -14,6 +14,7 @@ from cartnet.shop.api.leader_tasks import TaskGroup
 from cartnet.shop.books.job import BooksJob
 from cartnet.shop.documents.pdf.renderer import PdfRenderer
 from cartnet.shop.notifications.document_job import DocumentMailJob
+from cartnet.shop.notifications.mail_logo import LogoCache
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.shards.clients import ShardClients
 from cartnet.shop.withdrawals.job import WithdrawalsJob
@@ -50,7 +51,6 @@ def make_reset_mailer(
         return None
     # Imported here because they are slow to import.
     from cartnet.shop.notifications.mail import Mailer
-    from cartnet.shop.notifications.mail_logo import LogoCache
     from cartnet.shop.notifications.reset_mail import ResetMailer
 
     logos = LogoCache(pictures, environment, logger)
@@ -80,7 +80,8 @@ def make_leader_jobs(
     send_mail = _make_mail_sender(configuration, pictures, reactor, environment, logger)
     owner = configuration.mail.owner if configuration.mail else None
     files = configuration.fonts, configuration.shop.translations
-    pdfs = partial(PdfRenderer, environment, logger, *files)
+    find_logo = partial(LogoCache(pictures, environment, logger).for_document, settings)
+    pdfs = partial(PdfRenderer, environment, logger, *files, find_logo)
     jobs: list[LeaderTask] = [
         BooksJob(store, inventory, shards, settings, clock, timeout, logger),
         DocumentMailJob(store, ids, settings, send_mail, pdfs, clock, timeout, logger),
@@ -152,9 +153,8 @@ def _make_mail_sender(
 ) -> SendMail | None:
     if configuration.mail is None:
         return None
-    # Imported here because they are slow to import.
+    # Imported here because it is slow to import.
     from cartnet.shop.notifications.mail import Mailer
-    from cartnet.shop.notifications.mail_logo import LogoCache
 
     logos = LogoCache(pictures, environment, logger)
     return Mailer(configuration.mail, reactor, environment.clock, logos).send
@@ -204,7 +204,6 @@ def _make_notification_job(
         return None
     # Imported here because they are slow to import.
     from cartnet.shop.notifications.delivery import SubscriberDelivery
-    from cartnet.shop.notifications.mail_logo import LogoCache
     from cartnet.shop.notifications.subscribers import (
         NotificationJob,
         make_subscribers,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from twisted.internet.defer import Deferred, gatherResults, maybeDeferred
@@ -14,6 +15,7 @@ from cartnet.replication.storage.owner import StartError
 from cartnet.shop.assembly.router import Router
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.documents.pdf.renderer import PdfRenderer
+from cartnet.shop.notifications.mail_logo import LogoCache
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.cluster_rights import ClusterAuthorizer
 from cartnet.web.dispatcher import ConsoleDispatcher
@@ -131,8 +133,13 @@ class Console:
         )
         calls.add_call_listener(metrics.record_call)
         self._sockets = WebSocketServer(calls, environment, timeout, self._load, logger)
+        logos = LogoCache(pictures.store, environment, logger)
         self._pdfs = PdfRenderer(
-            environment, logger, configuration.fonts, configuration.shop.translations
+            environment,
+            logger,
+            configuration.fonts,
+            configuration.shop.translations,
+            partial(logos.for_document, self._settings),
         )
         lease = PageLease(inventory, self._catalogue, self._settings, environment.clock)
         calls.add_call_listener(lease.on_call)

@@ -16,6 +16,7 @@ Read in this order::
     series.py          starts series of invoice numbers, and picks one per document
     ledger.py          numbers documents, and repairs the ledger after data was lost
     shard_rules.py     a shard's side: lists, finishes and erases documents
+    letterhead.py      copies the settings into an invoice
     machine.py         lists the tables, and passes each command to its rule
     reports.py         reads the journal, and sums the tax report
     handlers.py        handles the calls in the inventory

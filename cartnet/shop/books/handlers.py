@@ -4,15 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from msgspec.structs import asdict, replace
+from msgspec.structs import replace
 
 from cartnet.base.logs.terminal import warn
 from cartnet.shop.books import calls
 from cartnet.shop.books.commands import NumberDocuments
-from cartnet.shop.books.results import AssignedNumbers, Letterhead, Numbered
+from cartnet.shop.books.letterhead import letterhead_of
+from cartnet.shop.books.results import AssignedNumbers, Numbered
 from cartnet.shop.documents.days import date_at
-from cartnet.shop.documents.results import Issuer
-from cartnet.shop.pricing.tax import home_of
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.settings.model import settings_from_file
 
@@ -20,7 +19,6 @@ if TYPE_CHECKING:
     from cartnet.config.shop import ShopConfig
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.settings.model import Settings
 
 
 class LedgerHandlers:
@@ -69,16 +67,5 @@ class LedgerHandlers:
                 " the future, so a clock was wrong. New documents get a new series."
                 " Correct the tax reports for those documents by hand",
             )
-        return Numbered(assigned.numbers, _letterhead(current))
-
-
-def _letterhead(current: Settings) -> Letterhead:
-    country, _ = home_of(current)
-    seller = Issuer(**asdict(current.seller), vat_id=current.vat_id, country=country)
-    return Letterhead(
-        seller,
-        current.language,
-        current.timezone,
-        current.invoice_note,
-        current.untaxed_note,
-    )
+        letterhead = letterhead_of(current, dispatcher.store.version)
+        return Numbered(assigned.numbers, letterhead)

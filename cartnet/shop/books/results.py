@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 import msgspec
 
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.documents.results import DocumentKind, Issuer, RateTotal
 
 
@@ -162,14 +166,19 @@ class AssignedNumbers(msgspec.Struct, frozen=True):
     misdated: str | None = None
 
 
-class Letterhead(msgspec.Struct, frozen=True):
-    """The settings that are copied into an invoice when it is numbered."""
+class Letterhead(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The settings that are copied into an invoice when it is numbered.
+
+    :ivar taxed_countries: The countries with a tax rate above 0, or ``*`` for all.
+    """
 
     seller: Issuer
     language: str
     timezone: str
     note: str | None
     untaxed_note: str | None
+    exempt_note: Annotated[str | None, Since(versions.V9)] = None
+    taxed_countries: Annotated[tuple[str, ...], Since(versions.V9)] = ()
 
 
 class Numbered(msgspec.Struct, frozen=True):

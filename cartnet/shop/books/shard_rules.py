@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from cartnet.base.limits import JSON_DELIMITERS_MAX
 from cartnet.replication.objects import group
+from cartnet.shop.books.letterhead import has_untaxed_part, with_letterhead
 from cartnet.shop.books.results import (
     DocumentCounts,
     DocumentTasks,
@@ -32,7 +33,6 @@ if TYPE_CHECKING:
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.books.commands import FinishDocuments
-    from cartnet.shop.books.results import Letterhead
     from cartnet.shop.documents.results import Document
 
 DOCUMENTS_AT_ONCE_MAX: Final = 256
@@ -144,6 +144,7 @@ def finish(tables: Tables, command: FinishDocuments) -> None:
     """
     if command.group_id != group.group_id(tables):
         return  # The numbers are for another group id: this shard has been wiped since.
+    version = group.version(tables)
     for assigned in command.numbers:
         row = tables.get(DocumentRow, documents.parse_id(assigned.id))
         if row is None or row.day is not None:
@@ -155,7 +156,7 @@ def finish(tables: Tables, command: FinishDocuments) -> None:
             date=assigned.date,
         )
         if document.invoice is None:
-            document = _with_letterhead(document, command.letterhead)
+            document = with_letterhead(document, command.letterhead, version)
         else:
             document = _like_invoice(tables, document, document.invoice.id)
         if document.replaces is not None:
@@ -171,28 +172,6 @@ def finish(tables: Tables, command: FinishDocuments) -> None:
                 day=days.to_column(assigned.date),
             )
         )
-
-
-def _with_letterhead(invoice: Document, letterhead: Letterhead) -> Document:
-    """Add the shop's current details, such as its VAT ID and language, to an invoice.
-
-    The seller's name and address stay as they were when the order was placed.
-    """
-    today = letterhead.seller
-    seller = replace(
-        invoice.seller or today, vat_id=today.vat_id, country=today.country
-    )
-    invoice = replace(
-        invoice,
-        seller=seller,
-        language=letterhead.language,
-        timezone=letterhead.timezone,
-    )
-    if invoice.series == LEGACY_SERIES:
-        # A legacy invoice gets no notes, because browsers printed it without them.
-        return invoice
-    note = letterhead.untaxed_note if _has_untaxed_part(invoice) else None
-    return replace(invoice, note=letterhead.note, untaxed_note=note)
 
 
 def _earlier_invoice(tables: Tables, invoice_id: str) -> Document:
@@ -214,12 +193,8 @@ def _like_invoice(tables: Tables, note: Document, invoice_id: str) -> Document:
         language=invoice.language,
         timezone=invoice.timezone,
         note=invoice.note,
-        untaxed_note=invoice.untaxed_note if _has_untaxed_part(note) else None,
+        untaxed_note=invoice.untaxed_note if has_untaxed_part(note) else None,
     )
-
-
-def _has_untaxed_part(document: Document) -> bool:
-    return any(t.rate in (None, "0") and t.net and not t.tax for t in document.taxes)
 
 
 def erasable(tables: Tables, before: str) -> list[DocumentRow]:

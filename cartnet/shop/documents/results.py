@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Final, Literal
+from typing import Annotated, Final, Literal
 
 import msgspec
 
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.settings.model import PaymentMethod, Seller
 
@@ -52,10 +54,18 @@ class DocumentLine(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Issuer(Seller, frozen=True, omit_defaults=True):
-    """The shop's details on a document."""
+    """The shop's details on a document.
+
+    :ivar street: A part of ``address``, like ``postcode`` and ``city``.
+    :ivar iban: The account in the instructions for a bank transfer, without spaces.
+    """
 
     vat_id: str | None = None
     country: str | None = None
+    street: Annotated[str | None, Since(versions.V9)] = None
+    postcode: Annotated[str | None, Since(versions.V9)] = None
+    city: Annotated[str | None, Since(versions.V9)] = None
+    iban: Annotated[str | None, Since(versions.V9)] = None
 
 
 class Buyer(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -76,7 +76,7 @@ class PictureLibrary:
         environment: Environment,
         logger: Logger,
     ) -> None:
-        self._store = store
+        self.store = store
         self._cache = cache
         self._legacy = legacy
         self._environment = environment
@@ -123,7 +123,7 @@ class PictureLibrary:
             raise ApiError("bad_request", str(error)) from None
         name = f"{await self._in_thread(stem_of, data)}.{extension_of(upload)}"
         try:
-            await self._store.put(name, data)
+            await self.store.put(name, data)
         except StoreNotUpgraded:
             await self._write_legacy(name, data)
         else:
@@ -179,11 +179,11 @@ class PictureLibrary:
         is_legacy = await self._in_thread(self._legacy.has, name)
         # Check first that the picture exists, so that requests for unknown names do not
         # queue behind the running fetches.
-        if not is_legacy and not await self._store.has(name):
+        if not is_legacy and not await self.store.has(name):
             return None
         async with self._fetches:
             data = await self._in_thread(self._legacy.read, name) if is_legacy else None
-            data = data or await self._store.get(name)
+            data = data or await self.store.get(name)
             if data is None:
                 return None
             if width is not None:
@@ -241,11 +241,11 @@ class PictureLibrary:
             lambda: [*islice(names, NAMES_PER_CALL_MAX)]
         ):
             has_pictures = True
-            lacking = await self._store.lacking(batch)
+            lacking = await self.store.lacking(batch)
             seconds += clock.seconds() - since
             for name in lacking:
                 if data := await self._in_thread(self._legacy.read, name):
-                    await self._store.put(name, data)
+                    await self.store.put(name, data)
                     count += 1
                 else:
                     unreadable.add(name)

@@ -9,6 +9,7 @@ Read in this order::
     calls.py           the API calls and their arguments
     languages.py       the languages that the owner can choose from
     validation.py      merges changes into the settings, and validates the result
+    seller_fields.py   checks the address fields and the IBAN for e-invoices
     stripe_amounts.py  Stripe's currencies, minor units and minimum charges
     tables.py          the row that stores the settings
     commands.py        the command that saves them

@@ -247,8 +247,9 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar footer: Plain text at the bottom of every page, which may span lines.
     :ivar invoice_at: ``payment`` or ``shipment``: the step that writes an invoice.
         A shipment or a refund always writes the invoice if there is none yet.
-    :ivar invoice_note: Text on every invoice and credit note. The text in
-        ``untaxed_note`` appears only on documents that include an untaxed amount.
+    :ivar invoice_note: Text on every invoice and credit note.
+    :ivar untaxed_note: The reason that documents give if the shop charges no tax in the
+        place of the sale. Elsewhere, ``exempt_note`` explains any untaxed part.
     :ivar invoice_years: How many years invoices and credit notes keep a deleted
         customer's name, counted from the end of the year of issue.
     :ivar mail_invoices: Whether customers get each invoice and credit note by mail.
@@ -261,6 +262,8 @@ class Settings(msgspec.Struct, frozen=True):
         responses have the stock either way.
     :ivar home_category: The category that the home page shows. While it is null or has
         no products, the home page shows all products.
+    :ivar street: A part of ``address`` for e-invoices, like ``postcode`` and ``city``.
+    :ivar iban: The account for bank transfers, for e-invoices.
     """
 
     version: int = 0
@@ -313,6 +316,11 @@ class Settings(msgspec.Struct, frozen=True):
     ] = "cards"
     public_stock: Annotated[bool, Accepts(Flag), Public(), Since(versions.V8)] = True
     home_category: Annotated[str | None, Accepts(Category), Since(versions.V8)] = None
+    exempt_note: Annotated[str | None, Accepts(Text), Since(versions.V9)] = None
+    street: Annotated[str | None, Accepts(AddressText), Since(versions.V9)] = None
+    postcode: Annotated[str | None, Accepts(AddressText), Since(versions.V9)] = None
+    city: Annotated[str | None, Accepts(AddressText), Since(versions.V9)] = None
+    iban: Annotated[str | None, Accepts(AddressText), Since(versions.V9)] = None
 
     @property
     def seller(self) -> Seller:

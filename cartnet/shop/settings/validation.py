@@ -22,7 +22,7 @@ from cartnet.shop.addresses.countries import (
     country_codes,
     normalise_place,
 )
-from cartnet.shop.settings import stripe_amounts
+from cartnet.shop.settings import seller_fields, stripe_amounts
 from cartnet.shop.settings.model import (
     NO_TAX,
     OTHER_COUNTRIES,
@@ -65,6 +65,11 @@ def apply_changes(
         payment_methods=_payment_methods(settings, current, has_stripe),
     )
     _check_shipping_tax(settings)
+    # A client that does not know these fields can still change the printed texts.
+    if changes.keys() & seller_fields.ADDRESS_FIELDS:
+        _check_address_fields(settings)
+    if "iban" in changes:
+        settings = replace(settings, iban=_iban(settings))
     return _with_home(settings)
 
 
@@ -149,6 +154,28 @@ def _with_home(settings: Settings) -> Settings:
     if region is None and has_pickup and depends_on_region(settings, country):
         _reject("region", "is missing: it decides the tax on orders that are picked up")
     return replace(settings, country=country, region=region)
+
+
+def _check_address_fields(settings: Settings) -> None:
+    parts = {name: getattr(settings, name) for name in seller_fields.ADDRESS_FIELDS}
+    for name, part in parts.items():
+        if part and not seller_fields.is_in_address(part, settings.address):
+            _reject(name, "must be written exactly as in the business address")
+        if not part and name != "postcode" and any(parts.values()):
+            _reject(name, "is missing: an address needs a street and a city")
+
+
+def _iban(settings: Settings) -> str | None:
+    if settings.iban is None:
+        return None
+    iban = seller_fields.compact_iban(settings.iban)
+    if not seller_fields.is_valid_iban(iban):
+        _reject("iban", "is not a valid IBAN. Check it for a typing error")
+    for method in settings.payment_methods:
+        is_shown = seller_fields.is_in_bank_details(iban, method.instructions)
+        if method.id == "bank_transfer" and not is_shown:
+            _reject("iban", "must also be in the bank details, which customers see")
+    return iban
 
 
 # --- Tax -----------------------------------------------------------------------------

@@ -165,7 +165,19 @@ MARKUP = selling(
 
 PLAIN = replace(INVOICE, seller=Issuer("Shop", country="US"), buyer=None, test=True)
 
+DUTCH_SELLER = Issuer(
+    "Boeken BV",
+    "Damrak 1\n1012 AB Amsterdam",
+    vat_id="NL123456789B01",
+    country="NL",
+    street="Damrak 1",
+    postcode="1012 AB",
+    city="Amsterdam",
+    iban="NL91ABNA0417164300",
+)
+
 SAMPLES = {
+    "seller_fields": replace(INVOICE, seller=DUTCH_SELLER),
     "cancellation": replace(CREDIT_NOTE, cancellation="replaced"),
     "replacement": replace(INVOICE, number="R-9", replaces=CREDIT_NOTE.invoice),
     "invoice": INVOICE,

@@ -8,6 +8,7 @@ from functools import cache
 
 import pytest
 from msgspec.structs import replace
+from PIL import Image
 from pymupdf_fonts import myfont
 from pypdf import PdfReader
 
@@ -16,6 +17,7 @@ from cartnet.shop.documents.pdf.archive import make_pdf
 from cartnet.shop.documents.pdf.e_invoice import e_invoice
 from cartnet.shop.documents.pdf.fonts import REPLACEMENT
 from cartnet.shop.documents.pdf.renderer import PdfFailed
+from cartnet.shop.pictures.images import make_mail_logo
 from tests.shop.documents.samples import INVOICE, SAMPLES, buyer, selling
 from tests.shop.documents.validators import needs_verapdf, pdfa_problems
 from tests.web.files.pdf_site import text_of
@@ -60,6 +62,7 @@ def symbols(tmp_path):
 def test_verapdf_accepts_every_sample(tmp_path, symbols):
     files = {name: pdf_of(name) for name in SAMPLES}
     files["own_font"] = make_pdf(selling(KNIGHT), [symbols]).content
+    files["logo"] = make_pdf(SAMPLES["invoice"], logo=logo_of(300, 100)).content
     files["damaged"] = pdf_of("invoice").replace(b"/AFRelationship", b"/XFRelationship")
     for name, content in files.items():
         (tmp_path / f"{name}.pdf").write_bytes(content)
@@ -67,7 +70,20 @@ def test_verapdf_accepts_every_sample(tmp_path, symbols):
     problems = pdfa_problems(sorted(tmp_path.glob("*.pdf")))
 
     assert problems.pop("damaged")
-    assert problems == {name: [] for name in (*SAMPLES, "own_font")}
+    assert problems == {name: [] for name in (*SAMPLES, "own_font", "logo")}
+
+
+def logo_of(width, height):
+    file = io.BytesIO()
+    Image.new("RGBA", (width, height), (0, 90, 60, 200)).save(file, "WEBP")
+    return make_mail_logo(file.getvalue()).data
+
+
+@pytest.mark.parametrize("size", [(64, 64), (2000, 20), (20, 2000)])
+def test_a_logo_of_any_shape_changes_no_text(size):
+    pdf = make_pdf(SAMPLES["invoice"], logo=logo_of(*size)).content
+    assert len(PdfReader(io.BytesIO(pdf)).pages[0].images) == 1
+    assert text_of(pdf) == text_of(pdf_of("invoice"))
 
 
 def test_an_invoice_shows_its_stored_amounts():

@@ -34,9 +34,19 @@ export function invoicesSection({ shop }) {
   const untaxedNote = new TextField("untaxed_note", "Reason for charging no tax", {
     lines: 2,
     hint:
-      "Printed if any part of an order is untaxed. For example: “Exempt from VAT as a small " +
+      "Printed for places where you charge no tax. For example: “Exempt from VAT as a small " +
       "business.” or “Exempt from VAT as an export.” Ask your accountant for the wording.",
   });
+  const exemptNote = new TextField("exempt_note", "Reason for untaxed items", {
+    lines: 2,
+    hint: "Printed instead for places where you charge tax, if an item or the shipping has none.",
+  });
+  const address = [
+    new TextField("street", "Street and number"),
+    new TextField("postcode", "Postcode"),
+    new TextField("city", "City"),
+  ];
+  const iban = new TextField("iban", "IBAN", { spellcheck: "false" });
   const years = integerField("invoice_years", "Keep deleted customers on invoices for", {
     min: 1,
     max: INVOICE_YEARS_MAX,
@@ -51,15 +61,30 @@ export function invoicesSection({ shop }) {
   return {
     title: "Invoices",
     description: "Changes apply to future invoices. One that has its number never changes.",
-    fields: [vatId, invoiceAt, note, untaxedNote, years, mail],
+    fields: [vatId, invoiceAt, note, untaxedNote, exemptNote, years, mail, ...address, iban],
     content: [
       series.element,
       fieldRow(vatId, invoiceAt),
       note.element,
       untaxedNote.element,
+      exemptNote.element,
       years.element,
       mail.element,
+      h("h3", {}, "E-invoices"),
+      h(
+        "p",
+        { class: "hint" },
+        "Optional. Copy these from your business address and bank details, so that your " +
+          "customers' accounting software can read them.",
+      ),
+      fieldRow(...address),
+      iban.element,
     ],
+    // If a printed text changes, have the server check that its fields still agree with it.
+    complete: (changes) => ({
+      ...("address" in changes && address[0].value && { street: address[0].value }),
+      ...("payment_methods" in changes && iban.value && { iban: iban.value }),
+    }),
     opened: () => series.load(),
     update(saved) {
       const lacksMail = shop.info?.mail === false;

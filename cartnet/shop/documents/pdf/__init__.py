@@ -1,7 +1,7 @@
 """Makes PDF/A-3 files of invoices and credit notes, with an e-invoice inside.
 
-A file depends only on its stored document, the translations and the fonts. Amounts are
-copied from the document, and tax is never calculated again.
+A file depends only on its stored document, the translations, the fonts and the logo.
+Amounts are copied from the document, and tax is never calculated again.
 
 Read in this order::
 

@@ -37,9 +37,12 @@ _PROPERTIES: Final = (
 )
 
 
-def make_pdf(document: Document, own_fonts: Sequence[Path] = ()) -> Rendered:
+def make_pdf(
+    document: Document, own_fonts: Sequence[Path] = (), logo: bytes | None = None
+) -> Rendered:
     """Make the file of a numbered document. The same input gives the same bytes.
 
+    :param logo: An opaque PNG.
     :raises PdfFailed: One of ``own_fonts`` is needed, and cannot be read.
     """
     assert document.seller is not None, "the document is numbered"
@@ -68,7 +71,7 @@ def make_pdf(document: Document, own_fonts: Sequence[Path] = ()) -> Rendered:
         )
     with TemporaryDirectory(prefix="cartnet-fonts-") as folder:
         fonts.add_to(pdf, Path(folder))
-        Layout(pdf, fonts).draw(content)
+        Layout(pdf, fonts).draw(content, logo)
         return Rendered(bytes(pdf.output()), fonts.lacks_glyphs)
 
 

@@ -39,6 +39,7 @@ _NAMESPACES: Final = {
 
 _TYPE_CODES: Final = {"invoice": "380", "credit_note": "381"}
 _PIECES: Final = "H87"
+_CREDIT_TRANSFER: Final = "30"
 
 _EU: Final = frozenset({*EU_COUNTRIES, "MC"})
 """The countries of the EU's VAT area."""
@@ -228,6 +229,7 @@ class _Writer:
             "ApplicableHeaderTradeSettlement",
             node("PaymentReference", content.payment_reference(document)),
             node("InvoiceCurrencyCode", document.currency),
+            self._payment_means() if is_due else None,
             *self._breakdown(),
             *map(self._charge, self._amounts.charges),
             node(
@@ -245,6 +247,16 @@ class _Writer:
                 node("IssuerAssignedID", corrected.number),
                 date_node("FormattedIssueDateTime", corrected.date, "qdt"),
             ),
+        )
+
+    def _payment_means(self) -> Element | None:
+        if self._seller.iban is None:
+            return None
+        account = node("IBANID", self._seller.iban)
+        return node(
+            "SpecifiedTradeSettlementPaymentMeans",
+            node("TypeCode", _CREDIT_TRANSFER),
+            node("PayeePartyCreditorFinancialAccount", account),
         )
 
     def _breakdown(self) -> Iterator[Element | None]:

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from io import BytesIO
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple, cast
+
+from PIL import Image
 
 from cartnet.shop.documents.pdf.fonts import FAMILY
 
@@ -17,6 +20,9 @@ if TYPE_CHECKING:
 _MARGIN: Final = 20.0
 _GAP: Final = 7.0
 """The space between two parts of a document."""
+
+_LOGO_WIDTH_MAX: Final = 50.0
+_LOGO_HEIGHT_MAX: Final = 14.0
 
 _COLUMN_GAP: Final = 6.0
 _ROW_PADDING: Final = 1.4
@@ -66,10 +72,11 @@ class Layout:
         self._width = pdf.epw
         self._right = _MARGIN + pdf.epw
 
-    def draw(self, content: Content) -> None:
+    def draw(self, content: Content, logo: bytes | None) -> None:
         pdf = self._pdf
         pdf.add_page()
-        self._write(_Text(content.title, _TITLE, _MARGIN, self._width))
+        taken = 0 if logo is None else self._draw_logo(logo) + _GAP
+        self._write(_Text(content.title, _TITLE, _MARGIN, self._width - taken))
         pdf.y += 2
         self._rule(_MARGIN, is_strong=True)
         if content.stamp:
@@ -90,6 +97,15 @@ class Layout:
             self._write(_Text(paragraph, _PLAIN, _MARGIN, self._width))
             pdf.y += 2
         self._number_pages(content.title)
+
+    def _draw_logo(self, png: bytes) -> float:
+        """Draw the logo at the right of the title's first line. Return its width."""
+        image = Image.open(BytesIO(png))
+        scale = min(_LOGO_WIDTH_MAX / image.width, _LOGO_HEIGHT_MAX / image.height)
+        width, height = image.width * scale, image.height * scale
+        top = self._pdf.y + _TITLE.line_height - height
+        self._pdf.image(image, self._right - width, top, width, height)
+        return width
 
     def _draw_parties(self, content: Content) -> None:
         """Draw the addresses, with facts such as the invoice's date to their right.

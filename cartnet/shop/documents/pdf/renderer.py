@@ -15,7 +15,7 @@ from cartnet.base.translations import install_translations
 from cartnet.base.worker_process import TookTooLong, WorkerProcess, serve_calls
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Awaitable, Callable, Sequence
     from pathlib import Path
 
     from twisted.logger import Logger
@@ -53,6 +53,7 @@ class PdfRenderer(WorkerProcess):
 
     :param fonts: Further font files, for characters that Noto Sans lacks.
     :param translations: The folder of the owner's ``.po`` files.
+    :param find_logo: Returns the PNG to print on a document, if there is one.
     """
 
     def __init__(
@@ -61,10 +62,12 @@ class PdfRenderer(WorkerProcess):
         logger: Logger,
         fonts: Sequence[Path] = (),
         translations: Path | None = None,
+        find_logo: Callable[[Document], Awaitable[bytes | None]] | None = None,
     ) -> None:
         super().__init__(__name__, "makes PDF files", environment)
         self._logger = logger
         self._files = tuple(fonts), translations
+        self._find_logo = find_logo
         self._has_warned = False
 
     async def render(self, document: Document) -> bytes:
@@ -73,8 +76,9 @@ class PdfRenderer(WorkerProcess):
         :raises PdfFailed: This document cannot be rendered. The reason is logged.
         :raises ApiError: ``unavailable`` if the child process cannot run.
         """
+        logo = await self._find_logo(document) if self._find_logo else None
         try:
-            result: Rendered | PdfFailed = await self.call(document, *self._files)
+            result: Rendered | PdfFailed = await self.call(document, logo, *self._files)
         except TookTooLong:
             result = PdfFailed(f"it takes more than {PDF_SECONDS_MAX} seconds")
         if isinstance(result, PdfFailed):
@@ -101,11 +105,14 @@ def serve() -> None:
     install_once = cache(install_translations)
 
     def render(
-        document: Document, fonts: Sequence[Path], translations: Path | None
+        document: Document,
+        logo: bytes | None,
+        fonts: Sequence[Path],
+        translations: Path | None,
     ) -> Rendered | PdfFailed:
         try:
             install_once(translations)
-            return make_pdf(document, fonts)
+            return make_pdf(document, fonts, logo)
         except PdfFailed as error:
             return error
         except Exception as error:

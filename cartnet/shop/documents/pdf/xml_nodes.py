@@ -70,12 +70,14 @@ def _address(
     )
 
 
-def seller_node(seller: Issuer) -> Element | None:
-    """Build the XML element for the seller.
+def _seller_address(seller: Issuer) -> Element | None:
+    """Build the seller's address from its fields, or else split its text by a pattern.
 
-    The seller's address is free text, so the postcode and town are found by a pattern.
+    Changing the pattern would change the XML of documents that customers already hold.
     """
     assert seller.country is not None, "the document is complete"
+    if seller.street is not None:
+        return _address([seller.street], seller.postcode, seller.city, seller.country)
     lines = [line.strip() for line in (seller.address or "").split("\n")]
     lines = [line for line in lines if line and line != seller.name]
     postcode = city = None
@@ -83,13 +85,17 @@ def seller_node(seller: Issuer) -> Element | None:
         if town := _POSTCODE_AND_CITY.fullmatch(lines[at]):
             lines, (postcode, city) = lines[:at], town.groups()
             break
+    return _address(lines, postcode, city, seller.country)
+
+
+def seller_node(seller: Issuer) -> Element | None:
     vat_id = compact_vat_id(seller.vat_id)
     tax_number = None if seller.tax_number == seller.vat_id else seller.tax_number
     return node(
         "SellerTradeParty",
         node("ID", None if vat_id else seller.tax_number),  # BR-CO-26
         node("Name", seller.name),
-        _address(lines, postcode, city, seller.country),
+        _seller_address(seller),
         _registration("FC", tax_number if vat_id else seller.tax_number),
         _registration("VA", vat_id),
     )

@@ -1,0 +1,105 @@
+"""Copies the shop's current settings into an invoice when it is numbered."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import asdict, replace
+
+from cartnet.base import versions
+from cartnet.base.arithmetic import parse_percent
+from cartnet.shop.books.results import Letterhead
+from cartnet.shop.documents.results import LEGACY_SERIES, Issuer
+from cartnet.shop.pricing.tax import home_of
+from cartnet.shop.settings.model import OTHER_COUNTRIES
+from cartnet.shop.settings.seller_fields import (
+    ADDRESS_FIELDS,
+    is_in_address,
+    is_in_bank_details,
+)
+
+if TYPE_CHECKING:
+    from cartnet.shop.documents.results import Document
+    from cartnet.shop.settings.model import Settings
+
+
+def letterhead_of(settings: Settings, version: int) -> Letterhead:
+    """Select the settings that invoices need, at the inventory's format version."""
+    seller = Issuer(
+        **asdict(settings.seller),
+        vat_id=settings.vat_id,
+        country=home_of(settings)[0],
+        street=settings.street,
+        postcode=settings.postcode,
+        city=settings.city,
+        iban=settings.iban,
+    )
+    has_two_notes = versions.EXEMPT_NOTES.is_available(version)
+    return Letterhead(
+        seller,
+        settings.language,
+        settings.timezone,
+        settings.invoice_note,
+        settings.untaxed_note,
+        settings.exempt_note,
+        _taxed_countries(settings) if has_two_notes else (),
+    )
+
+
+def _taxed_countries(settings: Settings) -> tuple[str, ...]:
+    rates = [(each.country, each.rate) for each in settings.tax_rates]
+    rates = rates or [(OTHER_COUNTRIES, settings.tax or "0")]
+    return tuple(sorted({country for country, rate in rates if parse_percent(rate)}))
+
+
+def with_letterhead(
+    invoice: Document, letterhead: Letterhead, version: int
+) -> Document:
+    """Add the shop's current details, such as its VAT ID and language, to an invoice.
+
+    The seller's name and address stay as they were when the order was placed.
+
+    :param version: The shard's format version.
+    """
+    invoice = replace(
+        invoice,
+        seller=_seller(invoice, letterhead.seller),
+        language=letterhead.language,
+        timezone=letterhead.timezone,
+    )
+    if invoice.series == LEGACY_SERIES:
+        # A legacy invoice gets no notes, because browsers printed it without them.
+        return invoice
+    reason = letterhead.untaxed_note
+    if not has_untaxed_part(invoice):
+        reason = None
+    elif versions.EXEMPT_NOTES.is_available(version) and _is_taxed(invoice, letterhead):
+        reason = letterhead.exempt_note
+    return replace(invoice, note=letterhead.note, untaxed_note=reason)
+
+
+def _seller(invoice: Document, today: Issuer) -> Issuer:
+    """Return an invoice's seller, with today's fields that agree with its text."""
+    named, method = invoice.seller or today, invoice.payment_method
+    seller = Issuer(
+        named.name, named.address, named.tax_number, today.vat_id, today.country
+    )
+    parts = {name: getattr(today, name) for name in ADDRESS_FIELDS}
+    if all(is_in_address(part, seller.address) for part in parts.values() if part):
+        seller = replace(seller, **parts)
+    details = method.instructions if method and method.id == "bank_transfer" else None
+    if today.iban and is_in_bank_details(today.iban, details):
+        seller = replace(seller, iban=today.iban)
+    return seller
+
+
+def _is_taxed(invoice: Document, letterhead: Letterhead) -> bool:
+    """Return whether the shop charges tax in the place of a sale."""
+    rates = {each.rate for each in invoice.taxes} - {None}
+    if rates != {"0"}:
+        return bool(rates)
+    return not {invoice.country, OTHER_COUNTRIES}.isdisjoint(letterhead.taxed_countries)
+
+
+def has_untaxed_part(document: Document) -> bool:
+    return any(t.rate in (None, "0") and t.net and not t.tax for t in document.taxes)
