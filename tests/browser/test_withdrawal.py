@@ -37,7 +37,7 @@ def shop(request, tmp_path_factory, smtp: SmtpServer) -> Iterator[ShopHelper]:
         "[timing]\nrequest_timeout = 20\n"  # A busy machine stalls the one process.
         "[shop]\nask = name, email\nurl = https://shop.test\n"
         f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\n"
-        f"from = shop@example.org\nowner = {OWNER}\n"
+        f"from = shop@example.org\nowner = {OWNER}\nunpaid_per_client = 2\n"
     )
     folder = tmp_path_factory.mktemp("withdrawal") / "cluster"
     groups, options = UNREPLICATED, {"console": True, "extra": extra}
@@ -45,6 +45,8 @@ def shop(request, tmp_path_factory, smtp: SmtpServer) -> Iterator[ShopHelper]:
         engine = request.getfixturevalue("server").database(folder.parent.name)
         groups, options = {"lb": 1}, options | {"engine": engine}
     with temporary_cluster(folder, groups, **options) as cluster:
+        with (cluster.folder / "cartnet.ini").open("a") as file:
+            file.write("proxies = 127.0.0.1\n")
         cluster.start_all()
         with cluster.operator() as operator:
             yield ShopHelper(cluster, operator)
@@ -71,6 +73,13 @@ def mail_with(smtp: SmtpServer, recipient: str, text: str) -> str:
     return eventually(find, f"{recipient} gets a mail with {text!r}")
 
 
+def order_as_guest(guest, email: str, headers=None):
+    assert guest.post("/api/v1/session/guest", data={}).ok
+    assert guest.post("/api/v1/cart/items", data={"item": "A", "quantity": 1}).ok
+    data = {"contact": {"name": "Ann Lee", "email": email}}
+    return guest.post("/api/v1/checkout", data=data, headers=headers).json()
+
+
 def test_guest_withdraws_on_a_phone_and_staff_resolve_it(browsers, shop, smtp) -> None:
     change_settings(shop, withdrawal=False, withdrawal_notice=None, language="en")
     phone = browsers.page(width=PHONE, height=740)
@@ -80,12 +89,8 @@ def test_guest_withdraws_on_a_phone_and_staff_resolve_it(browsers, shop, smtp) -
     staff.get_by_label("Withdrawal notice").fill("You have\t14 days.")
     staff.get_by_role("button", name="Save").click()
     eventually(lambda: phone.request.get("/withdraw").ok, "the form is on")
-    guest = browsers.page().request
-    assert guest.post("/api/v1/session/guest", data={}).ok
-    assert guest.post("/api/v1/cart/items", data={"item": "A", "quantity": 1}).ok
-    contact = {"name": "Ann Lee", "email": "ann@example.org"}
-    order = guest.post("/api/v1/checkout", data={"contact": contact}).json()
-    confirmation = mail_with(smtp, contact["email"], "You have 14 days.")
+    order = order_as_guest(browsers.page().request, "ann@example.org")
+    confirmation = mail_with(smtp, "ann@example.org", "You have 14 days.")
     assert f"/withdraw#order={order['id']}&key={order['access_key']}" in confirmation
 
     phone.goto(f"/#/orders/{order['id']}?key={order['access_key']}")
@@ -166,3 +171,51 @@ def test_form_has_the_labels_of_the_directive(
     button.click()
 
     assert link in mail_with(smtp, f"{language}@example.org", "A mug, last week")
+
+
+def test_staff_discard_junk_statements(browsers, shop) -> None:
+    change_settings(shop, withdrawal=True, language="en")
+    guest = browsers.page().request
+    eventually(lambda: guest.get("/withdraw").ok, "the form is on")
+    order = order_as_guest(guest, "real@example.org")
+    link = {"order": order["id"], "access_key": order["access_key"]}
+    for name, more in [("Junk", {})] * 6 + [("Typo", {}), ("Real", link)]:
+        data = {"name": name, "email": "real@example.org", "contract": "mug", **more}
+        assert guest.post("/api/v1/withdrawals", data=data).ok
+
+    def is_acknowledged() -> bool:
+        page = shop.operator.call("list_withdrawals", {"order": order["id"]})
+        return page["withdrawals"][0]["acknowledgement"] == "sent"
+
+    eventually(is_acknowledged, "the real statement is acknowledged")
+    staff = open_page(browsers, shop, "withdrawals")
+    cards = staff.get_by_role("region", name="Withdrawal")
+    staff.get_by_role("button", name="Select all").click()
+    cards.filter(has_text="Typo").get_by_label("Select as junk").uncheck()
+    staff.set_viewport_size({"width": PHONE, "height": 740})
+    assert staff.evaluate("document.documentElement.scrollWidth") <= PHONE
+    staff.get_by_role("button", name="Discard selected").click()
+    dialog(staff, "Discard").get_by_role("button", name="Discard").click()
+
+    expect(cards).to_have_count(2)
+    expect(staff.get_by_label("Select as junk")).to_have_count(1)
+    expect(staff.get_by_role("button", name="Discard selected")).to_be_disabled()
+
+
+def test_staff_discard_the_mails_of_a_guest_behind_a_proxy(
+    browsers, shop, smtp
+) -> None:
+    guest = browsers.page().request
+    for count, host in enumerate((7, 7, 7, 7, 8)):
+        headers = {"X-Forwarded-For": f"203.0.113.{host}"}
+        order_as_guest(guest, f"{count}@stranger.example", headers)
+    mail_with(smtp, "4@stranger.example", "")
+    assert [to[0] for to in smtp.recipients() if "stranger" in to] == ["0", "1", "4"]
+
+    staff = open_page(browsers, shop, "programs")
+    card = staff.get_by_role("region", name="Undelivered email")
+    expect(card.get_by_text("same network address")).to_have_count(2)
+    assert violations(staff) == []
+    card.get_by_role("button", name="Discard held-back emails").click()
+    dialog(staff, "Discard all").get_by_role("button", name="Discard").click()
+    expect(card).to_be_hidden()
