@@ -13,6 +13,7 @@ import msgspec
 
 from cartnet.config.notifications import PREFIX
 from cartnet.replication.cluster.address import split
+from cartnet.shop.payments.stripe.problems import stops_sales
 from cartnet.supervisor.disk_space import DiskSpace
 from cartnet.supervisor.maintenance import merge_backups, merge_offsite
 
@@ -54,6 +55,7 @@ KINDS: Final = {
         "Delete files or enlarge the disk. A replica stops when its disk is full.",
     ),
     "stripe": Kind("Stripe refuses the key", ""),
+    "stripe_warning": Kind("Stripe's key lacks a permission", "", is_notice=True),
     "mail": Kind(
         "mail is not being delivered",
         "Check [mail] in cartnet.ini, and your account at the mail provider.",
@@ -273,12 +275,14 @@ def _check_deliveries(findings: Findings, status: Status) -> None:
 
 def _check_stripe(findings: Findings, statuses: Sequence[Status]) -> None:
     for status in statuses:
-        if status.stripe_refusals:
-            findings.add("stripe", "", " ".join(status.stripe_refusals), status.name)
+        for kind, is_outage in (("stripe", True), ("stripe_warning", False)):
+            refusals = status.stripe_refusals or ()
+            if texts := [each for each in refusals if stops_sales(each) == is_outage]:
+                findings.add(kind, "", " ".join(texts), status.name)
     # Most processes never call Stripe. The state of the key is unknown only if no live
     # process has had an answer from Stripe.
     if all(each.stripe_refusals is None for each in statuses if each.state == "alive"):
-        findings.undecided.add(("stripe", ""))
+        findings.undecided |= {("stripe", ""), ("stripe_warning", "")}
 
 
 def _format_duration(seconds: float) -> str:

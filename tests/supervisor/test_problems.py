@@ -46,11 +46,18 @@ def disk(free_gb):
     return {"disks": (DiskStatus("/db", int(free_gb * GB), 100 * GB),)}
 
 
+# Processes of release 0.7.0 report this text too.
+NO_DISPUTES = (
+    "Stripe's secret key may not read disputes. Give the key that permission in"
+    " Stripe's dashboard."
+)
+
 EXAMPLES = {
     "group": ({"stopped": "no data"}, "The group it has stopped: no data."),
     "replica": ({"state": "dead"}, "The replica it1 at 10.0.0.1:5000 is dead."),
     "disk": (disk(9), "The disk of /db on 10.0.0.1 has only 9.0 GB of 100.0 GB free."),
     "stripe": ({"stripe_refusals": ("It has expired.",)}, "It has expired."),
+    "stripe_warning": ({"stripe_refusals": (NO_DISPUTES,)}, NO_DISPUTES),
     "mail": (
         {"deliveries": (DeliveryFailure("mail to customers", "refused"),)},
         "Mail to customers is not being delivered: refused.",
@@ -144,6 +151,17 @@ def test_stripe_key_is_unknown_until_it_is_accepted():
 
     restarted[1] = replace(restarted[1], stripe_refusals=())
     assert find_problems(restarted, (), NOW).rules_out(("stripe", ""), "it0")
+
+
+@pytest.mark.parametrize("verb", ["read", "write"])
+def test_key_without_checkout_sessions_is_an_outage(verb):
+    refusal = NO_DISPUTES.replace("read disputes", f"{verb} Checkout Sessions")
+    statuses = [replace(s, stripe_refusals=(NO_DISPUTES, refusal)) for s in cluster()]
+
+    findings = find_problems(statuses, (), NOW)
+
+    assert not findings.rules_out(("stripe", ""), "it0")
+    assert not findings.rules_out(("stripe_warning", ""), "it0")
 
 
 def test_large_disk_needs_no_tenth():

@@ -7,6 +7,15 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from twisted.logger import Logger
 
+# The permissions of a restricted key, worded for the owner.
+READ_DISPUTES: Final = "read disputes"
+READ_EVENTS: Final = "read events"
+READ_PAYMENTS: Final = "read PaymentIntents"
+READ_REFUNDS: Final = "read refunds"
+READ_SESSIONS: Final = "read Checkout Sessions"
+WRITE_REFUNDS: Final = "write refunds"
+WRITE_SESSIONS: Final = "write Checkout Sessions"
+
 _NEW_KEY: Final = (
     "Customers cannot pay by card, and refunds wait. Copy a valid key from Stripe's"
     " dashboard to [stripe] secret_key on every host, and restart."
@@ -27,6 +36,12 @@ def missing_permission(permission: str) -> str:
         f"Stripe's secret key may not {permission}. Give the key that permission in"
         " Stripe's dashboard."
     )
+
+
+def stops_sales(refusal: str) -> bool:
+    """Return whether a refusal of the key keeps customers from paying by card."""
+    unneeded = (READ_DISPUTES, READ_EVENTS, READ_PAYMENTS, READ_REFUNDS, WRITE_REFUNDS)
+    return refusal not in map(missing_permission, unneeded)
 
 
 class Problems:
