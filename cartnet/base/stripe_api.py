@@ -119,6 +119,16 @@ class PaymentAction(msgspec.Struct, frozen=True, omit_defaults=True):
     expires_at: int | None = None
 
 
+class DelayedPayment(msgspec.Struct, frozen=True):
+    """The state of the payment of a session that is complete, but not paid.
+
+    :ivar has_failed: Whether it has failed for good.
+    """
+
+    has_failed: bool = False
+    action: PaymentAction | None = None
+
+
 class StripeRefund(msgspec.Struct, frozen=True):
     """The state of a refund at Stripe.
 
@@ -138,6 +148,8 @@ class StripeDispute(msgspec.Struct, frozen=True):
 
     :ivar status: ``won`` if the shop keeps the money, and ``lost`` if it does not.
     :ivar due_by: The deadline for the owner's response, while Stripe awaits one.
+    :ivar is_inquiry: Whether the bank has only asked, and has taken no money back.
+    :ivar is_refundable: Whether Stripe still accepts refunds of the payment.
     """
 
     id: str
@@ -145,6 +157,8 @@ class StripeDispute(msgspec.Struct, frozen=True):
     status: Literal["open", "won", "lost"]
     reason: str | None = None
     due_by: int | None = None
+    is_inquiry: bool = False
+    is_refundable: bool = False
 
 
 class SessionEvent(msgspec.Struct, frozen=True):
@@ -209,8 +223,7 @@ class StripeApi(Protocol):
     def find_session(self, payment: str) -> Deferred[Session | None]:
         """Return the session that took a payment, if there is one."""
 
-    def has_failed(self, payment: str) -> Deferred[bool]:
-        """Return whether the payment of a complete session has failed for good."""
+    def get_payment(self, payment: str) -> Deferred[DelayedPayment]: ...
 
     def list_disputes(self, payment: str) -> Deferred[Sequence[StripeDispute]]:
         """Return all disputes of a payment, including those that have ended."""

@@ -151,3 +151,51 @@ def test_lost_dispute(browsers: Browsers, stripe: FakeStripe, shop: ShopHelper) 
     staff.reload()
     expect(notice).to_contain_text("Do not send that money again")
     expect(warning).to_be_hidden()
+
+
+def test_voucher_and_pending_refund(
+    browsers: Browsers, stripe: FakeStripe, shop: ShopHelper
+) -> None:
+    change_settings(shop, {"stripe_methods": "dashboard", "payment_minutes": 50})
+
+    customer = check_out(browsers, "Get a voucher")
+
+    panel = customer.locator("#payment-action")
+    expect(panel).to_contain_text("Please pay your voucher by")
+    order = shown_order(customer, shop)
+    link = panel.get_by_role("link", name="Show the voucher")
+    expect(link).to_have_attribute("href", order["payment_action"]["url"])
+    assert violations(customer) == []
+    staff = open_order(browsers, shop, order)
+    expect(staff.locator("#payment-notices")).to_contain_text("has a voucher to pay")
+
+    play_bank(browsers, stripe, shop, order, "Clear")
+    play_bank(browsers, stripe, shop, order, "Start a refund")
+
+    staff.reload()
+    expect(staff.locator("#payment-notices")).to_contain_text("Stripe is refunding")
+    expect(staff.get_by_role("button", name="Mark as shipped")).to_have_count(0)
+
+
+def test_inquiry_and_late_win(
+    browsers: Browsers, stripe: FakeStripe, shop: ShopHelper
+) -> None:
+    customer = check_out(browsers, "Pay")
+    expect(customer.get_by_text("Thank you for your order")).to_be_visible()
+    order = shown_order(customer, shop)
+    play_bank(browsers, stripe, shop, order, "Inquire")
+    staff = open_order(browsers, shop, order)
+    notice = staff.locator("#payment-notices")
+    expect(notice).to_contain_text("without a dispute fee")
+
+    play_bank(browsers, stripe, shop, order, "Escalate")
+    shop.operator.call("cancel_order", {"order": order["id"]})
+    play_bank(browsers, stripe, shop, order, "Lose")
+    play_bank(browsers, stripe, shop, order, "Win late")
+
+    staff.reload()
+    expect(notice).to_contain_text("has reversed the lost dispute")
+    click(staff, "Mark as not owed …")
+    confirm(staff.get_by_role("dialog"), "Mark as not owed")
+    expect(card(staff, "Refunds").get_by_text("Not owed", exact=True)).to_be_visible()
+    expect(notice).to_be_hidden()

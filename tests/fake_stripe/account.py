@@ -18,7 +18,13 @@ DAY = 24 * 3600
 MINIMUMS = {"gbp": 30}
 """The smallest charges that differ from 50 minor units, as far as the tests need."""
 
-DELAYED_METHODS = {"sepa_debit": "processing", "multibanco": "requires_action"}
+VOUCHER_METHODS = ("multibanco", "oxxo", "boleto", "konbini")
+
+DELAYED_METHODS = {
+    "sepa_debit": "processing",
+    "us_bank_account": "requires_action",
+    **dict.fromkeys(VOUCHER_METHODS, "requires_action"),
+}
 """The methods whose money comes later, with their PaymentIntent's status till then."""
 
 DASHBOARD_METHODS = (
@@ -141,9 +147,30 @@ class Account:
                 "object": "payment_intent",
                 "status": DELAYED_METHODS.get(method, "succeeded"),
                 "payment_method_types": [method],
+                "next_action": self._next_action(session, method),
             }
             self._end(session, "complete", "checkout.session.completed")
             return payment
+
+    def _next_action(self, session: Json, method: str) -> Json | None:
+        if method in VOUCHER_METHODS:
+            kind = f"{method}_display_details"
+            expiry = "expires_after" if method == "oxxo" else "expires_at"
+            details = {
+                "hosted_voucher_url": session["url"],
+                expiry: int(self.now()) + 7 * DAY,
+            }
+        elif method == "us_bank_account":
+            kind = "verify_with_microdeposits"
+            details = {"hosted_verification_url": session["url"]}
+        else:
+            return None
+        return {"type": kind, kind: details}
+
+    def end_action(self, session_id: str) -> None:
+        """Let a voucher expire, or verify a bank account. The money may still come."""
+        with self.lock:
+            self._end_delay(session_id, "processing")
 
     def clear(self, session_id: str) -> None:
         """Let the money of a delayed payment arrive."""
@@ -166,7 +193,10 @@ class Account:
         session = self.session(session_id)
         if not self.is_clearing(session):
             raise RequestError("This Checkout Session has no payment under way.")
-        self.payments[session["payment_intent"]]["status"] = status
+        self.payments[session["payment_intent"]] |= {
+            "status": status,
+            "next_action": None,
+        }
         return session
 
     def payment(self, payment: str) -> Json:
@@ -190,7 +220,11 @@ class Account:
     # --- Refunds ---
 
     def refund(
-        self, payment: str, amount: int | None, metadata: Json | None = None
+        self,
+        payment: str,
+        amount: int | None,
+        metadata: Json | None = None,
+        status: str | None = None,
     ) -> Json:
         """Create a refund. Without metadata, it is like one from the dashboard.
 
@@ -215,7 +249,7 @@ class Account:
                 "currency": session["currency"],
                 "payment_intent": payment,
                 "metadata": metadata or {},
-                "status": self.refund_status,
+                "status": status or self.refund_status,
             }
             self._emit("refund.created", refund)
             return refund

@@ -16,7 +16,12 @@ PAGE = """<!doctype html><html lang="en"><meta charset="utf-8">
 <body style="font: 1.2rem sans-serif; max-width: 24rem; margin: 4rem auto">
 <p>This page imitates Stripe. No money is moved.</p>{}</body></html>"""
 
-BUTTONS = {"card": "Pay", "paypal": "Use PayPal", "sepa_debit": "Use SEPA debit"}
+BUTTONS = {
+    "card": "Pay",
+    "paypal": "Use PayPal",
+    "sepa_debit": "Use SEPA debit",
+    "multibanco": "Get a voucher",
+}
 
 
 def checkout(session: Json) -> str:
@@ -62,11 +67,30 @@ def _actions(account: Account, session: Json) -> dict[str, Callable[[], object]]
         }
     if session["payment_status"] != "paid":
         return {}
+    for refund in account.refunds_of(payment):
+        if refund["status"] == "pending":
+            return {
+                "Finish the refund": partial(account.finish_refund, refund["id"]),
+                "Fail the refund": partial(account.fail_refund, refund["id"]),
+            }
     disputes = account.disputes_of(payment)
     if not disputes:
-        return {"Dispute": partial(account.dispute, payment)}
+        return {
+            "Start a refund": partial(account.refund, payment, None, status="pending"),
+            "Dispute": partial(account.dispute, payment),
+            "Inquire": partial(
+                account.dispute, payment, None, "warning_needs_response"
+            ),
+        }
+    if disputes[-1]["status"] == "lost":
+        return {"Win late": partial(account.win_dispute, payment)}
     if disputes[-1]["status"] in ENDED_DISPUTES:
         return {}
+    if disputes[-1]["status"].startswith("warning_"):
+        return {
+            "Escalate": partial(account.update_dispute, payment, "needs_response"),
+            "Close": partial(account.update_dispute, payment, "warning_closed"),
+        }
     return {
         "Win": partial(account.win_dispute, payment),
         "Lose": partial(account.lose_dispute, payment),

@@ -6,8 +6,15 @@ from typing import Any
 
 from twisted.internet.defer import gatherResults
 
+from cartnet.base.stripe_api import PaymentAction
 from cartnet.shop.orders import rules as orders
-from cartnet.shop.orders.commands import CancelOrder, ConfirmPayment
+from cartnet.shop.orders.commands import (
+    CancelOrder,
+    ConfirmPayment,
+    ConfirmRefund,
+    MarkOrder,
+)
+from cartnet.shop.overview.queries import count_orders
 from cartnet.shop.payments import unmatched
 from cartnet.shop.payments.commands import (
     DisputeUnmatchedPayment,
@@ -17,7 +24,7 @@ from cartnet.shop.payments.commands import (
 )
 from cartnet.shop.payments.stripe import tasks
 from cartnet.shop.pricing.results import Choice
-from cartnet.shop.refunds.commands import UpdateDispute
+from cartnet.shop.refunds.commands import UpdateDispute, UpdateShippingHold
 from tests.postgres import test_terms_and_refunds as terms
 
 
@@ -74,6 +81,44 @@ class DisputeTests(terms.TwoProcessTestCase):
             [(each.amount, each.status) for each in now.refunds],
             [(order.total - 100, "pending"), (100, "done")],
         )
+
+    async def test_voucher_then_refund_from_the_dashboard(self) -> None:
+        order, voucher = await self.place(), PaymentAction("voucher", "url", 9)
+        await self.shard.propose(OpenPaymentSession(order.id, 1, "cs", "url", 1))
+        unpaid = await self.report(
+            order, UpdateClearing(order.id, "cs", action=voucher)
+        )
+        self.assertEqual(unpaid.payment_action, voucher)
+        pay = ConfirmPayment(None, None, order.id, order.total, "pi", "s", "stripe")
+        await self.shard.propose(pay)
+
+        held = await self.report(order, UpdateShippingHold(order.id, True))
+        refused = await self.shard.propose(
+            MarkOrder(None, None, order.id, "shipped", by="operator")
+        )
+
+        self.assertEqual(
+            [each.what for each in held.changes], ["clearing", "paid", "refunding"]
+        )
+        self.assertEqual(refused.details, {"reason": "refunding"})
+        self.assertEqual((await self.shard.read(count_orders)).to_pack, 0)
+
+    async def test_inquiry_is_lost_and_then_won(self) -> None:
+        order = await self.place()
+        pay = ConfirmPayment(None, None, order.id, order.total, "pi", "s", "stripe")
+        await self.shard.propose(pay)
+        dispute = order.id, "du", order.total
+        await self.report(order, UpdateDispute(*dispute, "open", is_inquiry=True))
+        now = await self.report(order, CancelOrder(None, None, order.id, by="operator"))
+        self.assertFalse(now.refunds[0].disputed)
+        await self.report(order, UpdateDispute(*dispute, "lost", "open"))
+        await self.report(order, UpdateDispute(*dispute, "won", "lost"))
+
+        mark = ConfirmRefund(
+            None, None, order.id, by="operator", refund=now.refunds[0].id, not_owed=True
+        )
+
+        self.assertTrue((await self.report(order, mark)).refunds[0].not_owed)
 
     async def test_unmatched_payment(self) -> None:
         await self.open()

@@ -8,7 +8,7 @@ import pytest
 
 from cartnet.config.shop import Terms
 from tests.released import RELEASES, source
-from tests.simulator.assertions import assert_reached
+from tests.simulator.assertions import SEEDS_MAX, assert_reached
 from tests.simulator.mutants.plans import PROFILES
 
 BUSY_SHOP: dict[str, Any] = {
@@ -42,11 +42,17 @@ def test_leaders_crash() -> None:
     )
 
 
-@pytest.mark.parametrize("seed", [2, 3, 4])
-def test_many_debits_and_disputes(seed: int) -> None:
-    outcome = PROFILES["many payments"].run(seed)
+def test_many_debits_and_disputes() -> None:
+    """The guarantees hold if inquiries escalate while their refunds are pending."""
+    escalations = 0
+    for seed in range(2, SEEDS_MAX):
+        outcome = PROFILES["many payments"].run(seed)
+        assert outcome.status == 0, outcome.error
+        escalations += outcome.tally.reached["an inquiry escalated during its refund"]
+        if seed >= 4 and escalations >= 3:
+            break
 
-    assert outcome.status == 0, outcome.error
+    assert escalations >= 3
 
 
 @pytest.mark.parametrize("release", RELEASES)

@@ -32,35 +32,72 @@ def payment_alert(
     for dispute in order.disputes:
         if (change.what, change.note) == (f"dispute_{dispute.status}", dispute.id):
             title = _DISPUTE_TITLES[dispute.status] % order.number
-            return title, [*_describe(order, dispute, money(dispute.amount), date)]
+            if dispute.inquiry and dispute.status == "won":
+                title = f"The bank's inquiry about order {order.number} is closed"
+            return title, [*_describe(order, dispute, money, date)]
     return None
 
 
 def _describe(
-    order: Order, dispute: Dispute, amount: str, date: Callable[[int], str]
+    order: Order,
+    dispute: Dispute,
+    money: Callable[[int], str],
+    date: Callable[[int], str],
 ) -> Iterator[str]:
-    reason = (dispute.reason or "unknown").replace("_", " ")
-    is_unshipped = order.status == "placed" and order.delivery in ("open", "packed")
+    amount = money(dispute.amount)
+    reason = f"The reason is: {(dispute.reason or 'unknown').replace('_', ' ')}."
+    if dispute.status == "won":
+        yield _describe_win(order, dispute, amount)
+        return
     if dispute.status == "open":
-        yield f"The customer disputes {amount}. The reason is: {reason}."
+        yield f"The customer disputes {amount}. {reason}"
         if dispute.due_by is not None:
             yield (
                 f"Respond in Stripe's dashboard by {date(dispute.due_by)}, or you will"
                 " lose the dispute."
             )
-        yield "Do not send the customer any money. Refunds wait for the result."
-    elif dispute.status == "lost":
+        paid = [r.amount for r in order.refunds if r.status == "done" and not r.failure]
+        if any(paid):
+            yield f"Tell the bank that you have already refunded {money(sum(paid))}."
+        yield (
+            "So far this is only an inquiry. You can also end it without a dispute fee,"
+            " by cancelling the order or refunding all of it. Partial refunds wait."
+            if dispute.inquiry
+            else "Do not send the customer any money. Refunds wait for the result."
+        )
+    else:
         yield (
             f"The customer's bank has taken back {amount}, so do not refund that money."
-            f" The reason is: {reason}."
+            f" {reason}"
         )
-        if order.status == "placed":
-            yield (
-                "Ask the customer to pay again, or cancel or refund the order to"
-                " correct your books. If you do refund it, the money that the bank"
-                " took back counts as already refunded."
-            )
-    else:
-        yield f"You keep the {amount}. Open the order to see whether a refund is due."
-    if is_unshipped and dispute.status != "won":
+        yield from _advise_after_loss(order, dispute)
+    if order.status == "placed" and order.delivery in ("open", "packed"):
         yield 'The order is no longer listed under "To pack". Do not ship it.'
+
+
+def _advise_after_loss(order: Order, dispute: Dispute) -> Iterator[str]:
+    if order.status == "placed":
+        yield (
+            "Ask the customer to pay again, or cancel or refund the order to correct"
+            " your books. If you do refund it, the money that the bank took back counts"
+            " as already refunded."
+        )
+    if dispute.amount < (order.total or 0):
+        yield (
+            "The bank took less than the order's total, so a refund of the rest may be"
+            " listed as due. If only the exchange rate has changed, the customer has"
+            ' all their money back: click "Mark as not owed".'
+        )
+
+
+def _describe_win(order: Order, dispute: Dispute, amount: str) -> str:
+    history = [(each.what, each.note) for each in order.changes or ()]
+    is_due = any(each.status == "due" for each in order.refunds)
+    if is_due and ("dispute_lost", dispute.id) in history:
+        return (
+            f"The bank has reversed its decision and returned {amount} to you, so the"
+            " order's refund is due. If you entered that refund only to book the loss,"
+            ' do not pay it: click "Mark as not owed".'
+        )
+    result = "The bank took no money." if dispute.inquiry else f"You keep the {amount}."
+    return f"{result} Open the order to see whether a refund is due."

@@ -20,6 +20,7 @@ from cartnet.shop.orders.events import history, record, tracking_numbers
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
 from cartnet.shop.payments.sessions import CLEARING, grace_seconds, is_clearing
 from cartnet.shop.refunds import rules as refunds
+from cartnet.shop.refunds import shipping_hold
 from cartnet.shop.refunds.history import CANCELLATION
 
 if TYPE_CHECKING:
@@ -80,6 +81,8 @@ def mark(
     if order.status is not None:
         return UNPAID if order.status == "unpaid" else CANCELLED
     delivery = None if command.delivery == "open" else command.delivery
+    if delivery not in (None, order.delivery) and shipping_hold.is_held(tables, order):
+        return shipping_hold.REFUNDING
     tracking = _next_tracking(tables, order, command)
     marked = replace(order, delivery=delivery, tracking=tracking)
     notes = command.note, command.internal_note
@@ -183,7 +186,7 @@ def _cancel(
         tables.remove(hold)
     paid = tables.get(PaymentRow, order.log_index)
     if paid is not None:
-        tables.put(replace(paid, due=1))
+        tables.put(replace(paid, due=1, is_refunding=0))
     delivery = "returned" if order.delivery == "shipped" else order.delivery
     cancelled = replace(order, status="cancelled", delivery=delivery)
     refunds.update_due_flag(tables, cancelled)
@@ -264,6 +267,8 @@ def confirm_refund(
 
     The money is either one refund, or the whole payment of a cancelled order.
     """
+    if command.not_owed:
+        return refunds.mark_not_owed(tables, now, order, command)
     if command.refund is not None and (order.refunds or command.refund != CANCELLATION):
         return refunds.confirm(tables, now, order, command)
     paid = tables.get(PaymentRow, order.log_index)

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Final, Literal
+from typing import Annotated, Final, Literal
 
 from cartnet.base import versions
+from cartnet.base.stripe_api import PaymentAction
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.api.arguments import NoArguments
@@ -16,7 +17,7 @@ from cartnet.shop.api.field_types import (
     Timestamp,
     Total,
 )
-from cartnet.shop.api.marks import Logged, Trusted
+from cartnet.shop.api.marks import Logged, Needs, Trusted
 from cartnet.shop.orders.calls import GetOrderArgs
 from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.payments.commands import (
@@ -122,6 +123,8 @@ class ClosePaymentSessionArgs(Arguments, frozen=True):
 
 class UpdateClearingArgs(ClosePaymentSessionArgs, frozen=True):
     has_failed: bool = False
+    action: Annotated[PaymentAction, Needs(versions.V9, "the action")] | None = None
+    has_action_ended: Annotated[bool, Needs(versions.V9, "the action")] | None = None
 
 
 class DisputeUnmatchedPaymentArgs(Arguments, frozen=True):

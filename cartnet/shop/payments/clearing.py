@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
@@ -42,10 +43,19 @@ def update(tables: Tables, now: int, order: OrderRow, command: UpdateClearing) -
     session = tables.get(PaymentSessionRow, order.log_index)
     if session is None or session.session_id != command.session_id:
         return
-    if session.is_open and command.has_failed:
+    if not session.is_open:
+        return
+    action = command.action and msgspec.json.encode(command.action).decode()
+    changed = replace(session, action=action)
+    if command.has_failed:
         _fail(tables, now, order, session)
-    elif session.is_open and not session.is_clearing:
-        _begin(tables, now, order, session)
+    elif not session.is_clearing:
+        _begin(tables, now, order, changed)
+    elif action or command.has_action_ended:
+        tables.put(changed)
+        if action and not session.action:
+            # The earlier event's mail did not ask the customer to act.
+            events.record(tables, now, order, "clearing", STRIPE)
 
 
 def _begin(
@@ -64,7 +74,7 @@ def _begin(
 def _fail(
     tables: Tables, now: int, order: OrderRow, session: PaymentSessionRow
 ) -> None:
-    tables.put(replace(session, is_open=0, is_clearing=0))
+    tables.put(replace(session, is_open=0, is_clearing=0, action=None))
     if hold := _hold_of_unpaid(tables, order):
         # Limit the number of attempts, because each failed payment costs the owner a
         # fee and has held the stock for days.

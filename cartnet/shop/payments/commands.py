@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from cartnet.base import versions
+from cartnet.base.stripe_api import PaymentAction
 from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 
@@ -32,7 +36,11 @@ class ClosePaymentSession(Command, frozen=True, tag="close_payment_session"):
 
 
 class UpdateClearing(Command, frozen=True, tag="update_clearing"):
-    """Record that a Stripe payment will take days to clear, or has failed to clear."""
+    """Record that a Stripe payment will take days to clear, or has failed to clear.
+
+    :ivar action: The step that the customer must take; null if none is known.
+    :ivar has_action_ended: Whether the payment no longer waits for the recorded step.
+    """
 
     since = versions.V8
     locks = (Lock.ORDER,)
@@ -40,6 +48,8 @@ class UpdateClearing(Command, frozen=True, tag="update_clearing"):
     order: str
     session_id: str
     has_failed: bool = False
+    action: Annotated[PaymentAction | None, Since(versions.V9)] = None
+    has_action_ended: Annotated[bool | None, Since(versions.V9)] = None
 
 
 class RecordUnmatchedPayment(Command, frozen=True, tag="record_unmatched_payment"):

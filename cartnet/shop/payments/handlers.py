@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import asdict
 
 from cartnet.base import versions
+from cartnet.replication.objects import group
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.fulfilment import UNKNOWN
@@ -49,7 +50,8 @@ class PaymentSessionHandlers:
         def query(tables: Tables) -> PaymentState:
             row = orders.by_id(tables, context.args.order) or UNKNOWN.raise_()
             order = for_staff(orders.to_response(tables, row))
-            return PaymentState(order, tables.get(PaymentSessionRow, row.log_index))
+            session = tables.get(PaymentSessionRow, row.log_index)
+            return PaymentState(order, session, group.version(tables))
 
         return await self._dispatcher.read_linearizable(context, query)
 

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
     from twisted.internet.interfaces import IReactorTime
 
+    from cartnet.base.versions import Capability
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.orders.results import Order
     from cartnet.shop.orders.shard_ids import ShardIds
@@ -89,6 +90,11 @@ class PaymentRecords:
     async def find_state(self, order: str) -> PaymentState | None:
         found = await self._read("get_payment_state", order)
         return None if found is None else _STATE.decode(found)
+
+    async def supports(self, order: str, capability: Capability) -> bool:
+        """Return whether the format version of an order's shard has a capability."""
+        state = await self.find_state(order)
+        return state is not None and capability.is_available(state.version)
 
     async def _read(self, call: str, order: str) -> msgspec.Raw | None:
         try:

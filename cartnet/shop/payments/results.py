@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.shop.orders.results import Order
 from cartnet.shop.payments.tables import PaymentSessionRow
 
@@ -86,17 +87,22 @@ class StripeStatus(msgspec.Struct, frozen=True, omit_defaults=True):
     disputes: tuple[DisputedOrder, ...] = ()
 
 
-class PaymentState(msgspec.Struct, frozen=True):
-    """An order, and its latest Stripe session."""
+class PaymentState(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An order, and its latest Stripe session.
+
+    :ivar version: The shard's format version. Releases up to 0.7.0 do not send it.
+    """
 
     order: Order
     session: PaymentSessionRow | None
+    version: int = versions.V8
 
 
 class StripeTask(msgspec.Struct, frozen=True):
     """A Stripe session to close, or a refund to send to Stripe or to check on there.
 
-    :ivar refund: The refund's id; null for a session.
+    :ivar refund: The refund's id; null for a session. It is 0 for refunds from
+        Stripe's dashboard that hold the order, and ``reference`` is then the payment.
     :ivar reference: Stripe's id of the session or refund; null for an unsent refund.
     :ivar failure: The error that delays the refund.
     :ivar number: The order's number.

@@ -6,6 +6,7 @@ from typing import Annotated, Final, Literal
 
 from msgspec import Meta
 
+from cartnet.base import versions
 from cartnet.base.limits import CART_LINES_MAX, INTEGER_MAX
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import list_of
@@ -20,10 +21,10 @@ from cartnet.shop.api.field_types import (
     Timestamp,
     Total,
 )
-from cartnet.shop.api.marks import Logged, Trusted
+from cartnet.shop.api.marks import Logged, Needs, Trusted
 from cartnet.shop.orders.calls import InternalNote
 from cartnet.shop.orders.results import PlacedOrder
-from cartnet.shop.refunds.commands import RefundOrder, UpdateDispute
+from cartnet.shop.refunds.commands import RefundOrder, UpdateDispute, UpdateShippingHold
 
 RefundedShipping = Annotated[
     bool | Annotated[int, Meta(ge=0, le=INTEGER_MAX)],
@@ -84,6 +85,20 @@ class UpdateRefundArgs(Arguments, frozen=True):
 UPDATE_REFUND: Final = Call("update_refund", UpdateRefundArgs, "replica", group="shard")
 
 
+class UpdateShippingHoldArgs(Arguments, frozen=True):
+    order: OrderId
+    is_refunding: Flag
+
+
+UPDATE_SHIPPING_HOLD: Final = Call(
+    "update_shipping_hold",
+    UpdateShippingHoldArgs,
+    "replica",
+    group="shard",
+    command=UpdateShippingHold,
+)
+
+
 class UpdateDisputeArgs(Arguments, frozen=True):
     order: OrderId
     dispute: SingleLine
@@ -92,10 +107,11 @@ class UpdateDisputeArgs(Arguments, frozen=True):
     previous: SingleLine | None = None
     reason: SingleLine | None = None
     due_by: Timestamp | None = None
+    is_inquiry: Annotated[Flag, Needs(versions.V9, "is_inquiry")] | None = None
 
 
 UPDATE_DISPUTE: Final = Call(
     "update_dispute", UpdateDisputeArgs, "replica", group="shard", command=UpdateDispute
 )
 
-CALLS: Final = (REFUND_ORDER, UPDATE_REFUND, UPDATE_DISPUTE)
+CALLS: Final = (REFUND_ORDER, UPDATE_REFUND, UPDATE_SHIPPING_HOLD, UPDATE_DISPUTE)

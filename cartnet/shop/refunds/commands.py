@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.orders.commands import CommandWithNotes
@@ -55,6 +58,16 @@ class UpdateRefund(Command, frozen=True, tag="update_refund"):
     failure: str | None = None
 
 
+class UpdateShippingHold(Command, frozen=True, tag="update_shipping_hold"):
+    """Record whether a full refund from Stripe's dashboard is pending."""
+
+    since = versions.V9
+    locks = (Lock.ORDER,)
+
+    order: str
+    is_refunding: bool
+
+
 class UpdateDispute(Command, frozen=True, tag="update_dispute"):
     """Record the state of a dispute at Stripe, and hold, settle or release refunds.
 
@@ -75,3 +88,4 @@ class UpdateDispute(Command, frozen=True, tag="update_dispute"):
     previous: str | None = None
     reason: str | None = None
     due_by: int | None = None
+    is_inquiry: Annotated[bool | None, Since(versions.V9)] = None

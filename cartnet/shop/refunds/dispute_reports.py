@@ -1,10 +1,10 @@
 """Applies reports about Stripe's disputes to an order, in a shard's state machine.
 
 While a dispute is open, the order's unpaid refunds have the status ``pending``, and are
-not sent to Stripe. Once no dispute is open, the money that the customer got back
-through lost disputes counts towards those refunds. A refund that is still owed is then
-sent to Stripe. If Stripe has already refused it, it gets the status ``due`` instead,
-which means that staff must pay it.
+not sent to Stripe unless they end an inquiry. Once no dispute is open, the money that
+the customer got back through lost disputes counts towards those refunds. A refund that
+is still owed is then sent to Stripe. If Stripe has already refused it, it gets the
+status ``due`` instead, which means that staff must pay it.
 """
 
 from __future__ import annotations
@@ -51,6 +51,7 @@ def apply(
         report.status,
         report.reason,
         report.due_by,
+        int(bool(report.is_inquiry)),
     )
     disputes.write(tables, new)
     if old is None:
@@ -59,11 +60,19 @@ def apply(
     order = _follow_disputes(tables, index, now, order)
     changed = sorted({status for _, status in _statuses(tables, order) - before})
     refunds.update_due_flag(tables, order)
-    # An inquiry that turns into a chargeback stays open, but has a new deadline.
-    if old is None or old.status != new.status or new.due_by not in (None, old.due_by):
+    if old is None or _is_news(old, new):
         record(tables, now, order, f"dispute_{new.status}", refunds.STRIPE, new.dispute)
     elif changed:
         record(tables, now, order, f"refund_{changed[0]}", refunds.STRIPE)
+
+
+def _is_news(old: DisputeRow, new: DisputeRow) -> bool:
+    """Return whether a dispute has a new status or deadline, or has escalated."""
+    return (
+        old.status != new.status
+        or new.due_by not in (None, old.due_by)
+        or old.inquiry > new.inquiry
+    )
 
 
 def hold_due_refunds(tables: Tables, order: OrderRow) -> bool:

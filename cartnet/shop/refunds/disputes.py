@@ -1,4 +1,4 @@
-"""Reads the disputes (chargebacks) of an order's payment.
+"""Reads the disputes (inquiries and chargebacks) of an order's payment.
 
 A dispute can make the customer's bank return the payment. The shop must not refund that
 money again, or tell staff to refund it (guarantee P7).
@@ -88,6 +88,25 @@ def holds_refunds(disputes: AnyDisputes, refunds: AnyRefunds) -> bool:
     return has_open(disputes) or unsettled_amount(disputes, refunds) > 0
 
 
+def holds_stripe_refunds(
+    disputes: AnyDisputes, refunds: AnyRefunds, total: int
+) -> bool:
+    """Return whether disputes keep an order's refunds from being sent to Stripe.
+
+    Refunding the order's whole ``total`` through Stripe ends an inquiry. After any
+    other refund, the inquiry could still become a chargeback of the whole payment.
+    """
+    only_inquiries = all(each.inquiry for each in disputes if each.status != "won")
+    is_full = sum([r.amount for r in refunds if _goes_through_stripe(r)]) >= total
+    return holds_refunds(disputes, refunds) and not (only_inquiries and is_full)
+
+
+def _goes_through_stripe(refund: Refund | RefundRow) -> bool:
+    if refund.status == "pending":
+        return not is_dispute(refund.failure)
+    return refund.reference is not None and refund.failure is None
+
+
 def is_unpaid(refund: Refund | RefundRow) -> bool:
     """Return whether a refund is owed, and Stripe is certainly not paying it."""
     if refund.status == "pending" and not is_dispute(refund.failure):
@@ -101,12 +120,20 @@ def add_to(tables: Tables, order_index: int, order: Order) -> Order:
     if not statuses:
         return order
     disputes = [
-        Dispute(row.dispute, row.amount, status, row.at, row.reason, row.due_by)
+        Dispute(
+            row.dispute,
+            row.amount,
+            status,
+            row.at,
+            row.reason,
+            row.due_by,
+            bool(row.inquiry),
+        )
         for row in rows_of(tables, order_index)
         if (status := statuses.get(row.dispute))
     ]
     refunds = order.refunds
-    if holds_refunds(disputes, refunds):
+    if holds_stripe_refunds(disputes, refunds, order.total or 0):
         refunds = tuple([_held(each) for each in refunds])
     return replace(order, disputes=tuple(disputes), refunds=refunds)
 
@@ -125,8 +152,22 @@ def _held(refund: Refund) -> Refund:
 
 
 def remove_disputes(order: Order) -> Order:
-    """Return the customer's view of an order, which omits disputes and their events."""
+    """Return the customer's view of an order.
+
+    It omits disputes, the refunds that are not owed, and the events of both.
+    """
     if not order.disputes:
         return order
-    changes = [each for each in order.changes or () if each.what not in EVENT_KINDS]
+    hidden = {each.id for each in order.refunds if each.not_owed}
+    changes = [
+        replace(each, refund=None) if each.refund in hidden else each
+        for each in order.changes or ()
+        if each.what not in EVENT_KINDS
+        and not (each.refund in hidden and each.what.startswith("refund_"))
+    ]
+    if hidden and order.payment is not None:
+        owed = tuple([each for each in order.refunds if not each.not_owed])
+        order = replace(
+            order, refunds=owed, payment=replace(order.payment, refund=None)
+        )
     return replace(order, changes=tuple(changes), disputes=())

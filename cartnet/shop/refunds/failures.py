@@ -27,6 +27,9 @@ The customer's bank has returned the money instead.
 DISPUTE_ENDED: Final = "stopped by a dispute, which has ended"
 """The ``failure`` of a refund that is still owed after a dispute stopped it."""
 
+NOT_OWED: Final = "not_owed"
+"""The ``failure`` of a refund that is done because staff marked it as not owed."""
+
 SERVER_ERROR_CODE: Final = "api_error"
 """The failure code for a refund request that Stripe answered with HTTP status 500."""
 

@@ -11,7 +11,7 @@ from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.pricing.sale import decode_breakdown
 from cartnet.shop.refunds.amounts import Refundable
-from cartnet.shop.refunds.failures import is_dispute
+from cartnet.shop.refunds.failures import NOT_OWED, is_dispute
 from cartnet.shop.refunds.results import Credit, Refund
 from cartnet.shop.refunds.tables import RefundRow
 
@@ -134,6 +134,7 @@ def after_changes(
                     reference=row.reference if past == history else None,
                     failure=row.failure if past == history else None,
                     disputed=past == history and is_dispute(row.failure),
+                    not_owed=past == history and row.failure == NOT_OWED,
                 )
             )
     return refunds, named

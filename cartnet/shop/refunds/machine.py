@@ -10,8 +10,12 @@ from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import invoicing
 from cartnet.shop.orders import rules as orders
-from cartnet.shop.refunds import dispute_reports, stripe_reports
-from cartnet.shop.refunds.commands import UpdateDispute, UpdateRefund
+from cartnet.shop.refunds import dispute_reports, shipping_hold, stripe_reports
+from cartnet.shop.refunds.commands import (
+    UpdateDispute,
+    UpdateRefund,
+    UpdateShippingHold,
+)
 from cartnet.shop.refunds.tables import DisputeRow, RefundRow
 
 
@@ -26,6 +30,14 @@ def _update(
     return invoicing.write_due(tables, index, now, order, result)
 
 
+def _update_hold(
+    tables: Tables, index: int, now: int, command: UpdateShippingHold
+) -> CommandResult:
+    if (order := orders.by_id(tables, command.order)) is not None:
+        shipping_hold.update(tables, now, order, is_refunding=command.is_refunding)
+    return NoResult()
+
+
 def _update_dispute(
     tables: Tables, index: int, now: int, command: UpdateDispute
 ) -> CommandResult | None:
@@ -37,4 +49,4 @@ def _update_dispute(
 
 
 # The package ``orders`` applies RefundOrder, like staff's other changes to an order.
-SHARD: Final = Part((RefundRow, DisputeRow), (_update, _update_dispute))
+SHARD: Final = Part((RefundRow, DisputeRow), (_update, _update_hold, _update_dispute))

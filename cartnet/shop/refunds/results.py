@@ -47,6 +47,7 @@ class Refund(Credit, frozen=True, omit_defaults=True):
     :ivar disputed: Whether a dispute (chargeback) delays the refund, or has settled it.
         If so, do not refund the customer by other means: the customer's bank may return
         the money too.
+    :ivar not_owed: Whether staff have closed it without paying, after a lost dispute.
     """
 
     id: str
@@ -56,6 +57,7 @@ class Refund(Credit, frozen=True, omit_defaults=True):
     reference: str | None = None
     failure: str | None = None
     disputed: bool = False
+    not_owed: bool = False
 
 
 class Dispute(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -67,6 +69,8 @@ class Dispute(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar reason: Stripe's code for the customer's reason, such as ``fraudulent``.
     :ivar due_by: The deadline for responding in Stripe's dashboard, while Stripe awaits
         a response.
+    :ivar inquiry: Whether the bank has only asked about the payment. A full refund then
+        ends the dispute without a fee.
     """
 
     id: str
@@ -75,3 +79,4 @@ class Dispute(msgspec.Struct, frozen=True, omit_defaults=True):
     at: int
     reason: str | None = None
     due_by: int | None = None
+    inquiry: bool = False

@@ -17,12 +17,17 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.machines.stored_rejections import stored_rejection
-from cartnet.shop.orders.events import record
+from cartnet.shop.orders.events import changes, record
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.pricing.sale import decode_breakdown
 from cartnet.shop.refunds import history
-from cartnet.shop.refunds.failures import KEY_SECONDS, is_dispute, is_indeterminate
+from cartnet.shop.refunds.failures import (
+    KEY_SECONDS,
+    NOT_OWED,
+    is_dispute,
+    is_indeterminate,
+)
 from cartnet.shop.refunds.tables import RefundRow
 
 if TYPE_CHECKING:
@@ -57,6 +62,10 @@ PAID_BY_STRIPE: Final = stored_rejection(
 
 NAME_THE_REFUND: Final = stored_rejection(
     "conflict", "Not all of this payment is due: give the id of the refund to confirm."
+)
+STILL_OWED: Final = stored_rejection(
+    "conflict",
+    "Only a refund that is due after a lost dispute can be marked as not owed.",
 )
 
 
@@ -244,6 +253,29 @@ def confirm(
         history.write(tables, history.with_status(row, "done", order.changes + 1))
         update_due_flag(tables, order)
         record(tables, now, order, "refund_done", command.by, *notes)
+    return None
+
+
+def mark_not_owed(
+    tables: Tables, now: int, order: OrderRow, command: ConfirmRefund
+) -> CommandRejected | None:
+    """Close a refund that is due after a lost dispute, without paying it.
+
+    Staff may have entered the refund only to book the loss. It becomes due if the bank
+    reverses its decision, or took back less because the exchange rate had changed.
+    """
+    if all(each.what != "dispute_lost" for each in changes(tables, order, None)):
+        return STILL_OWED
+    row = history.find(history.rows_of(tables, order), command.refund)
+    if row is None:
+        return UNKNOWN
+    if row.status != "due":
+        return None if row.failure == NOT_OWED else STILL_OWED
+    row = history.with_status(row, "done", order.changes + 1)
+    history.write(tables, replace(row, failure=NOT_OWED))
+    update_due_flag(tables, order)
+    notes = command.note, command.internal_note
+    record(tables, now, order, "refund_not_owed", command.by, *notes)
     return None
 
 

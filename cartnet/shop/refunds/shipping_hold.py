@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.events import record
 from cartnet.shop.orders.tables import PaymentRow
@@ -23,11 +24,11 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.results import Change
     from cartnet.shop.orders.tables import OrderRow
 
-MAY_BE_PACKED: Final = (
-    "log_index NOT IN (SELECT log_index FROM payments WHERE is_refunding = 1)"  # noqa: S608 (made of constants)
-    f" AND {IS_UNDISPUTED}"
+MAY_BE_PACKED: Final = IS_UNDISPUTED
+
+_IS_NOT_REFUNDING: Final = (
+    "log_index NOT IN (SELECT log_index FROM payments WHERE is_refunding = 1)"
 )
-"""The SQL condition for the orders that neither a refund nor a dispute puts on hold."""
 
 REFUNDING: Final = stored_rejection(
     "conflict",
@@ -36,6 +37,13 @@ REFUNDING: Final = stored_rejection(
 )
 
 _EVENT_KINDS: Final = ("refunding", "refunding_ended", "cancelled")
+
+
+def not_held_condition(version: int) -> str:
+    """Return the SQL condition for the orders that no refund or dispute holds."""
+    if not versions.SHIPPING_HOLDS.is_available(version):
+        return IS_UNDISPUTED
+    return f"{IS_UNDISPUTED} AND {_IS_NOT_REFUNDING}"
 
 
 def update(tables: Tables, now: int, order: OrderRow, *, is_refunding: bool) -> None:

@@ -6,6 +6,7 @@ from typing import Annotated
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.replication.objects.layout import Since, stored
 
 
@@ -64,6 +65,7 @@ class DisputeRow(msgspec.Struct, frozen=True, gc=False):
     :ivar at: The time at which the shop noticed it, in Unix seconds.
     :ivar status: ``open``, ``won`` or ``lost``.
     :ivar due_by: The deadline for the owner's response, while Stripe awaits one.
+    :ivar inquiry: 1 if it is only an inquiry, which a full refund ends.
     """
 
     order_index: int
@@ -73,3 +75,4 @@ class DisputeRow(msgspec.Struct, frozen=True, gc=False):
     status: str
     reason: str | None = None
     due_by: int | None = None
+    inquiry: Annotated[int, Since(versions.V9)] = 0

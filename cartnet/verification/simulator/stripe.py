@@ -16,6 +16,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import (
     Event,
     NewSession,
+    PaymentAction,
     RefundEvent,
     Session,
     SessionEvent,
@@ -83,6 +84,7 @@ class SimulatedStripe:
     :ivar sessions: all Checkout Sessions, by id.
     :ivar refunds: the refunds of each payment, by their id.
     :ivar failed: the direct debits that have failed.
+    :ivar vouchers: the unpaid vouchers, by payment. They end as direct debits do.
     :ivar events: each event with its Unix time, whether or not it was delivered.
     :ivar on_webhook: delivers an event to the shop. An ``ApiError`` causes a retry.
     :ivar busy: the number of webhooks, debits, refunds and disputes under way.
@@ -92,7 +94,10 @@ class SimulatedStripe:
         self.sessions: dict[str, Session] = {}
         self.refunds: dict[str, dict[str, StripeRefund]] = {}
         self.failed: set[str] = set()
-        self.disputes = SimulatedDisputes(world, tally, self._announce, self._later)
+        self.vouchers: dict[str, PaymentAction] = {}
+        self.disputes = SimulatedDisputes(
+            world, tally, self._announce, self._later, self._stop_refunds
+        )
         self.events: list[tuple[int, Event]] = []
         self.on_webhook: Callable[[Event], Awaitable[object]] | None = None
         self.busy = 0
@@ -127,12 +132,16 @@ class SimulatedStripe:
         self.refunds[payment] = {}
         session = replace(session, status="complete", url=None)
         if session_id in self._with_debits:
+            if self._random.random() < 0.5:
+                url = f"https://stripe.invalid/{payment}"
+                self.vouchers[payment] = PaymentAction("voucher", url)
             self._end(replace(session, unpaid=payment))
             self._later(partial(self._end_debit, session, payment))
         else:
             self._take(session, payment)
 
     def _end_debit(self, session: Session, payment: str) -> None:
+        self.vouchers.pop(payment, None)
         if self._random.random() < DEBIT_FAILURE_PROBABILITY:
             self._tally.faults["Stripe debit fails"] += 1
             self.failed.add(payment)
@@ -248,13 +257,13 @@ class SimulatedStripe:
     def create_refund(self, payment: str, amount: int, label: str) -> StripeRefund:
         session, refunds = self.find_session(payment), self.refunds[payment]
         assert session is not None
-        self.disputes.on_refund(payment, session.amount)
+        will_escalate = self.disputes.on_refund(payment, session.amount)
         refunded = sum(r.amount for r in refunds.values() if r.outcome != "failed")
         if refunded + amount > session.amount:
             raise StripeRefusedError("The refund is more than is left of the payment.")
         refund = StripeRefund(f"re_{payment}_{len(refunds)}", amount, "pending", label)
         final = replace(refund, outcome="succeeded")
-        if self._random.random() < 0.7:
+        if self._random.random() < 0.7 and not will_escalate:
             refund = final
         if self._random.random() < REFUND_FAILURE_PROBABILITY:
             self._tally.faults["Stripe refund fails later"] += 1
@@ -265,7 +274,20 @@ class SimulatedStripe:
         self._tally.reached["Stripe made a refund"] += 1
         return refund
 
+    def _stop_refunds(self, payment: str) -> None:
+        """Fail the pending refunds of a payment whose inquiry became a chargeback."""
+        for refund in [*self.refunds[payment].values()]:
+            if refund.outcome == "pending":
+                self._tally.reached["an inquiry escalated during its refund"] += 1
+                failure = "charge_for_pending_refund_disputed"
+                self._set_refund(
+                    payment, replace(refund, outcome="failed", failure=failure)
+                )
+
     def _set_refund(self, payment: str, refund: StripeRefund) -> None:
+        old = self.refunds[payment].get(refund.id)
+        if old is not None and old.outcome == "failed":
+            return
         self.refunds[payment][refund.id] = refund
         self._announce(RefundEvent(payment))
 

@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, TypeVar
 
 from twisted.internet.defer import Deferred, succeed
 
+from cartnet.base.stripe_api import DelayedPayment
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
@@ -58,7 +60,16 @@ class StripeConnection:
     def find_session(self, payment: str) -> Deferred[Session | None]:
         return self._request(self._stripe.find_session, payment)
 
+    def get_payment(self, payment: str) -> Deferred[DelayedPayment]:
+        stripe = self._stripe
+        return self._request(
+            lambda: DelayedPayment(
+                payment in stripe.failed, stripe.vouchers.get(payment)
+            )
+        )
+
     def has_failed(self, payment: str) -> Deferred[bool]:
+        """Answer release 0.7.0, which calls this instead of :meth:`get_payment`."""
         return self._request(lambda: payment in self._stripe.failed)
 
     def list_disputes(self, payment: str) -> Deferred[Sequence[StripeDispute]]:

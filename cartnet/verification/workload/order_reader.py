@@ -17,10 +17,12 @@ if TYPE_CHECKING:
 SUBSCRIPTION_SECONDS: Final = 3.0
 """The mean time that the reader stays subscribed before it disconnects."""
 
-VARYING_FIELDS: Final = frozenset({"pay_by", "currency", "decimals", "access_key"})
-"""Order fields that may differ when the same event is read twice. ``pay_by`` disappears
-once the order is paid or cancelled. The other fields appear with the upgrade to format
-version 7.
+VARYING_FIELDS: Final = frozenset(
+    {"pay_by", "currency", "decimals", "access_key", "payment_action"}
+)
+"""Order fields that may differ when the same event is read twice. ``pay_by`` and
+``payment_action`` disappear once the order is paid or cancelled. The other fields
+appear with the upgrade to format version 7.
 """
 
 CONTACT_FIELDS: Final = frozenset(
@@ -33,6 +35,9 @@ Every event shows their current values, and not those at the time of the event.
 
 VARYING_REFUND_FIELDS: Final = frozenset({"reference", "failure", "disputed"})
 """Refund fields that an event shows only until the refund's status changes again."""
+
+VARYING_DISPUTE_FIELDS: Final = frozenset({"due_by", "inquiry"})
+"""Dispute fields that every event shows with their current values."""
 
 
 class OrderFeedReader(WorkloadClient):
@@ -113,6 +118,9 @@ class OrderFeedReader(WorkloadClient):
             _without(each, VARYING_REFUND_FIELDS)
             for each in order.get("refunds", ())
             if each["id"] != "cancellation"  # Older releases do not show that refund.
+        ]
+        order["disputes"] = [
+            _without(each, VARYING_DISPUTE_FIELDS) for each in order.get("disputes", ())
         ]
         # An order from an older release lacks "documents" until it is added to the
         # books. The field then appears as an empty list.

@@ -13,6 +13,7 @@ from twisted.internet.defer import Deferred
 from twisted.logger import Logger
 from twisted.python.failure import Failure
 
+from cartnet.base import versions
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.notifications.mail_texts import customer_mail, owner_mail
 from cartnet.shop.orders.results import Order
@@ -52,7 +53,7 @@ class CardShop(market.Market):
     :ivar job_log: The events that the background job has logged.
     """
 
-    def __init__(self, stripe: FakeStripe) -> None:
+    def __init__(self, stripe: FakeStripe, version: int = versions.NEWEST) -> None:
         self.stripe = stripe
 
         def environment(clock: Any, token_bytes: Any) -> Any:
@@ -65,7 +66,7 @@ class CardShop(market.Market):
             return replace(plain, wall=wall, stripe=inline_library(stripe))
 
         with mock.patch.object(market, "memory_seams", environment):
-            super().__init__(ShopConfig(url=URL), has_stripe=True)
+            super().__init__(ShopConfig(url=URL), has_stripe=True, version=version)
         self.change(currency="EUR", payment_methods=[{"id": "stripe"}])
         self.staff("put_item", item="A", name="A", price=1000, stock=1000)
         self.ada = self.log_in("s1", "ada")
@@ -139,6 +140,10 @@ class CardShop(market.Market):
 
     def mails(self, order: str, *, to_owner: bool = False) -> list[str]:
         """Return the subjects of the mails that an order's events call for."""
+        messages = self.messages(order, to_owner=to_owner)
+        return [each.subject.removeprefix("cartnet: ") for each in messages]
+
+    def messages(self, order: str, *, to_owner: bool = False) -> list[Any]:
         self.run(2)
         events = self.staff("list_order_events")["events"]
         states = [msgspec.convert(e["order"], Order) for e in events]
@@ -150,7 +155,7 @@ class CardShop(market.Market):
             for each in states
             if each.id == order
         ]
-        return [each.subject.removeprefix("cartnet: ") for each in mails if each]
+        return [each for each in mails if each]
 
     def deliver(self, *events: Any) -> None:
         """Deliver some events as webhooks, by default the latest."""

@@ -23,3 +23,12 @@ def shop(stripe: FakeStripe) -> Iterator[CardShop]:
     shop = CardShop(stripe)
     yield shop
     shop.stop()
+
+
+@pytest.fixture
+def paid(shop):
+    shop.job.on_elected()
+    order, page = shop.start(contact={"email": "ada@example.org"})
+    payment = shop.account.pay(page)
+    shop.deliver()
+    return order, payment

@@ -17,15 +17,6 @@ pytestmark = pytest.mark.full
 SEND = "POST /v1/refunds"
 
 
-@pytest.fixture
-def paid(shop):
-    shop.job.on_elected()
-    order, page = shop.start(contact={"email": "ada@example.org"})
-    payment = shop.account.pay(page)
-    shop.deliver()
-    return order, payment
-
-
 def bank(shop, action, payment, *args):
     getattr(shop.account, action)(payment, *args)
     shop.deliver()

@@ -132,10 +132,10 @@ def _(replace: Replace) -> None:
     original = replace(StripeRefunds, "_send_refund", send_refund)
 
 
-@mutant("M142", "a refund is sent to Stripe while a dispute is open")
+@mutant("M142", "a partial refund is sent to Stripe during an inquiry")
 def _(replace: Replace) -> None:
-    replace(tasks, "_is_held", lambda tables, row: False)
-    replace(stripe_refunds, "holds_refunds", lambda disputes, refunds: False)
+    replace(tasks, "_is_held", lambda tables, order, row: False)
+    replace(stripe_refunds, "holds_stripe_refunds", lambda *_: False)
 
 
 @mutant("M143", "a lost dispute does not count towards the order's refunds")
@@ -154,6 +154,11 @@ def _(replace: Replace) -> None:
         await self._close(order_id, session.session_id)
 
     replace(StripeService, "_follow_clearing", follow_clearing)
+
+
+@mutant("M350", "an inquiry holds up the full refund that would end it")
+def _(replace: Replace) -> None:
+    replace(disputes, "_goes_through_stripe", lambda refund: False)
 
 
 @mutant("M149", "shipping is taxed by the rules of format version 7")

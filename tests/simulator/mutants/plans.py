@@ -296,6 +296,7 @@ PLANS = {
     "M143": Plan("many payments", "P7"),
     "M144": Plan("many payments", "P7"),
     "M145": Plan("many payments", "P3 P5"),
+    "M350": Plan("many payments", "P5"),
     "M149": Plan("owner", "P6", budget=40),
     "M150": Plan("importer", "S7"),
     "M151": Plan("importer", "S7"),

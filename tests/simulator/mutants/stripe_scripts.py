@@ -7,7 +7,7 @@ from typing import Any
 from cartnet.verification.workload.operator import NAME
 from tests.simulator.profiles import NotReached, ScriptedRun
 
-ORDERS = 24
+ORDERS = 32
 
 SETTINGS = {
     "currency": "EUR",
@@ -20,8 +20,8 @@ SETTINGS = {
 def pay_cancel_and_dispute(run: ScriptedRun) -> None:
     """A shopper tries to pay three times for each order, which staff then cancel.
 
-    The bank asks about some payments first. Once the refunds have succeeded or failed,
-    it disputes every payment.
+    The bank asks about some payments first, and staff refund only a part of some of
+    those. Once the refunds have succeeded or failed, it disputes most payments.
     """
     stripe, shopper = run.cluster.stripe, run.workload.devices[0]
     assert stripe is not None
@@ -37,13 +37,21 @@ def pay_cancel_and_dispute(run: ScriptedRun) -> None:
             if (page := run.cluster.run_until_complete(starting)).outcome == "ok":
                 stripe.visit(page.response["url"])
                 run.cluster.run_for(0.1)
-        for each in stripe.sessions.values():
-            if number % 2 and each.payment and each.label.order == order:
-                stripe.disputes.inquire(each.payment, each.amount)
-        _call_as_staff(run, "cancel_order", order=order)
+        asked = [
+            each
+            for each in stripe.sessions.values()
+            if number % 4 and each.payment and each.label.order == order
+        ]
+        for each in asked:
+            stripe.disputes.inquire(each.payment, each.amount)
+        is_partial = asked and number % 4 == 1
+        if is_partial and "payment" in _call_as_staff(run, "get_order", order=order):
+            _call_as_staff(run, "refund_order", order=order, amount=1)
+        else:
+            _call_as_staff(run, "cancel_order", order=order)
     run.wait("Stripe has nothing under way", lambda: not stripe.busy)
-    for session in stripe.sessions.values():
-        if session.payment is not None:
+    for number, session in enumerate(stripe.sessions.values()):
+        if session.payment is not None and number % 3:
             stripe.disputes.open(session.payment, session.amount)
 
 

@@ -17,6 +17,7 @@ import {
   displayName,
   hadServerError,
   isGuest,
+  mayNotBeOwed,
   orderName,
   refundLabel,
   statusBadges,
@@ -278,6 +279,7 @@ export class OrderDetail {
         ),
         failure &&
           !(refund.disputed && order.disputes) &&
+          !(refund.not_owed || mayNotBeOwed(order, refund)) &&
           h(
             "p",
             { class: refund.status === "done" ? "muted" : "field-error" },

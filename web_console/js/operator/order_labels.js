@@ -34,11 +34,12 @@ export function isPickup({ shipping_method: method }) {
 /** Return `[label, tone]` for an order's status. */
 function statusLabel(order) {
   const { status, delivery = "open" } = order;
+  if (order.payment_action) return ["Unpaid", "warn"];
   if (status === "unpaid") return [order.clearing ? "Payment clearing" : "Unpaid", "warn"];
   if (status === "cancelled") {
     return [delivery === "returned" ? "Returned" : "Cancelled", ""];
   }
-  if (delivery === "open" && isDisputed(order)) return ["On hold", "warn"];
+  if (order.refunding || (delivery === "open" && isDisputed(order))) return ["On hold", "warn"];
   const [label, tone] = DELIVERY_LABELS[delivery];
   return [(isPickup(order) && PICKUP_LABELS[delivery]) || label, tone];
 }
@@ -84,6 +85,9 @@ export function statusBadges(order) {
 
 function disputeBadge(order) {
   if (!isDisputed(order)) return null;
+  if (order.disputes.every(({ status, inquiry }) => inquiry || status === "won")) {
+    return h("span", { class: "badge bad" }, "Inquiry");
+  }
   const isOpen = order.disputes.some(({ status }) => status === "open");
   return h("span", { class: "badge bad" }, isOpen ? "Disputed" : "Dispute lost");
 }
@@ -130,13 +134,15 @@ function refundBadge(order) {
   const { status, total, refunds = [] } = order;
   const isOwed = refunds.length > 0 ? refunds.some((r) => isToBePaid(order, r)) : owesRefund(order);
   if (isOwed) return h("span", { class: "badge bad" }, "Refund due");
+  if (order.refunding) return h("span", { class: "badge warn" }, "Refund pending");
   const held = refunds.find((r) => r.status === "due" || (r.status === "pending" && r.failure));
   if (held) {
     const [label, tone] = refundLabel(order, held);
     return h("span", { class: `badge ${tone}` }, label);
   }
-  if (status === "cancelled" || refunds.length === 0) return null;
-  const isPartial = refunds.reduce((sum, { amount }) => sum + amount, 0) < total;
+  const owed = refunds.filter((refund) => !refund.not_owed);
+  if (status === "cancelled" || owed.length === 0) return null;
+  const isPartial = owed.reduce((sum, { amount }) => sum + amount, 0) < total;
   return h("span", { class: "badge" }, isPartial ? "Partly refunded" : "Refunded");
 }
 
@@ -148,13 +154,19 @@ export function isToBePaid({ payment }, { status, disputed }) {
   return status === "due" && !disputed && !payment?.test;
 }
 
+/** Return whether a refund is due after a lost dispute, so that staff must check if it is owed. */
+export function mayNotBeOwed(order, refund) {
+  return isToBePaid(order, refund) && order.changes.some(({ what }) => what === "dispute_lost");
+}
+
 /** Return whether a refund met a server error, after which Stripe may still send it. */
 export function hadServerError({ failure }) {
   return failure?.startsWith("api_error:") ?? false;
 }
 
 /** Return `[label, tone]` for the state of one of an order's refunds. */
-export function refundLabel({ payment }, { status, failure, disputed }) {
+export function refundLabel({ payment }, { status, failure, disputed, not_owed: isNotOwed }) {
+  if (isNotOwed) return ["Not owed", ""];
   if (disputed && status === "done") return ["Settled", "ok"];
   if (payment?.test && (failure || status === "due") && status !== "pending") {
     return ["Nothing to pay", ""];
@@ -214,6 +226,9 @@ export const CHANGE_LABELS = {
   refund_due: "Refund due",
   refund_pending: "Refund requested from Stripe",
   refund_done: "Refunded",
+  refund_not_owed: "Marked as not owed",
+  refunding: "Full refund started in Stripe's dashboard",
+  refunding_ended: "Full refund no longer pending",
   clearing: "Payment clearing",
   payment_failed: "Payment failed",
   dispute_open: "Payment disputed",

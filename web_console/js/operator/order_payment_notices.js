@@ -1,15 +1,53 @@
-// The notices on an order's page about disputes, and about payments that take days.
+// The notices on an order's page about disputes, and about payments and refunds that take days.
 
 import { formatMoney } from "../lib/format.js";
 import { warningNotice } from "./error_notice.js";
+import { mayNotBeOwed } from "./order_labels.js";
 
 /** Create the notices about an order's payment that staff must see before they act. */
 export function paymentNotices(order, shop) {
   const disputes = (order.disputes ?? []).filter(({ status }) => status !== "won");
-  return [delayNotice(order), disputes.map((each) => disputeNotice(order, each, shop))];
+  return [
+    delayNotice(order),
+    refundingNotice(order),
+    notOwedNotice(order),
+    disputes.map((each) => disputeNotice(order, each, shop)),
+  ];
 }
 
-function delayNotice({ status, clearing, payment, changes = [] }) {
+function refundingNotice({ refunding }) {
+  return (
+    refunding &&
+    warningNotice(
+      "Stripe is refunding this order",
+      "A full refund from Stripe's dashboard is pending, so do not ship. If it succeeds, the order " +
+        "is cancelled. If it fails, you can ship again.",
+    )
+  );
+}
+
+function notOwedNotice(order) {
+  if (!order.refunds?.some((refund) => mayNotBeOwed(order, refund))) return null;
+  const cause = order.disputes.some(({ status }) => status === "lost")
+    ? "The bank took back less than you refunded. If the customer disputed the whole payment, " +
+      "only the exchange rate has changed, and they have all their money back."
+    : "The bank has reversed the lost dispute, and returned the money to you. If you entered the " +
+      "refund only to book the loss, the money is yours.";
+  return warningNotice(
+    "Check whether you owe this refund",
+    `${cause} In that case, mark the refund as not owed. Otherwise send it, and mark it as refunded.`,
+  );
+}
+
+function delayNotice({ status, clearing, payment, payment_action: action, changes = [] }) {
+  if (action) {
+    return warningNotice(
+      action.kind === "voucher"
+        ? "The customer has a voucher to pay"
+        : "The customer has to complete the payment at Stripe",
+      "Do not ship yet. The order moves to “To pack” when the money arrives.",
+    );
+  }
   if (clearing) {
     return warningNotice(
       "The payment is clearing",
@@ -31,13 +69,19 @@ function delayNotice({ status, clearing, payment, changes = [] }) {
   );
 }
 
-function disputeNotice(order, { id, amount, status, reason, due_by: dueBy }, shop) {
+function disputeNotice(order, { id, amount, status, reason, inquiry, due_by: dueBy }, shop) {
   const money = formatMoney(amount, order);
   const details = `Reason: ${(reason ?? "unknown").replaceAll("_", " ")} (${id}).`;
   if (status === "open") {
     const next = dueBy
       ? `Respond in Stripe's dashboard by ${shop.formatDeadline(dueBy)}.`
       : "Follow it in Stripe's dashboard.";
+    if (inquiry) {
+      return warningNotice(
+        `The customer's bank is asking about ${money}`,
+        `${inquiryAdvice(order, next)} ${details}`,
+      );
+    }
     return warningNotice(
       `The customer disputes ${money}`,
       `${next} Do not ship, and do not send the customer any money. ${details}`,
@@ -50,4 +94,16 @@ function disputeNotice(order, { id, amount, status, reason, due_by: dueBy }, sho
         "The dispute counts towards that refund, so the money is not sent twice."
       : "Do not send that money again.";
   return warningNotice(`The customer's bank has taken back ${money}`, `${next} ${details}`);
+}
+
+function inquiryAdvice({ total, refunds = [] }, howToRespond) {
+  const sum = (entries) => entries.reduce((all, { amount }) => all + amount, 0);
+  if (sum(refunds.filter(({ failure, disputed }) => !failure && !disputed)) >= total) {
+    return "Your full refund ends this inquiry. Check in Stripe's dashboard that it needs no response.";
+  }
+  const refund =
+    sum(refunds) < total
+      ? "cancel the order or refund all of it"
+      : "refund all of the payment there";
+  return `${howToRespond} Or ${refund}, which ends this inquiry without a dispute fee. Partial refunds wait. Do not ship.`;
 }

@@ -18,6 +18,7 @@ import {
   isDisputed,
   isPickup,
   isToBePaid,
+  mayNotBeOwed,
   orderName,
   owesRefund,
 } from "./order_labels.js";
@@ -28,7 +29,7 @@ const DAY_SECONDS = 24 * 3600;
 const EXTENSION_DAYS_MAX = 365;
 
 /** The names of the steps that need the permission `payments`. */
-const PAYMENT_STEPS = ["payment", "extend", "refund", "confirm-refund"];
+const PAYMENT_STEPS = ["payment", "extend", "refund", "confirm-refund", "not-owed"];
 
 /**
  * Return the steps for an order's header, the most likely one first.
@@ -40,11 +41,12 @@ export function mainSteps(order, account) {
   const { status, delivery = "open", refunds = [] } = order;
   const [pack, handOver] = isPickup(order) ? [READY, COLLECTED] : [PACK, SHIP];
   const steps = [];
-  const owed = refunds.find((refund) => isToBePaid(order, refund));
+  const owed = refunds.find((refund) => isToBePaid(order, refund) && !mayNotBeOwed(order, refund));
   if (owed || (owesRefund(order) && refunds.length === 0)) steps.push(confirmRefundStep(owed));
   if (status === "unpaid" && !order.clearing) steps.push(CONFIRM_PAYMENT);
-  if (status === "placed" && delivery === "open") steps.push(pack, handOver);
-  if (status === "placed" && delivery === "packed") steps.push(handOver, UNPACK);
+  const mayShip = status === "placed" && !order.refunding;
+  if (mayShip && delivery === "open") steps.push(pack, handOver);
+  if (mayShip && delivery === "packed") steps.push(handOver, UNPACK);
   if (awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
   const urgent = bindSteps(steps, order, account);
   if (urgent.length > 0 && !isDisputed(order)) urgent[0].className = "primary";
@@ -65,7 +67,7 @@ export function paymentSteps(order, account) {
   const steps = [
     !payment && !isAwaited && !order.clearing && CONFIRM_PAYMENT,
     status === "unpaid" && EXTEND,
-    status === "placed" && !isAwaited && isRefundable && REFUND,
+    status === "placed" && !isAwaited && !order.refunding && isRefundable && REFUND,
   ];
   return bindSteps(steps, order, account);
 }
@@ -78,6 +80,7 @@ export function refundSteps(order, refund, account) {
   const needsSettling = status === "due" || isHeld;
   const steps = [
     isToBePaid(order, refund) ? confirmRefundStep(refund) : needsSettling && settleStep(refund),
+    mayNotBeOwed(order, refund) && notOwedStep(refund),
   ];
   return bindSteps(steps, order, account);
 }
@@ -240,6 +243,7 @@ function cancel(order, done, { title, confirmLabel, outcome }) {
 function describeCancellationRefund(order) {
   const { payment, refunds = [] } = order;
   if (order.clearing) return "Stripe cannot stop the payment. If it arrives, you must refund it.";
+  if (order.refunding) return "Stripe is already refunding the payment, so it is not sent twice.";
   if (!payment && refunds.length === 0) return "No payment is recorded, so nothing is refunded.";
   const { amount } = new Refundable(order);
   if (amount === 0) return "No money is left to refund.";
@@ -367,14 +371,34 @@ function settleStep(refund) {
   return ["confirm-refund", "Mark as settled …", "", settle];
 }
 
+function notOwedStep({ id, amount }) {
+  const mark = (order, done) =>
+    openFormDialog({
+      title: `Mark ${formatMoney(amount, order)} as not owed?`,
+      description:
+        "No money is sent, and the customer no longer sees this refund. Its credit note stays in " +
+        "your books, so tell your accountant that you have kept the money. This cannot be undone.",
+      fields: [internalNoteField()],
+      confirmLabel: "Mark as not owed",
+      send: (note, options) =>
+        updateOrder(order, "refund", { ...note, refund: id, not_owed: true }, options),
+      done: onSuccess(order, "updated", done),
+    });
+  return ["not-owed", "Mark as not owed …", "", mark];
+}
+
 function noteFields(hint) {
   return [
     new TextField("note", "Message to the customer", { hint, maxlength: NOTE_CHARACTERS_MAX }),
-    new TextField("internal_note", "Internal note", {
-      hint: "Visible only to staff.",
-      maxlength: NOTE_CHARACTERS_MAX,
-    }),
+    internalNoteField(),
   ];
+}
+
+function internalNoteField() {
+  return new TextField("internal_note", "Internal note", {
+    hint: "Visible only to staff.",
+    maxlength: NOTE_CHARACTERS_MAX,
+  });
 }
 
 function onSuccess(order, outcome, done) {

@@ -23,6 +23,8 @@ const CHANGE_LABELS = {
   extended: gettext("Payment deadline extended"),
   clearing: gettext("Payment processing"),
   payment_failed: gettext("Payment failed"),
+  refunding: gettext("Refund pending"),
+  refunding_ended: pgettext("order status", "Processing"),
   refund_due: gettext("Refund approved"),
   refund_pending: gettext("Refund pending"),
   refund_done: gettext("Refund completed"),
@@ -44,7 +46,7 @@ export function statusBadge(order) {
       h("span", { class: "spinner" }),
       pgettext("order status", "Pending"),
     );
-  if (order.status === "unpaid" && order.clearing)
+  if (order.status === "unpaid" && order.clearing && !order.payment_action)
     return h("span", { class: "badge accent dot" }, CHANGE_LABELS.clearing);
   if (order.status === "unpaid")
     return h("span", { class: "badge warn dot" }, gettext("Awaiting payment"));
@@ -77,6 +79,8 @@ export function orderHistory(order) {
       return { at, label: gettext("Cancelled: not paid in time"), note: null };
     if (what === "cancelled" && isMovedToCart(order))
       return { at, label: gettext("Moved back to your cart"), note: null };
+    if (what === "clearing" && order.payment_action)
+      return { at, label: gettext("Awaiting payment"), note: null };
     const kind = what === "cancelled" && isReturned(order) ? "returned" : what;
     const isOwn = kind === "cancelled" && by === order.user;
     // The note of a payment is the payment provider's reference.

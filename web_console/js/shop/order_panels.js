@@ -50,6 +50,7 @@ export function thankYouPanel(order, isGuest) {
  * @param ownerButtons the buttons that change and cancel the order; false for its private link
  */
 export function paymentPanel(order, { settings, cardPayment, timeLeft, ownerButtons }) {
+  if (order.payment_action) return actionPanel(order);
   if (order.clearing) return clearingPanel();
   if (cardPayment.state === "checking" || cardPayment.state === "paid") {
     const text = h("p", { class: "muted" }, gettext("This takes only a moment."));
@@ -89,10 +90,30 @@ export function paymentPanel(order, { settings, cardPayment, timeLeft, ownerButt
   );
 }
 
-function clearingPanel() {
-  const text = gettext(
-    "Your payment can take several days to arrive. Your items stay reserved, and you do not need to do anything.",
+/** Create the panel that asks the customer to pay a voucher, or to take another step at Stripe. */
+function actionPanel(order) {
+  const { kind, url, expires_at: expiresAt = Infinity } = order.payment_action;
+  const [request, label] =
+    kind === "voucher"
+      ? [gettext("Please pay your voucher by %(deadline)s."), gettext("Show the voucher")]
+      : [
+          gettext("Please follow Stripe's instructions by %(deadline)s."),
+          gettext("Complete your payment"),
+        ];
+  const deadline = formatDeadline(Math.min(expiresAt, order.pay_by));
+  const delay = gettext("Once you have done so, your payment can take several days to arrive.");
+  return panel(
+    "payment-action",
+    "warn",
+    "clock",
+    interpolate(gettext("%(total)s to pay"), { total: formatMoney(order.total, order) }),
+    [h("p", {}, interpolate(request, { deadline })), h("p", { class: "muted" }, delay)],
+    url && linkButton(url, label, "primary"),
   );
+}
+
+function clearingPanel() {
+  const text = gettext("Your payment can take several days to arrive. Your items stay reserved.");
   return panel(
     "clearing",
     "ok",

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.shop.payments.records import currency_of
@@ -73,6 +74,10 @@ class StripeDisputes:
     async def _list_changed(self, order: Order, payment: str) -> list[Dispute]:
         recorded = [replace(each, at=0) for each in order.disputes]
         listed = [_convert(d, order) for d in await self._api.list_disputes(payment)]
+        if any(each.inquiry for each in listed) and not await self._records.supports(
+            order.id, versions.INQUIRIES
+        ):
+            listed = [replace(each, inquiry=False) for each in listed]
         changed = [each for each in listed if each not in recorded]
         return sorted(changed, key=lambda each: _REPORTING_ORDER.index(each.status))
 
@@ -87,6 +92,7 @@ class StripeDisputes:
             previous=statuses.get(dispute.id),
             reason=dispute.reason,
             due_by=dispute.due_by,
+            **({"is_inquiry": True} if dispute.inquiry else {}),
         )
 
     async def record_unmatched(self, order_id: str, payment: str, left: int) -> None:
@@ -111,8 +117,18 @@ class StripeDisputes:
 
 def _convert(dispute: StripeDispute, order: Order) -> Dispute:
     amount = amounts.from_stripe(dispute.amount, currency_of(order))
+    # An inquiry that allows no refund is treated like a chargeback. But a known one has
+    # not escalated just because nothing is left to refund.
+    is_known = any(each.id == dispute.id and each.inquiry for each in order.disputes)
+    is_inquiry = dispute.is_inquiry and (dispute.is_refundable or is_known)
     return Dispute(
-        dispute.id, amount, dispute.status, 0, dispute.reason, dispute.due_by
+        dispute.id,
+        amount,
+        dispute.status,
+        0,
+        dispute.reason,
+        dispute.due_by,
+        is_inquiry,
     )
 
 

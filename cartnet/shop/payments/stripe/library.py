@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.base.stripe_api import (
+        DelayedPayment,
         Event,
         NewSession,
         Session,
@@ -49,20 +50,8 @@ STRIPE_REQUESTS_AT_ONCE_MAX: Final = 8
 STRIPE_REQUESTS_QUEUED_MAX: Final = 64
 """The most requests to Stripe that one process queues. Others get ``unavailable``."""
 
-# The permissions of a restricted key, worded for the owner.
-_READ_DISPUTES: Final = "read disputes"
-_READ_EVENTS: Final = "read events"
-_READ_PAYMENTS: Final = "read PaymentIntents"
-_READ_REFUNDS: Final = "read refunds"
-_READ_SESSIONS: Final = "read Checkout Sessions"
-_WRITE_REFUNDS: Final = "write refunds"
-_WRITE_SESSIONS: Final = "write Checkout Sessions"
-
 _NO_RESPONSE: Final = "Stripe does not respond."
 _PAGE_SIZE: Final = 100
-
-_FAILED_STATUSES: Final = ("requires_payment_method", "canceled")
-"""The statuses of a failed PaymentIntent. An unpaid voucher has ``requires_action``."""
 
 
 class StripeLibrary:
@@ -108,13 +97,15 @@ class StripeLibrary:
         """
         api = self._api
         reads: dict[str, Callable[[], object]] = {
-            _READ_EVENTS: lambda: api.events.list({"limit": 1}),
-            _READ_DISPUTES: lambda: api.disputes.list({"limit": 1}),
+            problems.READ_EVENTS: lambda: api.events.list({"limit": 1}),
+            problems.READ_DISPUTES: lambda: api.disputes.list({"limit": 1}),
         }
         if for_dashboard:
-            reads[_READ_PAYMENTS] = lambda: api.payment_intents.list({"limit": 1})
+            reads[problems.READ_PAYMENTS] = lambda: api.payment_intents.list(
+                {"limit": 1}
+            )
         for permission, read in reads.items():
-            if permission == _READ_EVENTS or permission not in self._granted:
+            if permission == problems.READ_EVENTS or permission not in self._granted:
                 with suppress(StripeForbiddenError):
                     await self._request(permission, read)
 
@@ -141,17 +132,19 @@ class StripeLibrary:
                     return sessions.create({**params, "customer_email": session.email})
             return sessions.create(params)
 
-        return self._request(_WRITE_SESSIONS, lambda: objects.to_session(create()))
+        return self._request(
+            problems.WRITE_SESSIONS, lambda: objects.to_session(create())
+        )
 
     def get_session(self, session: str) -> Deferred[Session]:
         return self._request(
-            _READ_SESSIONS,
+            problems.READ_SESSIONS,
             lambda: objects.to_session(self._api.checkout.sessions.retrieve(session)),
         )
 
     def expire_session(self, session: str) -> Deferred[Session]:
         return self._request(
-            _WRITE_SESSIONS,
+            problems.WRITE_SESSIONS,
             lambda: objects.to_session(self._api.checkout.sessions.expire(session)),
         )
 
@@ -160,15 +153,13 @@ class StripeLibrary:
             found = self._api.checkout.sessions.list({"payment_intent": payment}).data
             return objects.to_session(found[0]) if found else None
 
-        return self._request(_READ_SESSIONS, find)
+        return self._request(problems.READ_SESSIONS, find)
 
-    def has_failed(self, payment: str) -> Deferred[bool]:
-        def read() -> bool:
-            return (
-                self._api.payment_intents.retrieve(payment).status in _FAILED_STATUSES
-            )
-
-        return self._request(_READ_PAYMENTS, read)
+    def get_payment(self, payment: str) -> Deferred[DelayedPayment]:
+        return self._request(
+            problems.READ_PAYMENTS,
+            lambda: objects.to_payment(self._api.payment_intents.retrieve(payment)),
+        )
 
     def list_disputes(self, payment: str) -> Deferred[Sequence[StripeDispute]]:
         def read() -> Sequence[StripeDispute]:
@@ -177,7 +168,7 @@ class StripeLibrary:
             )
             return [objects.to_dispute(each) for each in pages.auto_paging_iter()][::-1]
 
-        return self._request(_READ_DISPUTES, read)
+        return self._request(problems.READ_DISPUTES, read)
 
     def create_refund(
         self, payment: str, amount: int, refund: str, key: str
@@ -193,7 +184,7 @@ class StripeLibrary:
             )
             return objects.to_refund(created)
 
-        return self._request(_WRITE_REFUNDS, create)
+        return self._request(problems.WRITE_REFUNDS, create)
 
     def list_refunds(self, payment: str) -> Deferred[Sequence[StripeRefund]]:
         def read() -> Sequence[StripeRefund]:
@@ -202,7 +193,7 @@ class StripeLibrary:
             )
             return [objects.to_refund(each) for each in pages.auto_paging_iter()][::-1]
 
-        return self._request(_READ_REFUNDS, read)
+        return self._request(problems.READ_REFUNDS, read)
 
     def list_events(self, since: int) -> Deferred[Sequence[Event]]:
         def read() -> Sequence[Event]:
@@ -223,7 +214,7 @@ class StripeLibrary:
                 if (event := objects.to_event(e))
             ]
 
-        return self._request(_READ_EVENTS, read)
+        return self._request(problems.READ_EVENTS, read)
 
     def parse_event(self, body: bytes, signature: str | None) -> Event | None:
         try:
@@ -296,7 +287,9 @@ class StripeLibrary:
             case HTTPStatus.FORBIDDEN:
                 failure = problems.missing_permission(permission)
                 self._problems.report(permission, failure)
-            case HTTPStatus.INTERNAL_SERVER_ERROR if permission == _WRITE_REFUNDS:
+            case HTTPStatus.INTERNAL_SERVER_ERROR if (
+                permission == problems.WRITE_REFUNDS
+            ):
                 # This includes the request's id, which Stripe's support asks for.
                 failure = f"{SERVER_ERROR_CODE}: {error}"
             case None:

@@ -5,8 +5,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 from cartnet.base.stripe_api import (
+    DelayedPayment,
     DisputeEvent,
     OrderLabel,
+    PaymentAction,
     RefundEvent,
     Session,
     SessionEvent,
@@ -46,6 +48,12 @@ _OUTCOMES: Final[Mapping[str, Literal["succeeded", "failed"]]] = {
     "failed": "failed",
     "canceled": "failed",
 }
+
+_ACTION_URL_FIELDS: Final = (
+    "hosted_voucher_url",
+    "hosted_verification_url",
+    "hosted_instructions_url",
+)
 
 
 def _to_locale(language: str) -> str:
@@ -124,6 +132,20 @@ def to_session(session: stripe.checkout.Session) -> Session:
     )
 
 
+def to_payment(payment: stripe.PaymentIntent) -> DelayedPayment:
+    if payment.status != "requires_action":
+        return DelayedPayment(payment.status in ("requires_payment_method", "canceled"))
+    step = payment.to_dict().get("next_action") or {}
+    details = step.get(step.get("type")) or {}
+    urls = [details.get(name) or "" for name in _ACTION_URL_FIELDS]
+    action = PaymentAction(
+        "voucher" if "hosted_voucher_url" in details else "other",
+        next((url for url in urls if url.startswith(("https://", "http://"))), None),
+        details.get("expires_at") or details.get("expires_after"),
+    )
+    return DelayedPayment(action=action)
+
+
 def to_refund(refund: stripe.Refund) -> StripeRefund:
     fields = refund.to_dict()
     outcome = _OUTCOMES.get(fields["status"])
@@ -143,7 +165,13 @@ def to_dispute(dispute: stripe.Dispute) -> StripeDispute:
         # Stripe gives a deadline of 0 if the bank allows no response to the dispute.
         due_by = (fields.get("evidence_details") or {}).get("due_by") or None
     return StripeDispute(
-        dispute.id, dispute.amount, status, dispute.reason or None, due_by
+        dispute.id,
+        dispute.amount,
+        status,
+        dispute.reason or None,
+        due_by,
+        is_inquiry=dispute.status.startswith("warning_"),
+        is_refundable=bool(fields.get("is_charge_refundable")),
     )
 
 

@@ -5,13 +5,15 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import (
     StripeForbiddenError,
     StripeRefusedError,
     StripeUnavailableError,
 )
 from cartnet.shop.payments.records import currency_of
-from cartnet.shop.refunds.disputes import holds_refunds
+from cartnet.shop.refunds.disputes import holds_stripe_refunds, is_unpaid
 from cartnet.shop.refunds.failures import (
     DISPUTE_CODES,
     KEY_SECONDS,
@@ -28,6 +30,8 @@ if TYPE_CHECKING:
     from cartnet.shop.payments.records import PaymentRecords
     from cartnet.shop.payments.stripe.disputes import StripeDisputes
     from cartnet.shop.refunds.results import Refund
+
+_READINGS_MAX: Final = 5
 
 _CLOCK_SKEW_SECONDS: Final = 3600
 
@@ -76,7 +80,7 @@ class StripeRefunds:
             for refund in filter(_is_unsent, order.refunds):
                 await self._record_delay(order, refund, error.failure)
             raise
-        if holds_refunds(order.disputes, order.refunds):
+        if holds_stripe_refunds(order.disputes, order.refunds, paid.amount):
             return
         references = {refund.reference for refund in order.refunds}
         if any(r.outcome == "pending" and r.id not in references for r in known):
@@ -129,7 +133,28 @@ class StripeRefunds:
             await self._record(order, created)
 
     async def record_all(self, order: Order, payment: str) -> list[StripeRefund]:
-        """Record the state of all of a payment's refunds at Stripe, and return them."""
+        """Record the state of all of a payment's refunds at Stripe, and return them.
+
+        After holding or releasing the order, read the refunds again, in case another
+        process has meanwhile acted on a newer state.
+        """
+        for _ in range(_READINGS_MAX):
+            refunds = await self._record_listed(order, payment)
+            state = await self._records.find_state(order.id) if refunds else None
+            if state is None or not versions.SHIPPING_HOLDS.is_available(state.version):
+                return refunds
+            order = state.order
+            if order.refunding == _is_refunding(order, refunds):
+                return refunds
+            await self._set_hold(order, is_refunding=not order.refunding)
+        raise ApiError("unavailable", "The order's refunds keep changing: try again.")
+
+    async def _set_hold(self, order: Order, *, is_refunding: bool) -> None:
+        await self._records.call_shard(
+            "update_shipping_hold", order.id, is_refunding=is_refunding
+        )
+
+    async def _record_listed(self, order: Order, payment: str) -> list[StripeRefund]:
         # Record the refunds that the shop sent before those made in Stripe's dashboard,
         # because a dashboard refund may replace one of the shop's that failed.
         listed = await self._api.list_refunds(payment)
@@ -162,6 +187,8 @@ class StripeRefunds:
 
         The payment belongs to another Stripe account, or the other mode (live or test).
         """
+        if order.refunding and (payment.test or self._api.livemode):
+            await self._set_hold(order, is_refunding=False)
         for refund in order.refunds:
             if payment.test and refund.status == "pending":
                 await self._record_failure(order, refund, "failed", _describe(refusal))
@@ -187,6 +214,16 @@ class StripeRefunds:
             reference=refund.reference,
             failure=_shorten(failure),
         )
+
+
+def _is_refunding(order: Order, listed: list[StripeRefund]) -> bool:
+    """Return whether pending outside refunds cover the rest of an unshipped order."""
+    if order.status != "placed" or order.delivery not in ("open", "packed"):
+        return False
+    known = {refund.reference for refund in order.refunds}
+    pending = [r.amount for r in listed if r.outcome == "pending" and r.id not in known]
+    left = (order.total or 0) - sum(r.amount for r in order.refunds if not is_unpaid(r))
+    return bool(pending) and sum(pending) >= amounts.to_stripe(left, currency_of(order))
 
 
 def _describe(refusal: StripeRefusedError) -> str:

@@ -11,17 +11,21 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
 from cartnet.base.stripe_api import (
+    DelayedPayment,
     DisputeEvent,
     NewSession,
     OrderLabel,
     SessionEvent,
     StripeRefusedError,
+    StripeUnavailableError,
 )
 from cartnet.shop.payments.records import Payment, currency_of, is_paid_by
+from cartnet.shop.payments.sessions import action_of
 from cartnet.shop.payments.stripe.disputes import StripeDisputes
 from cartnet.shop.payments.stripe.refunds import StripeRefunds
 from cartnet.shop.payments.tables import PaymentSessionRow
@@ -229,18 +233,27 @@ class StripeService:
     ) -> None:
         """Track a payment that takes days to clear, such as a direct debit.
 
-        The first call marks the payment as clearing without reading it from Stripe, so
-        the order's stock is held even if the API key may not read payments. Later calls
-        ask Stripe whether the payment has failed, and record it if so.
+        The first call marks the payment as clearing even if it cannot be read from
+        Stripe, so that the order's stock is held. Later calls also record a failure.
         """
         if not session.is_open:
             return
-        if not session.is_clearing or await self.api.has_failed(payment):
+        try:
+            found = await self.api.get_payment(payment)
+        except (StripeRefusedError, StripeUnavailableError):
+            if session.is_clearing:
+                raise
+            found = DelayedPayment()
+        news: dict[str, object] = {}
+        if found.has_failed and session.is_clearing:
+            news = {"has_failed": True}
+        elif found.action != action_of(session) and await self._records.supports(
+            order_id, versions.PAYMENT_ACTIONS
+        ):
+            news = {"action": found.action, "has_action_ended": found.action is None}
+        if news or not session.is_clearing:
             await self._records.call_shard(
-                "update_clearing",
-                order_id,
-                session_id=session.session_id,
-                has_failed=bool(session.is_clearing),
+                "update_clearing", order_id, session_id=session.session_id, **news
             )
 
     async def _close(self, order_id: str, session_id: str) -> None:

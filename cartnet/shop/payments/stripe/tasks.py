@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from cartnet.base import versions
 from cartnet.replication.objects import group
-from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.payments.results import (
     DisputedOrder,
     DisputedOrders,
@@ -14,13 +15,15 @@ from cartnet.shop.payments.results import (
 )
 from cartnet.shop.payments.sessions import SESSION_GRACE_SECONDS
 from cartnet.shop.payments.tables import PaymentSessionRow
-from cartnet.shop.refunds import disputes
+from cartnet.shop.refunds import disputes, history
 from cartnet.shop.refunds.failures import is_dispute
 from cartnet.shop.refunds.tables import DisputeRow, RefundRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.arguments import NoArguments
+
+    TaskRow = PaymentSessionRow | RefundRow | PaymentRow
 
 TASKS_PER_PAGE: Final = 200
 
@@ -36,6 +39,8 @@ _SESSIONS_TO_END: Final = """is_open = 1 AND log_index > ? AND (
 # The first comparison lets the database use the index of open refunds.
 _PENDING_REFUNDS: Final = """status <> 'done' AND status = 'pending' AND order_index > ?
 ORDER BY order_index, refund LIMIT ?"""
+
+_REFUNDING: Final = "is_refunding = 1 AND log_index > ? ORDER BY log_index LIMIT ?"
 
 _DISPUTES_TO_WATCH: Final = """status <> 'won' AND (status = 'open' OR EXISTS (
     SELECT 1 FROM orders WHERE log_index = order_index AND orders.status IS NULL
@@ -61,32 +66,41 @@ def list_tasks(tables: Tables, now: int, after: int) -> StripeTasks:
         TASKS_PER_PAGE,
     )
     refunds = tables.select(RefundRow, _PENDING_REFUNDS, after, TASKS_PER_PAGE)
-    rows: list[PaymentSessionRow | RefundRow] = [*sessions, *refunds]
+    rows: list[TaskRow] = [*sessions, *refunds]
+    if versions.SHIPPING_HOLDS.is_available(group.version(tables)):
+        rows += tables.select(PaymentRow, _REFUNDING, after, TASKS_PER_PAGE)
     page = sorted(rows, key=_order_index)[:TASKS_PER_PAGE]
     tables.load(OrderRow, sorted(set(map(_order_index, page))))
     tasks: list[StripeTask] = []
     held: list[StripeTask] = []
     for row in page:
         if (order := tables.get(OrderRow, _order_index(row))) is not None:
-            (held if _is_held(tables, row) else tasks).append(_to_task(order, row))
+            is_held = _is_held(tables, order, row)
+            (held if is_held else tasks).append(_to_task(order, row))
     is_full = len(page) == TASKS_PER_PAGE
     after_page = _order_index(page[-1]) if is_full else None
     return StripeTasks(tuple(tasks), after_page, tuple(held))
 
 
-def _order_index(row: PaymentSessionRow | RefundRow) -> int:
+def _order_index(row: TaskRow) -> int:
     return row.order_index if isinstance(row, RefundRow) else row.log_index
 
 
-def _is_held(tables: Tables, row: PaymentSessionRow | RefundRow) -> bool:
+def _is_held(tables: Tables, order: OrderRow, row: TaskRow) -> bool:
     """Return whether a refund has to wait for the end of a dispute."""
     if not isinstance(row, RefundRow) or not disputes.is_unpaid(row):
         return False
     known = disputes.rows_of(tables, row.order_index)
-    return disputes.has_open(known) if known else is_dispute(row.failure)
+    if not known:
+        return is_dispute(row.failure)
+    return disputes.has_open(known) and disputes.holds_stripe_refunds(
+        known, history.rows_of(tables, order), order.total or 0
+    )
 
 
-def _to_task(order: OrderRow, row: PaymentSessionRow | RefundRow) -> StripeTask:
+def _to_task(order: OrderRow, row: TaskRow) -> StripeTask:
+    if isinstance(row, PaymentRow):
+        return StripeTask(order.order_id, 0, row.reference, None, order.number)
     if isinstance(row, RefundRow):
         return StripeTask(
             order.order_id, row.refund, row.reference, row.failure, order.number

@@ -59,7 +59,8 @@ def stock_holds(cluster: SimulatedCluster) -> str | None:
 def stripe_tasks(cluster: SimulatedCluster) -> str | None:
     """Describe an open Stripe session, pending refund or undelivered webhook, if any.
 
-    During a dispute or after a server error, a refund may wait for ever.
+    A refund may wait for ever after a server error, and during a dispute unless it is
+    the full refund that ends an inquiry.
     """
     if cluster.stripe is not None and cluster.stripe.busy:
         return f"Stripe has {cluster.stripe.busy} webhooks and refunds under way"
@@ -68,8 +69,12 @@ def stripe_tasks(cluster: SimulatedCluster) -> str | None:
         "open Stripe sessions and pending refunds",
         "SELECT (SELECT COUNT(*) FROM payment_sessions WHERE is_open = 1)"
         " + (SELECT COUNT(*) FROM refunds WHERE status = 'pending'"
-        " AND order_index NOT IN"
-        " (SELECT order_index FROM disputes WHERE status = 'open')"
+        " AND order_index NOT IN (SELECT order_index FROM disputes d"
+        " WHERE status = 'open' AND (EXISTS (SELECT 1 FROM disputes"
+        " WHERE order_index = d.order_index AND status <> 'won' AND inquiry = 0)"
+        " OR (SELECT TOTAL(amount) FROM refunds"
+        " WHERE order_index = d.order_index AND failure IS NULL)"
+        " < (SELECT total FROM orders WHERE log_index = d.order_index)))"
         " AND COALESCE(failure, '') NOT LIKE 'api_error:%')",
     )
 

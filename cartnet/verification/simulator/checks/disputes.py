@@ -15,6 +15,8 @@ ELSE (
 ) END FROM payments WHERE provider = 'stripe'"""
 """Selects each payment through Stripe, with the amount that staff must refund."""
 
+_REFUNDED: Final = "SELECT SUM(amount) FROM refunds WHERE order_index = ?"
+
 
 def check_shard(stripe: SimulatedStripe, cursor: Any, tally: Tally) -> None:
     """Check the disputes and refunds of a shard's orders."""
@@ -31,9 +33,10 @@ def check_shard(stripe: SimulatedStripe, cursor: Any, tally: Tally) -> None:
             ", but Stripe has ",
             actual,
         )
+        is_full = cursor.execute(_REFUNDED, (index,)).fetchone() == (total,)
         tally.require(
-            "P7 no refund is sent while a dispute is open",
-            payment not in stripe.disputes.refunded_in_inquiry,
+            "P7 only a full refund is sent during an inquiry",
+            is_full or payment not in stripe.disputes.refunded_in_inquiry,
             payment,
         )
         tally.require(

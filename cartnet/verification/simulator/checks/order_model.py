@@ -25,6 +25,7 @@ REFUND_COMMANDS: Final = (
     "confirm_refund",
     "update_refund",
     "update_dispute",
+    "update_shipping_hold",
 )
 
 

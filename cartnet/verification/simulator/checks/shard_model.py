@@ -93,6 +93,7 @@ class ShardModel(LogModel):
                 | "update_clearing"
                 | "update_refund"
                 | "update_dispute"
+                | "update_shipping_hold"
             ):
                 self.orders.accept_changes(command["order"], kind, self.outcome.cursor)
             case _ if "order" in command:

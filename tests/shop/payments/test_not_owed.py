@@ -1,0 +1,61 @@
+"""Staff can close a refund that a lost dispute has left due, without paying it."""
+
+from __future__ import annotations
+
+import pytest
+
+from cartnet.base.errors import ApiError
+from tests.fake_stripe.account import DAY
+from tests.shop.payments.test_disputes import bank
+
+pytestmark = pytest.mark.full
+
+
+def mark(shop, order):
+    refund = shop.get(order)["refunds"][0]["id"]
+    return shop.staff("confirm_refund", order=order, refund=refund, not_owed=True)
+
+
+@pytest.mark.parametrize("cause", ["late win", "exchange rate"])
+def test_nothing_is_paid_and_the_customer_hears_of_no_refund(shop, paid, cause):
+    order, payment = paid
+    bank(shop, "dispute", payment, 1000 if cause == "late win" else 970, "lost")
+    shop.staff("cancel_order", order=order)
+    shop.run(6)
+    if cause == "late win":
+        bank(shop, "win_dispute", payment)
+    assert shop.due() == [order]
+    assert "Mark as not owed" in str(shop.messages(order, to_owner=True)[-1].blocks)
+    mails = shop.mails(order)
+
+    marked = mark(shop, order)
+    shop.deliver(*shop.account.events)
+    shop.skip(DAY)
+
+    assert marked["refunds"][0]["not_owed"]
+    assert mark(shop, order) == marked
+    assert (shop.due(), shop.account.refunds, shop.mails(order)) == ([], {}, mails)
+    seen = shop.ask("get_order", shop.ada, order=order)
+    amounts = [each["amount"] for each in seen.get("refunds", ())]
+    assert amounts == ([] if cause == "late win" else [970])
+    assert "refund" not in seen["payment"]
+    assert not {"refund_due", "refund_not_owed"} & {c["what"] for c in seen["changes"]}
+
+
+@pytest.mark.parametrize("case", ["failed", "settled", "paid in cash"])
+def test_other_refunds_cannot_be_marked(shop, paid, case):
+    order, payment = paid
+    if case == "settled":
+        bank(shop, "dispute", payment, None, "lost")
+    elif case == "paid in cash":
+        order, _ = shop.start()
+        shop.staff("confirm_payment", order=order, amount=1000, reference="cash")
+    shop.staff("cancel_order", order=order)
+    shop.run(3)
+    if case == "failed":
+        bank(shop, "fail_refund", *shop.account.refunds)
+
+    with pytest.raises(ApiError, match="after a lost dispute"):
+        mark(shop, order)
+    with pytest.raises(ApiError, match="needs the refund's id"):
+        shop.staff("confirm_refund", order=order, not_owed=True)
