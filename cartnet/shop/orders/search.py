@@ -13,7 +13,7 @@ from cartnet.shop.orders.contacts import normalise
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.orders.results import Order, Orders
 from cartnet.shop.orders.tables import OrderRow
-from cartnet.shop.refunds.shipping_hold import MAY_BE_PACKED
+from cartnet.shop.refunds.shipping_hold import not_held_condition
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -96,7 +96,7 @@ def find(tables: Tables, criteria: OrderFilter) -> Orders:
 
     :raises ValueError: ``before`` is not a valid position.
     """
-    conditions, values = _conditions(criteria)
+    conditions, values = _conditions(criteria, group.version(tables))
     if criteria.before is not None:
         position = OrderPosition.parse(criteria.before)
         own_id = group.group_id(tables) or ""
@@ -128,7 +128,7 @@ def find(tables: Tables, criteria: OrderFilter) -> Orders:
     )
 
 
-def _conditions(criteria: OrderFilter) -> tuple[list[str], list[Any]]:
+def _conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list[Any]]:
     conditions = ["placed_at IS NOT NULL"]
     values: list[Any] = []
     match criteria.status:
@@ -147,7 +147,7 @@ def _conditions(criteria: OrderFilter) -> tuple[list[str], list[Any]]:
             values.append(delivery)
     if (criteria.status, criteria.delivery) == ("placed", "open"):
         # This search lists the orders to pack, so leave out those on hold.
-        conditions.append(MAY_BE_PACKED)
+        conditions.append(not_held_condition(version))
     if criteria.user is not None:
         conditions.append("username = ?")
         values.append(criteria.user)

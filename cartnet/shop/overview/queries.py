@@ -10,11 +10,12 @@ from bisect import bisect_right
 from collections import defaultdict
 from typing import TYPE_CHECKING, Final
 
+from cartnet.replication.objects import group
 from cartnet.shop.orders.responses import stored_currency
 from cartnet.shop.orders.search import HAS_REFUND_DUE
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.overview.results import OrderCounts, SalesPart, Subtotal
-from cartnet.shop.refunds.shipping_hold import MAY_BE_PACKED
+from cartnet.shop.refunds.shipping_hold import not_held_condition
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -31,7 +32,6 @@ ORDERS_PER_PART: Final = 2000
 
 _TO_PACK: Final = (
     "orders WHERE delivery IS NULL AND status IS NULL AND placed_at IS NOT NULL"
-    f" AND {MAY_BE_PACKED}"
 )
 _UNPAID: Final = "holds WHERE ends_at > 0"
 _REFUND_DUE: Final = f"orders WHERE {HAS_REFUND_DUE}"
@@ -62,7 +62,8 @@ def count_orders(tables: Tables) -> OrderCounts:
         )
         return int(tables.cursor.fetchone()[0])
 
-    return OrderCounts(count(_TO_PACK), count(_UNPAID), count(_REFUND_DUE))
+    to_pack = f"{_TO_PACK} AND {not_held_condition(group.version(tables))}"
+    return OrderCounts(count(to_pack), count(_UNPAID), count(_REFUND_DUE))
 
 
 def count_users(tables: Tables) -> int:

@@ -24,8 +24,6 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.results import Change
     from cartnet.shop.orders.tables import OrderRow
 
-MAY_BE_PACKED: Final = IS_UNDISPUTED
-
 _IS_NOT_REFUNDING: Final = (
     "log_index NOT IN (SELECT log_index FROM payments WHERE is_refunding = 1)"
 )
