@@ -130,3 +130,18 @@ def test_operator_password_change(browsers: Browsers, shop: ShopHelper) -> None:
         body = {"password": NEW_PASSWORD, "new_password": before}
         page.context.request.post("/api/v1/account/password", data=body)
         shop.operator.log_in()
+
+
+def test_staff_change_their_own_account_as_customers_do(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    user = shop.create_account("support")
+    owner = open_page(browsers, shop, "people")
+    assert owner.request.put(f"/api/v1/staff/{user}", data={"rights": ["customers"]}).ok
+    page = browsers.page()
+    log_in(page, user)
+    page.goto(f"/operator#people/{user.upper()}")
+    actions = page.get_by_role("group", name="Actions")
+    expect(actions.get_by_role("button")).to_have_text(["Log out everywhere …"])
+    actions.get_by_role("link", name="Change your password or email").click()
+    expect(page.get_by_role("heading", name="Password")).to_be_visible()

@@ -388,7 +388,7 @@ CREATE_RESET: Final = Call(
     "create_reset",
     CreateResetArgs,
     "staff",
-    "Create a password reset link that staff can give to the account's owner",
+    "Create a password reset link that staff can give to another account's owner",
     ResetLink,
     http="POST /password-reset/link",
     errors=("not_found",),

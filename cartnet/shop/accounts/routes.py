@@ -228,6 +228,17 @@ class AccountRoutes:
             return await self._forward_for_guest(context, args)
         shard, found = await self.look_up(user, context.deadline)
         args["user"] = found.user
+        # An API token belongs to no account, even if it has an account's name.
+        if found.user == staff.user and not self._rights.is_inventory_session(session):
+            # A session alone must not be enough to take over its own account.
+            if call == "create_reset":
+                raise ApiError(
+                    "forbidden",
+                    "You cannot create a reset link for your own account. Change your "
+                    "password in your account, or ask the operator for a link.",
+                )
+            if call == "change_account":  # The shard then checks the password.
+                return await self._forward_to_issuer(context)
         if call != "get_account":
             # These calls would let the staff member take the account over. Refuse them
             # if the account has any right that the staff member lacks.

@@ -53,7 +53,7 @@ export class CustomerDetail {
     }
   }
 
-  #show({ created_at: since, sessions, email = null }) {
+  #show({ user, created_at: since, sessions, email = null }) {
     const fact = (label, value) => h("div", {}, h("dt", {}, label), h("dd", {}, value));
     const button = (label, onclick, className = "") =>
       h(
@@ -65,12 +65,15 @@ export class CustomerDetail {
         },
         label,
       );
+    // Staff change their own account as customers do, with their current password.
+    const isOwn = user === this.account.user;
     setChildren(
       this.actions,
-      button("Reset password …", () => this.#createResetLink()),
-      button("Change email …", () => this.#changeEmail(email)),
+      isOwn && h("a", { class: "button", href: "/#/account" }, "Change your password or email"),
+      !isOwn && button("Reset password …", () => this.#createResetLink()),
+      !isOwn && button("Change email …", () => this.#changeEmail(email)),
       sessions > 0 && button("Log out everywhere …", () => this.#logOut()),
-      button("Delete account …", () => this.#delete(), "quiet away"),
+      !isOwn && button("Delete account …", () => this.#delete(), "quiet away"),
     );
     setChildren(
       this.accountCard,
