@@ -14,6 +14,7 @@ Read in this order::
     rules.py     reads and changes redirects in the state machine
     machine.py   lists the tables, and passes each command to its rule
     lookup.py    finds a URL's target, and lists the hashes of the redirected URLs
+    targets.py   checks whether the targets of redirects exist
     handlers.py  handles changes in the inventory group
     routes.py    answers requests for unknown URLs without asking the inventory
 """

@@ -12,10 +12,16 @@ from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Revision, SingleLine
 from cartnet.shop.api.marks import Logged, Trusted
-from cartnet.shop.redirects import lookup, rules
+from cartnet.shop.redirects import lookup, rules, targets
 from cartnet.shop.redirects.commands import ClearRedirects, PutRedirects, RemoveRedirect
 from cartnet.shop.redirects.paths import to_ascii
-from cartnet.shop.redirects.results import RedirectList, RedirectTarget, RedirectTotal
+from cartnet.shop.redirects.results import (
+    MissingTargets,
+    RedirectList,
+    RedirectTarget,
+    RedirectTotal,
+    StoredRedirects,
+)
 from cartnet.shop.redirects.rules import REDIRECTS_PER_CALL_MAX
 
 REDIRECT_CHARACTERS_MAX: Final = 1_000
@@ -77,6 +83,10 @@ class FindRedirectArgs(Arguments, frozen=True):
     path: RequestedPath
 
 
+class CheckTargetsArgs(Arguments, frozen=True):
+    targets: Annotated[tuple[ShopPath, ...], list_of(REDIRECTS_PER_CALL_MAX, "paths")]
+
+
 class FingerprintsArgs(Arguments, frozen=True):
     revision: Revision
 
@@ -118,13 +128,28 @@ PUT_REDIRECTS: Final = Call(
     "staff",
     "Add redirects, or change their targets. A redirect that leads into a loop has no"
     " effect",
-    RedirectTotal,
+    StoredRedirects,
     http="POST /redirects",
     errors=("conflict", "too_large"),
     right="settings",
     group="inventory",
     command=PutRedirects,
     shuts_out_older=True,
+)
+
+CHECK_REDIRECT_TARGETS: Final = Call(
+    "check_redirect_targets",
+    CheckTargetsArgs,
+    "staff",
+    "List the paths that name a missing or hidden product, or a missing page",
+    MissingTargets,
+    right="settings",
+    is_large=True,
+    group="inventory",
+    query=lambda tables, args: MissingTargets(
+        targets.find_missing(tables, args.targets)
+    ),
+    since=versions.V9,
 )
 
 REMOVE_REDIRECT: Final = Call(
@@ -168,6 +193,7 @@ CALLS: Final = (
     FIND_REDIRECT,
     LIST_REDIRECTS,
     PUT_REDIRECTS,
+    CHECK_REDIRECT_TARGETS,
     REMOVE_REDIRECT,
     CLEAR_REDIRECTS,
     GET_REDIRECT_FINGERPRINTS,

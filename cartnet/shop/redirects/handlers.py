@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
+import msgspec
+
+from cartnet.base.errors import ApiError
 from cartnet.shop.redirects import calls
 from cartnet.shop.redirects.commands import PutRedirects, RemoveRedirect
 from cartnet.shop.redirects.paths import digest_of
+from cartnet.shop.redirects.results import RedirectTotal, StoredRedirects
+from cartnet.shop.redirects.targets import find_dead_ends
 
 if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
@@ -32,7 +38,14 @@ class RedirectHandlers:
             for each in args.redirects
         )
         command = PutRedirects(None, key, redirects, args.by)
-        return await self._dispatcher.propose(command, context.deadline)
+        result = await self._dispatcher.propose(command, context.deadline)
+        query = partial(find_dead_ends, targets=[r.target for r in args.redirects])
+        try:
+            missing = await self._dispatcher.read_linearizable(context, query)
+        except ApiError:
+            return result  # The redirects are stored, so the call must not fail.
+        stored = msgspec.json.decode(msgspec.json.encode(result), type=RedirectTotal)
+        return StoredRedirects(stored.total, missing)
 
     async def _remove(
         self, context: RequestContext[calls.RemoveRedirectArgs]

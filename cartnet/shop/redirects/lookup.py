@@ -45,8 +45,8 @@ def find_target(tables: Tables, address: str) -> RedirectTarget:
     _require_data(tables)
     requested, previous = address, None
     targets: list[str] = []
-    while (item := _find_item(tables, address)) is None:
-        row = _find_row(tables, address)
+    while (item := find_item(tables, address)) is None:
+        row = find_row(tables, address)
         if row is None:
             break
         # The redirect matches its own target, so it only corrects the letter case or a
@@ -86,13 +86,15 @@ def _require_data(tables: Tables) -> None:
         NOT_BOOTSTRAPPED.raise_()
 
 
-def _find_item(tables: Tables, address: str) -> str | None:
+def find_item(tables: Tables, address: str) -> str | None:
+    """Return the id of the item for sale whose handle is in an address, or None."""
     if not versions.PRODUCT_FIELDS.is_available(version(tables)):
         return None
     rows = (view.find_by_handle(tables, handle) for handle in handles_in(address))
     return next((row.item for row in rows if row is not None), None)
 
 
-def _find_row(tables: Tables, address: str) -> RedirectRow | None:
+def find_row(tables: Tables, address: str) -> RedirectRow | None:
+    """Return the stored redirect that best matches an address, or None."""
     rows = (tables.get(RedirectRow, digest) for digest in matching_digests(address))
     return next((row for row in rows if row is not None), None)

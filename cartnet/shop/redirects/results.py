@@ -30,6 +30,22 @@ class RedirectTotal(msgspec.Struct, frozen=True):
     total: int
 
 
+class StoredRedirects(RedirectTotal, frozen=True, omit_defaults=True):
+    """The number of redirects after some were stored.
+
+    :ivar missing: Their targets that name a missing or hidden product, or a missing
+        page, and are not redirected further.
+    """
+
+    missing: tuple[str, ...] = ()
+
+
+class MissingTargets(msgspec.Struct, frozen=True):
+    """The targets that name a missing or hidden product, or a missing page."""
+
+    missing: tuple[str, ...]
+
+
 class RedirectTarget(msgspec.Struct, frozen=True, omit_defaults=True):
     """The place to which an old address leads: an item's page, or else a path."""
 

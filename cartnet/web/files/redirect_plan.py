@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
@@ -67,9 +67,36 @@ class RedirectReport(msgspec.Struct, frozen=True):
     warnings_count: int
 
 
+class RedirectPlan(NamedTuple):
+    """The redirects to store, and the data for the report on them.
+
+    :ivar report: The report without its warnings, which depend on the shop's pages.
+    :ivar chains: For each usable row, the warning to give if it leads nowhere, and the
+        addresses along its chain of redirects at which there may be a page.
+    """
+
+    changes: list[Redirect]
+    report: RedirectReport
+    chains: list[tuple[RedirectProblem, list[str]]]
+
+    @property
+    def targets(self) -> list[str]:
+        """The addresses at which the shop should have pages."""
+        return list(dict.fromkeys(each for _, pages in self.chains for each in pages))
+
+    def complete_report(self, missing: set[str]) -> RedirectReport:
+        """Return the report with its warnings, given the targets that have no page."""
+        warnings = [each for each, pages in self.chains if missing.issuperset(pages)]
+        return msgspec.structs.replace(
+            self.report,
+            warnings=tuple(warnings[:REDIRECT_ROWS_SHOWN_MAX]),
+            warnings_count=len(warnings),
+        )
+
+
 def plan_upload(
     data: bytes, own_hosts: Collection[str], stored: Iterable[Redirect]
-) -> tuple[list[Redirect], RedirectReport] | UnreadableFile:
+) -> RedirectPlan | UnreadableFile:
     """Return the redirects to store and the report, or why the file is of no use."""
     try:
         rows = read_redirects(data, own_hosts)
@@ -80,7 +107,7 @@ def plan_upload(
     after = before | {digest: row.target for digest, row in wanted.items()}
     # Repeat until no loop is left. Skipping a row keeps the stored redirect for its
     # address, and that redirect may form a new loop.
-    while loops := [d for d, row in wanted.items() if _end(row.target, after) is None]:
+    while loops := [d for d, row in wanted.items() if not _chain(row.target, after)]:
         for digest in loops:
             reason = (
                 "This redirect leads back to itself, or through more than"
@@ -88,11 +115,11 @@ def plan_upload(
             )
             skipped.append(_problem(wanted.pop(digest), reason))
         after = before | {digest: row.target for digest, row in wanted.items()}
-    warnings = [
-        _problem(row, f"This shop has no page at {end}. Redirect that address too.")
-        for row in wanted.values()
-        if (end := _end(row.target, after)) and not _may_be_page(end)
-    ]
+    chains = []
+    for row in wanted.values():
+        chain = _chain(row.target, after)
+        warning = _problem(row, _explain_missing(chain[-1]))
+        chains.append((warning, list(filter(_may_be_page, chain))))
     changes = [
         row for digest, row in wanted.items() if before.get(digest) != row.target
     ]
@@ -104,10 +131,11 @@ def plan_upload(
         len(wanted) - len(changes),
         tuple(skipped[:REDIRECT_ROWS_SHOWN_MAX]),
         len(skipped),
-        tuple(warnings[:REDIRECT_ROWS_SHOWN_MAX]),
-        len(warnings),
+        warnings=(),
+        warnings_count=0,
     )
-    return [Redirect(row.source, row.target) for row in changes], report
+    redirects = [Redirect(row.source, row.target) for row in changes]
+    return RedirectPlan(redirects, report, chains)
 
 
 def _usable_rows(
@@ -133,16 +161,27 @@ def _usable_rows(
     return usable, problems
 
 
-def _end(address: str, targets: Mapping[str, str]) -> str | None:
-    """Follow the redirects from a target. Return None if the chain is too long."""
+def _chain(address: str, targets: Mapping[str, str]) -> list[str]:
+    """Return a target and the addresses that follow it, or [] if there are too many."""
+    chain = []
     for _ in range(REDIRECT_CHAIN_MAX):
+        chain.append(address)
         digest = next((d for d in matching_digests(address) if d in targets), None)
         if digest is None:
-            return address
+            return chain
         if targets[digest] == address and _PAGE.fullmatch(path_of(address)):
-            return address  # This only corrects the letter case or a final slash.
+            return chain  # This only corrects the letter case or a final slash.
         address = targets[digest]
-    return None
+    return []
+
+
+def _explain_missing(address: str) -> str:
+    if address.startswith("/items/") or handles_in(address):
+        return (
+            f"No product is for sale at {address}. Add or show the product, or choose"
+            " another new address."
+        )
+    return f"This shop has no page at {address}. Redirect that address too."
 
 
 def _may_be_page(address: str) -> bool:

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from io import BytesIO
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 from urllib.parse import urlsplit
 
 import msgspec
@@ -12,24 +13,30 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_PART_BYTES_MAX
 from cartnet.base.worker_process import TookTooLong, WorkerProcess
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
-from cartnet.shop.redirects.results import Redirect, RedirectList
+from cartnet.shop.redirects.paths import path_of
+from cartnet.shop.redirects.results import MissingTargets, Redirect, RedirectList
 from cartnet.shop.redirects.rules import REDIRECTS_MAX, REDIRECTS_PER_CALL_MAX, TOO_MANY
+from cartnet.shop.search.results import Categories
+from cartnet.shop.search.text import CATEGORY_SEPARATOR
 from cartnet.web.files.csv_format import CSV_TYPE, CsvFormat
 from cartnet.web.files.retry import call_with_retry
 from cartnet.web.http.requests import header, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
+from cartnet.web.pages.urls import decode_segment
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
 
     from cartnet.base.environment import Environment
     from cartnet.config.shop import ShopConfig
-    from cartnet.web.files.redirect_plan import RedirectReport
+    from cartnet.web.files.redirect_plan import RedirectPlan
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
 _TITLES: Final = ("Redirect from", "Redirect to")
 _STORED_IN_PROCESS_MAX: Final = 2_000
+
+T = TypeVar("T")
 
 
 class RedirectFileHandlers:
@@ -50,10 +57,10 @@ class RedirectFileHandlers:
         data = request.content.read()  # Twisted closes it if the client disconnects.
         stored = await self._list(request)
         hosts = [header(request, "Host") or "", urlsplit(self._config.url or "").netloc]
-        changes, report = await self._plan(data, hosts, stored)
-        if len(stored) + report.added > REDIRECTS_MAX:
+        plan = await self._plan(data, hosts, stored)
+        if len(stored) + plan.report.added > REDIRECTS_MAX:
             TOO_MANY.raise_()
-        for number, part in enumerate(_split(changes)):
+        for number, part in enumerate(_split(plan.changes)):
             try:
                 await self._call(request, "put_redirects", {"redirects": part})
             except ApiError as error:
@@ -61,7 +68,8 @@ class RedirectFileHandlers:
                     raise
                 message = f"only a part of the file was stored ({error.message})"
                 raise ApiError(error.code, f"{message}: upload it again") from None
-        return respond(request, msgspec.json.encode(report))
+        missing = await self._find_missing(request, plan.targets)
+        return respond(request, msgspec.json.encode(plan.complete_report(missing)))
 
     async def download(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Respond with all redirects, in a CSV file that can be uploaded again."""
@@ -79,7 +87,7 @@ class RedirectFileHandlers:
 
     async def _plan(
         self, data: bytes, hosts: Sequence[str], stored: Sequence[Redirect]
-    ) -> tuple[list[Redirect], RedirectReport]:
+    ) -> RedirectPlan:
         """Parse an uploaded file, and return the redirects to store and a report.
 
         The work runs in a child process if it would hold the GIL for long.
@@ -88,7 +96,7 @@ class RedirectFileHandlers:
         from cartnet.web.files.plan_runners import needs_child
         from cartnet.web.files.redirect_plan import plan_upload
 
-        plan: tuple[list[Redirect], RedirectReport] | UnreadableFile
+        plan: RedirectPlan | UnreadableFile
         if len(stored) > _STORED_IN_PROCESS_MAX or needs_child(BytesIO(data)):
             module = plan_upload.__module__
             child = WorkerProcess(module, "reads the file", self._environment)
@@ -106,12 +114,38 @@ class RedirectFileHandlers:
             raise ApiError("bad_request", f"the file cannot be used, because {plan}")
         return plan
 
+    async def _find_missing(self, request: HttpRequest, targets: list[str]) -> set[str]:
+        """Return the targets whose product, page or category does not exist."""
+        missing: set[str] = set()
+        # The redirects are stored, so the upload succeeds even if the inventory cannot
+        # check them, for example during an upgrade.
+        with suppress(ApiError):
+            for part in _split(targets):
+                args = {"targets": part}
+                response = await self._call(request, "check_redirect_targets", args)
+                missing.update(_decode(response, MissingTargets).missing)
+            if named := {t: path for t in targets if (path := _category_in(t))}:
+                known = await self._list_categories(request)
+                missing.update(t for t, path in named.items() if path not in known)
+        return missing
+
+    async def _list_categories(self, request: HttpRequest) -> set[str]:
+        paths: set[str] = set()
+        args: dict[str, str] = {}
+        while True:
+            response = await self._call(request, "list_categories", args)
+            page = _decode(response, Categories)
+            paths.update(each.path for each in page.categories)
+            if page.next is None:
+                return paths
+            args = {"after": page.next}
+
     async def _list(self, request: HttpRequest) -> list[Redirect]:
         redirects: list[Redirect] = []
         args: dict[str, str] = {}
         while True:
             response = await self._call(request, "list_redirects", args, first=not args)
-            page = msgspec.json.decode(msgspec.json.encode(response), type=RedirectList)
+            page = _decode(response, RedirectList)
             redirects += page.redirects
             if page.next is None:
                 return redirects
@@ -131,11 +165,23 @@ class RedirectFileHandlers:
         )
 
 
-def _split(redirects: Sequence[Redirect]) -> Iterator[list[Redirect]]:
-    """Split redirects into lists that each fit in one request."""
-    part: list[Redirect] = []
+def _decode(response: object, response_type: type[T]) -> T:
+    return msgspec.json.decode(msgspec.json.encode(response), type=response_type)
+
+
+def _category_in(address: str) -> str:
+    """Return the path of the category whose page is at an address, or ""."""
+    if not address.startswith("/categories/"):
+        return ""
+    segments = filter(None, path_of(address).split("/")[2:])
+    return CATEGORY_SEPARATOR.join(map(decode_segment, segments))
+
+
+def _split(values: Sequence[T]) -> Iterator[list[T]]:
+    """Split redirects or their targets into lists that each fit in one request."""
+    part: list[T] = []
     length = 0
-    for each in redirects:
+    for each in values:
         size = len(msgspec.json.encode(each)) + 1
         if len(part) == REDIRECTS_PER_CALL_MAX or length + size > IMPORT_PART_BYTES_MAX:
             yield part

@@ -27,6 +27,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "preview_page": {"text": ""},
     "put_redirects": {"redirects": [{"source": "/a", "target": "/"}]},
     "remove_redirect": {"source": "/a"},
+    "check_redirect_targets": {"targets": ["/"]},
     "find_picture_copies": {"urls": ["https://a.example/a"]},
     "use_picture_copy": {
         "url": "https://a.example/a",

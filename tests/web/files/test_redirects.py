@@ -20,7 +20,10 @@ PATH = "/api/v1/redirects.csv"
 
 def plan(text, *stored, encoding="utf-8"):
     before = [Redirect(*each) for each in stored]
-    return plan_upload(text.encode(encoding), ["new.example:8080"], before)
+    planned = plan_upload(text.encode(encoding), ["new.example:8080"], before)
+    if isinstance(planned, UnreadableFile):
+        return planned
+    return planned.changes, planned.complete_report(set())
 
 
 @pytest.mark.parametrize(
@@ -147,3 +150,33 @@ class UploadTests(SynchronousTestCase):
         self.assertEqual(self.counts(excel([["From", "To"], ["/a", "/"]])), (1, 0, 0))
         refused = self.send("POST", PATH, b"PK\x03\x04 and so on")
         self.assertIn("damaged", refused.json["error"]["message"])
+
+    def test_missing_targets_are_reported(self) -> None:
+        self.patch(redirects, "REDIRECTS_PER_CALL_MAX", 3)
+        for name, hidden in (("cap", False), ("hat", True)):
+            item = {"name": name, "price": 1, "stock": 0, "hidden": hidden}
+            item |= {"handle": name, "category": f"Für dich > {name}"}
+            self.send("PUT", f"/api/v1/inventory/{name}", item)
+        self.send("PUT", "/api/v1/pages/us", {"title": "Us", "text": "Hello"})
+        places = ("/items", "/products", "/categories/F%C3%BCr%20dich")
+        good = [*(f"{at}/cap?a=1" for at in places), "/pages/us", "/items/moved"]
+        dead = [f"{at}/{name}" for at in places for name in ("hat", "x", "%00")]
+        dead += ["/items/CAP2", "/pages/them", "/dead/0"]
+        rows = [f"/good/{at},{target}" for at, target in enumerate(good)]
+        rows += [f"/dead/{at},{target}" for at, target in enumerate(dead)]
+        # The page of an item that exists wins over a redirect from its address.
+        rows += ["/items/moved,/items/cap", "/items/cap,/items/x"]
+        expected = [*(f"/dead/{at}" for at in range(len(dead))), "/items/cap"]
+
+        for _ in ("added", "unchanged"):
+            report = self.send("POST", PATH, "\n".join(rows).encode()).json
+            self.assertEqual([each["source"] for each in report["warnings"]], expected)
+            self.assertEqual(report["warnings_count"], len(expected))
+
+    def test_put_redirects_lists_missing_targets(self) -> None:
+        pairs = {"/a": "/items/old", "/items/old": "/items/A", "/b": "/products/gone"}
+        body = {"redirects": [{"source": s, "target": t} for s, t in pairs.items()]}
+        self.assertEqual(
+            self.send("POST", "/api/v1/redirects", body).json,
+            {"total": 3, "missing": ["/products/gone"]},
+        )

@@ -1,0 +1,46 @@
+"""Checks whether the products and pages to which redirects lead exist."""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Final
+from urllib.parse import unquote
+
+from cartnet.shop.catalogue import view
+from cartnet.shop.pages.tables import PageRow
+from cartnet.shop.redirects.lookup import find_item, find_row
+from cartnet.shop.redirects.paths import handles_in, path_of
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.replication.objects.tables import Tables
+
+_ITEM_OR_PAGE: Final = re.compile("/(items|pages)/([^/]+)")
+
+
+def find_missing(tables: Tables, targets: Sequence[str]) -> tuple[str, ...]:
+    """Return the targets that name a missing or hidden product, or a missing page."""
+    return tuple(each for each in dict.fromkeys(targets) if _is_missing(tables, each))
+
+
+def find_dead_ends(tables: Tables, targets: Sequence[str]) -> tuple[str, ...]:
+    """Return the missing targets from which no stored redirect leads elsewhere."""
+    rows = {each: find_row(tables, each) for each in find_missing(tables, targets)}
+    return tuple(each for each, row in rows.items() if not row or row.target == each)
+
+
+def _is_missing(tables: Tables, address: str) -> bool:
+    if handles_in(address):
+        return find_item(tables, address) is None
+    found = _ITEM_OR_PAGE.fullmatch(path_of(address))
+    if found is None:
+        return False
+    name = unquote(found[2])
+    if "\0" in name:  # PostgreSQL would refuse to look it up.
+        return True
+    if found[1] == "pages":
+        return tables.get(PageRow, name) is None
+    # The ids "." and ".." have a space appended in addresses.
+    item = name.rstrip() if name in (". ", ".. ") else name
+    return all(row.hidden for row in view.get_many(tables, [item]))
