@@ -16,9 +16,11 @@ from psycopg import OperationalError, errors
 from cartnet.base.errors import ApiError
 from cartnet.postgres.connection import DatabaseLost, Unprepared
 from cartnet.postgres.transaction import BEGIN_READ, BEGIN_WRITE, Transaction
+from cartnet.shop.search.patterns import BOUNDARY, word_expression
 from cartnet.shop.search.schema import (
     INDEXES,
     TABLES,
+    TEXT_VERSION,
     IndexDamaged,
     read_state,
     too_much_work,
@@ -88,14 +90,14 @@ class DatabaseIndex:
         self._logger = logger
 
     async def open(self) -> bool:
-        def prepare(sql: Sql) -> None:
+        def prepare(sql: Sql) -> bool:
             self._create(sql)
             self._reject_older_releases(sql)
+            # The catalogue is never replaced without the index, because both are in the
+            # same database.
+            return read_state(sql).text_version != TEXT_VERSION
 
-        await self.write(prepare)
-        # The catalogue is never replaced without the index, because both are in the
-        # same database.
-        return False
+        return await self.write(prepare)
 
     def _create(self, sql: Sql) -> None:
         if sql.rows(
@@ -256,6 +258,10 @@ class _Sql:
                     like = "%" + _LIKE_SPECIAL.sub(r"\\\g<0>", word) + "%"
                     name = names.setdefault(like, f"like{len(names)}")
                     conditions.append(f"{column} LIKE :{name}")
+                    if text.is_whole:
+                        whole = f"(^|{BOUNDARY}){word_expression(word)}($|{BOUNDARY})"
+                        name = names.setdefault(whole, f"like{len(names)}")
+                        conditions.append(f"{column} ~ :{name}")
             return " AND ".join(conditions)
 
         where = " AND ".join(f"({' OR '.join(map(contains, each))})" for each in wanted)

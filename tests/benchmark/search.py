@@ -26,7 +26,7 @@ from cartnet.postgres.search_index import DatabaseIndex
 from cartnet.replication.storage.database import ThreadedDisk
 from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.search.calls import FindItemsArgs
-from cartnet.shop.search.forgiving import ForgivingSearch
+from cartnet.shop.search.forgiving import search
 from cartnet.shop.search.schema import Index
 from cartnet.shop.search.sqlite_index import SqliteIndex
 from tests.benchmark import processes
@@ -61,6 +61,7 @@ def texts() -> dict[str, list[str]]:
 
     return {
         "exact word": chosen,
+        "part of a word": [word[1 : 2 + at % 4] for at, word in enumerate(chosen)],
         "plural": [f"{word}s" for word in chosen],
         "typing error": [mistype(word, random) for word in chosen * 2],
         "two words joined": [a + b for a, b in pairs],
@@ -100,10 +101,10 @@ async def measure(
     for kind, searches in texts().items():
         took, rewritten, stopped = [], 0, 0
         for text in searches:
-            search = ForgivingSearch(FindItemsArgs(text, limit=24, forgiving=True))
+            args = FindItemsArgs(text, limit=24, forgiving=True)
             began = clock()
             try:
-                _, rewrite = await index.read(search.run)
+                _, rewrite = await index.read(partial(search, args=args))
                 rewritten += rewrite is not None
             except ApiError as error:
                 if error.code != "too_large":

@@ -80,6 +80,23 @@ class DatabaseIndexTests(ModelCase):
         )
         await searcher.index.write(update_as_older_release)
 
+    async def test_rows_of_an_older_release_are_corrected_in_place(self) -> None:
+        searcher = await self.start()
+        for size in ("X-Large", "X-Small"):
+            await searcher.put(size, "Cap", group="Cap", option=size)
+        await searcher.settle()
+        self.sql(
+            f"SET {VERSION_SETTING} = {versions.NEWEST};"
+            " UPDATE it.search_items SET option_key = 'w' || lower(id);"
+            " UPDATE it.search_state SET state = state::jsonb - 'text_version'"
+        )
+        self.assertEqual(await searcher.ids(group="Cap"), ["X-Large", "X-Small"])
+        searcher = await self.start()
+        await searcher.settle()
+        self.assertEqual(await searcher.ids(group="Cap"), ["X-Small", "X-Large"])
+        self.assertEqual(searcher.log, [])
+        self.assertFalse(await searcher.index.open())
+
     async def test_processes_take_turns(self) -> None:
         self.shrink_limits()
         random = Random(5)

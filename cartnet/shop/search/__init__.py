@@ -12,6 +12,7 @@ Read in this order::
     schema.py        the index's tables, and the interfaces of its engines
     updates.py       writes items to the index
     bulk.py          writes a whole catalogue to an empty index
+    ranking.py       the classes of relevance, and the conditions on texts
     finder.py        finds a page of products
     forgiving.py     searches for other words if the typed ones find nothing
     readings.py      lists the possible interpretations of a typed word

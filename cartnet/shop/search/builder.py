@@ -16,7 +16,7 @@ from cartnet.replication.objects.group import group_id, original_id
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.rules import to_response
 from cartnet.shop.search import bulk
-from cartnet.shop.search.schema import State, run_all, write_state
+from cartnet.shop.search.schema import TEXT_VERSION, State, run_all, write_state
 from cartnet.shop.search.updates import update
 
 if TYPE_CHECKING:
@@ -90,7 +90,7 @@ class Builder:
         self, draft: Draft, store: Store, page_items: int, changes_max: int
     ) -> None:
         self.draft = draft
-        self.state = State(is_ready=True)
+        self.state = State(is_ready=True, text_version=TEXT_VERSION)
         self._store = store
         self._page_items = page_items
         self._changes_max = changes_max

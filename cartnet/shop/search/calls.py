@@ -74,8 +74,9 @@ class FindItemsArgs(Arguments, frozen=True):
     :ivar hidden: With ``all``, lists only hidden items.
     :ivar max_stock: With ``all``, lists only items for sale that have at most this much
         tracked stock.
-    :ivar forgiving: Searches for similar words if ``text`` finds nothing.
-    :ivar language: The shop's language. A balancer fills it in if ``forgiving`` is set.
+    :ivar forgiving: Also finds names with other forms of the words, and searches for
+        similar words if ``text`` finds nothing.
+    :ivar language: The shop's language. A balancer fills it in if there is a ``text``.
     """
 
     text: SearchText | None = None

@@ -11,6 +11,9 @@ from typing import Annotated, Literal
 
 import msgspec
 from msgspec import Meta
+from msgspec.structs import astuple
+
+from cartnet.shop.search.ranking import Rank
 
 Order = Literal["relevance", "name", "price", "-price"]
 
@@ -20,23 +23,27 @@ _Text = Annotated[str, Meta(pattern=r"\A[^\x00]*\Z")]
 class Cursor(msgspec.Struct, frozen=True, array_like=True):
     """The position of one result.
 
-    :ivar rank: The result's relevance class, where lower is better; 0 if the list is
-        not sorted by relevance.
+    :ivar coarse_rank: The index of the result's relevance class in ``COARSE_RANKS``, if
+        the list is sorted by those; otherwise 0.
     :ivar value: The product's price, or the sort key of its name.
     :ivar key: The product's unique key, which breaks ties between products with the
         same ``value``.
     :ivar variant: The sort key and the id of the variant, if variants are listed.
+    :ivar rank: The result's relevance class, if the list is sorted by all classes.
+        Releases up to 0.7.0 ignore it and start the list again, so they omit nothing.
     """
 
     order: Order
-    rank: Annotated[int, Meta(ge=0, le=2)]
+    coarse_rank: Annotated[int, Meta(ge=0, le=2)]
     value: Annotated[int, Meta(ge=0, le=2**53)] | _Text
     key: _Text
     variant: tuple[_Text, _Text] | None = None
+    rank: Rank | None = None
 
     def encode(self) -> str:
         """Return the cursor as text that needs no escaping in a URL."""
-        return urlsafe_b64encode(msgspec.json.encode(self)).decode().rstrip("=")
+        fields = astuple(self)[:-1] if self.rank is None else self
+        return urlsafe_b64encode(msgspec.json.encode(fields)).decode().rstrip("=")
 
 
 def decode(text: str, order: Order) -> Cursor:

@@ -14,14 +14,14 @@ from msgspec.structs import replace
 
 from cartnet.shop.search import cursors
 from cartnet.shop.search.cursors import Cursor
+from cartnet.shop.search.ranking import COARSE_RANKS, Rank, TextMatcher
 from cartnet.shop.search.schema import (
     HIDDEN,
     IN_STOCK,
     STOCK_MATTERS,
     VISIBLE,
-    Text,
 )
-from cartnet.shop.search.text import CATEGORY_SEPARATOR, category_path, search_words
+from cartnet.shop.search.text import CATEGORY_SEPARATOR, category_path, name_key
 from cartnet.shop.search.updates import group_key, list_number
 
 if TYPE_CHECKING:
@@ -39,11 +39,6 @@ _TESTED_FIRST: Final = 200
 
 _TESTED_MAX: Final = 2_000
 """The most products that a search tests one by one before it uses another plan."""
-
-_EXACT_ID, _IN_TITLE, _ELSEWHERE = range(3)
-"""The classes of relevance, best first: the search text is an item's id, is found in
-its title, or is found elsewhere in its text.
-"""
 
 
 class Hit(msgspec.Struct):
@@ -73,9 +68,13 @@ class Hits(NamedTuple):
     total: int
 
 
-def find(sql: Sql, args: FindItemsArgs) -> Hits:
-    """Return the page of results that the arguments ask for."""
-    return _Finder(sql, args).find()
+def find(sql: Sql, args: FindItemsArgs, *, coarse: bool = False) -> Hits:
+    """Return the page of results that the arguments ask for.
+
+    :param coarse: Whether a first page is ranked only by ``COARSE_RANKS``. A later page
+        is always ranked like the one before it.
+    """
+    return _Finder(sql, args, coarse).find()
 
 
 class _Finder:
@@ -85,16 +84,17 @@ class _Finder:
     SQLite keeps the order of tables in a ``CROSS JOIN``.
     """
 
-    def __init__(self, sql: Sql, args: FindItemsArgs) -> None:
+    def __init__(self, sql: Sql, args: FindItemsArgs, coarse: bool) -> None:
         self._sql = sql
         self._args = args
         self._order = args.order
-        self._words = search_words(args.text or "")
+        self._matcher = TextMatcher(sql, args)
+        self._words = self._matcher.words
         self._category = category_path(args.category or "")
         self._lists_variants = bool(args.group or args.ungrouped)
         self._after = cursors.decode(args.after, args.order) if args.after else None
+        self._is_coarse = self._after.rank is None if self._after else coarse
         self._values: dict[str, Any] = {
-            **{f"word{at}": word for at, word in enumerate(self._words)},
             "category": self._category,
             # The paths of the category's descendants sort between these two.
             "below": self._category + CATEGORY_SEPARATOR,
@@ -102,6 +102,7 @@ class _Finder:
             "group": group_key(args.group or ""),
             "max_stock": args.max_stock,
             "id": (args.text or "").strip(),
+            "name": name_key(" ".join((args.text or "").split())),
         }
         self._has_item_filter = bool(
             self._words or self._category or args.hidden or args.max_stock is not None
@@ -128,7 +129,9 @@ class _Finder:
         return Hits(hits[:limit], len(hits) > limit, total)
 
     def _rows(self, statement: str, **values: Any) -> list[Any]:
-        return self._sql.rows(statement, **self._values, **values)
+        return self._sql.rows(
+            statement, **self._values, **self._matcher.values, **values
+        )
 
     def _numbers(self, query: str, **values: Any) -> list[int]:
         """Run a query, and return the values of its column ``number``.
@@ -172,37 +175,27 @@ class _Finder:
             )
         return conditions
 
-    def _items(self, condition: str, column: str = "words", tables: str = "") -> str:
-        """Return ``FROM`` and ``WHERE`` clauses for the matching items.
-
-        :param column: The column that must contain the words.
-        """
+    def _items(
+        self, condition: str, rank: Rank = Rank.ANY_MATCH, tables: str = ""
+    ) -> str:
+        """Return ``FROM`` and ``WHERE`` clauses for the items that fit ``rank``."""
         tables = tables or "search_items i"
         conditions = [condition, *self._item_filter()]
         if self._words:
             tables += " CROSS JOIN search_texts t"
-            conditions.append("t.number = i.number")
-            conditions += [
-                f"instr(t.{column}, :word{at}) > 0" for at in range(len(self._words))
-            ]
+            conditions += ["t.number = i.number", self._matcher.condition(rank)]
         return f"FROM {tables} WHERE {' AND '.join(conditions)}"
 
-    def _has_variant(self, column: str) -> str:
+    def _has_variant(self, rank: Rank = Rank.ANY_MATCH) -> str:
         # OFFSET keeps PostgreSQL from turning the test into a join of whole tables.
-        items = self._items("i.product = p.number", column)
+        items = self._items("i.product = p.number", rank)
         return f"EXISTS (SELECT 1 {items} LIMIT 1 OFFSET 0)"
 
-    def _candidates(self, column: str) -> tuple[str, str]:
+    def _candidates(self, rank: Rank) -> tuple[str, str]:
         """Return tables and a join condition for the items that may match."""
         if not self._words and not self._category:
             return "search_items i", "TRUE"
-        words = " ".join(self._words)
-        wanted = Text(
-            words if column == "title" else "",
-            words if column == "words" else "",
-            self._category,
-        )
-        query, values = self._sql.candidates([wanted])
+        query, values = self._matcher.candidates(rank, self._category)
         self._values |= values
         return f"({query}) AS c CROSS JOIN search_items i", "i.number = c.number"
 
@@ -241,14 +234,14 @@ class _Finder:
             return None
         return self._numbers(
             "SELECT number FROM search_products p WHERE p.list = 0"
-            f" AND p.number IN :numbers AND {self._has_variant('words')} LIMIT {limit}",
+            f" AND p.number IN :numbers AND {self._has_variant()} LIMIT {limit}",
             numbers=stocked,
         )
 
     def _first_matches(self, limit: int) -> list[int]:
         """Return the product of each result, in any order, up to a limit."""
         is_listed = f"{self._product_filter()} AND p.number = i.product"
-        tables, join = self._candidates("words")
+        tables, join = self._candidates(Rank.ANY_MATCH)
         if self._args.group:
             tables, join = "search_products p CROSS JOIN search_items i", is_listed
         elif self._args.in_stock and not self._lists_variants:
@@ -280,23 +273,55 @@ class _Finder:
     def _products(self, limit: int) -> list[Hit]:
         """Return the next products, from the most relevant class to the least."""
         if self._order != "relevance":
-            return self._page(0, "words", "TRUE", limit)
-        exact = self._exact[1] if self._exact else 0
-        other = f"p.number <> {exact}"
-        first = self._after.rank if self._after else _EXACT_ID
-        hits = []
-        if exact and first == _EXACT_ID:
-            hits += self._select(_EXACT_ID, f"p.number = {exact}", limit)
-        if first <= _IN_TITLE:
-            hits += self._page(_IN_TITLE, "title", other, limit - len(hits))
-        if len(hits) < limit:
-            other += f" AND NOT {self._has_variant('title')}"
-            hits += self._page(_ELSEWHERE, "words", other, limit - len(hits))
+            return self._page(Rank.ANY_MATCH, "TRUE", limit)
+        exact = {
+            Rank.EXACT_ID: f"p.number = {self._exact[1] if self._exact else 0}",
+            Rank.EXACT_NAME: "p.name_key = :name",
+        }
+        if self._matches is not None:
+            limit = min(limit, len(self._matches))
+        hits: list[Hit] = []
+        others = "TRUE"  # Excludes the products of the better classes.
+        for rank in COARSE_RANKS if self._is_coarse else Rank:
+            if len(hits) == limit:
+                break
+            if self._is_empty(rank):
+                continue
+            if rank >= self._first_rank:
+                if rank in exact:
+                    condition = f"{exact[rank]} AND {others} AND {self._has_variant()}"
+                    found = self._select(rank, condition, limit - len(hits))
+                else:
+                    found = self._page(rank, others, limit - len(hits))
+                hits += found
+                if not self._after or rank > self._first_rank:
+                    # The whole class is on this page, or else the page is full.
+                    others += "".join(f" AND p.number <> {h.product}" for h in found)
+                    continue
+            others += f" AND NOT ({exact.get(rank) or self._has_variant(rank)})"
         return hits
 
-    def _page(self, rank: int, column: str, condition: str, limit: int) -> list[Hit]:
-        """Return the next products that match in ``column`` and meet a condition."""
-        condition += f" AND {self._has_variant(column)}"
+    def _is_empty(self, rank: Rank) -> bool:
+        """Return whether a quick test shows that no product fits ``rank``."""
+        if rank is Rank.EXACT_ID:
+            return self._exact is None
+        if self._matches is not None or rank in (Rank.EXACT_NAME, *COARSE_RANKS):
+            return False
+        query, values = self._matcher.candidates(rank, self._category)
+        return not self._sql.rows(f"{query} LIMIT 1", **values)
+
+    @property
+    def _first_rank(self) -> Rank:
+        """The relevance class in which the page starts."""
+        if self._order != "relevance":
+            return Rank.ANY_MATCH
+        if self._after is None:
+            return Rank.EXACT_ID
+        return self._after.rank or COARSE_RANKS[self._after.coarse_rank]
+
+    def _page(self, rank: Rank, condition: str, limit: int) -> list[Hit]:
+        """Return the next products that fit ``rank`` and meet a condition."""
+        condition = f"{self._has_variant(rank)} AND {condition}"
         listed = f"p.number IN :numbers AND {condition}"
         if self._matches is not None:
             return self._select(rank, listed, limit, numbers=self._matches)
@@ -320,7 +345,7 @@ class _Finder:
         if is_done:
             return hits
         # Otherwise sort all candidates, but read the texts of only the first few.
-        tables, join = self._candidates(column)
+        tables, join = self._candidates(rank)
         candidates = (
             f"p.number IN (SELECT i.product FROM {tables}"
             f" WHERE {join} AND {' AND '.join(self._item_filter())})"
@@ -335,11 +360,11 @@ class _Finder:
     def _sort_column(self) -> str:
         return "p.price" if "price" in self._order else "p.name_key"
 
-    def _sorted(self, rank: int, condition: str, limit: int) -> str:
+    def _sorted(self, rank: Rank, condition: str, limit: int) -> str:
         """Return the clauses that select the first products after the cursor."""
         column, after = self._sort_column, self._after
         beyond, direction = ("<", "DESC") if self._order == "-price" else (">", "ASC")
-        if after and after.rank == rank:
+        if after and rank is self._first_rank:
             self._values |= {"value": after.value, "key": after.key}
             beyond += "=" if self._lists_variants else ""
             condition += f" AND ({column}, p.product_key) {beyond} (:value, :key)"
@@ -353,7 +378,7 @@ class _Finder:
         )
 
     def _select(
-        self, rank: int, condition: str, limit: int, **values: Any
+        self, rank: Rank, condition: str, limit: int, **values: Any
     ) -> list[Hit]:
         rows = self._rows(
             f"SELECT p.item, p.number, {self._sort_column}, p.product_key"
@@ -361,9 +386,16 @@ class _Finder:
             **values,
         )
         return [
-            Hit(item, number, Cursor(self._order, rank, value, key))
+            Hit(item, number, self._cursor(rank, value, key))
             for item, number, value, key in rows
         ]
+
+    def _cursor(self, rank: Rank, value: int | str, key: str) -> Cursor:
+        if self._order != "relevance":
+            return Cursor(self._order, 0, value, key)
+        if self._is_coarse:
+            return Cursor(self._order, COARSE_RANKS.index(rank), value, key)
+        return Cursor(self._order, 0, value, key, rank=rank)
 
     # --- Variants --------------------------------------------------------------------
 

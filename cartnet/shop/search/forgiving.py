@@ -68,25 +68,21 @@ class Rewrite(NamedTuple):
         return " ".join(spelled)
 
 
-class ForgivingSearch:
-    """A job that searches for the typed words, and then for similar ones if needed.
+def search(sql: Sql, args: FindItemsArgs) -> tuple[finder.Hits, Rewrite | None]:
+    """Search for the typed words or, if the search is forgiving, for better ones."""
+    found = None
+    if args.forgiving:
+        # Rewriting sees only the items for sale, but staff may mean a hidden one.
+        is_found = args.all and search_plainly(sql, args).total > 0
+        found = rewrite(sql, args.text or "", args.language or "en", is_found=is_found)
+    if found:
+        args = replace(args, text=" ".join(found.words))
+    return finder.find(sql, args), found
 
-    :ivar exact: The results of the exact search. They are still available if the second
-        search is stopped for taking too much work.
-    """
 
-    def __init__(self, args: FindItemsArgs) -> None:
-        self._args = args
-        self.exact: finder.Hits | None = None
-
-    def run(self, sql: Sql) -> tuple[finder.Hits, Rewrite | None]:
-        args = self._args
-        self.exact = finder.find(sql, args)
-        text, language = args.text or "", args.language or "en"
-        found = rewrite(sql, text, language, is_found=self.exact.total > 0)
-        if found is None:
-            return self.exact, None
-        return finder.find(sql, replace(args, text=" ".join(found.words))), found
+def search_plainly(sql: Sql, args: FindItemsArgs) -> finder.Hits:
+    """Search with the least work: for the exact words, and with the coarse ranking."""
+    return finder.find(sql, replace(args, forgiving=False), coarse=True)
 
 
 def rewrite(sql: Sql, text: str, tag: str, *, is_found: bool) -> Rewrite | None:

@@ -19,7 +19,7 @@ from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.page_revision import AtRevision
 from cartnet.shop.catalogue.rules import to_response
 from cartnet.shop.search import calls, finder, listings
-from cartnet.shop.search.forgiving import ForgivingSearch
+from cartnet.shop.search.forgiving import search, search_plainly
 from cartnet.shop.search.indexer import Indexer
 from cartnet.shop.search.results import FoundItems, Product
 from cartnet.shop.search.updates import searched_text
@@ -123,23 +123,21 @@ class SearchHandlers(Listener):
         The corrected query is None unless a ``forgiving`` search changed the text.
         """
         args = context.args
-        if not args.forgiving:
-            return *await self._query(context, partial(finder.find, args=args)), None
-        search = ForgivingSearch(args)
+        job, plain_job = partial(search, args=args), partial(search_plainly, args=args)
         try:
-            (hits, rewrite), is_current = await self._query(context, search.run)
+            (hits, rewrite), is_current = await self._query(context, job)
         except ApiError as error:
-            if error.code != "too_large" or search.exact is None:
+            has_cheaper_plan = args.forgiving or args.order == "relevance"
+            if error.code != "too_large" or not has_cheaper_plan:
                 raise
-            return search.exact, False, None
+            return (await self._query(context, plain_job))[0], False, None
         if rewrite is None:
             return hits, is_current, None
         # The index may lag, and must not give away the words of an item just hidden.
         item_text = await self._read(context, partial(_public_text, rewrite.item))
         if searched_for := rewrite.spell(args.text or "", item_text):
             return hits, is_current, searched_for
-        assert search.exact is not None
-        return search.exact, is_current, None
+        return *await self._query(context, plain_job), None
 
     async def _find_items(self, context: RequestContext[calls.FindItemsArgs]) -> object:
         args, revision = context.args, None

@@ -26,6 +26,7 @@ from cartnet.shop.catalogue.handlers import require_initialised
 from cartnet.shop.catalogue.rules import to_response
 from cartnet.shop.search.builder import Builder, read_changes
 from cartnet.shop.search.schema import (
+    TEXT_VERSION,
     DiskFull,
     IndexDamaged,
     State,
@@ -307,7 +308,9 @@ class Indexer:
         if step.state != before or step.page is not None:
             state, count = await self._write(partial(_write_step, before, step))
             self._rewritten += count
-        self._state, self._needs_pass = state, False
+        self._state = state
+        # Another process may have taken the step instead, without starting a pass.
+        self._needs_pass &= state.text_version != TEXT_VERSION
         if self._builder is not None:
             self._wake_waiters()
             state = await self._build(self._builder) or state
@@ -396,7 +399,7 @@ def _read_step(
         # read of the catalogue must not fail.
         return _Step(state, {}, None, {})
     if changed is None or needs_pass:
-        state.pass_after = ""
+        state.pass_after, state.text_version = "", TEXT_VERSION
     changed, page = changed or [], []
     if compares and state.pass_after is not None:
         page = view.page(tables, state.pass_after, INDEX_PAGE_ITEMS_MAX)

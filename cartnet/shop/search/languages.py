@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import unicodedata
 from collections.abc import Callable
 from typing import Final
+
+from cartnet.shop.search.text import fold
 
 _FORM_LETTERS_MIN: Final = 3
 
@@ -53,13 +56,23 @@ _ENDINGS: Final = {
 }
 """Changes from plural to singular, or back, that Snowball's stems do not cover."""
 
+_COMMON_ENDINGS: Final = (
+    *("", "s", "es", "ies", "x", "n", "en", "er", "ar", "or", "ler", "lar", "t", "k"),
+    *"aeioy",
+    *"аиыья",
+)
+"""Endings of singulars and plurals in many languages. The stemmer decides which of them
+fit a word.
+"""
+
 _SNOWBALL_CODES: Final = {"nb": "no", "nn": "no"}
 
 
 class Language:
     """The stop words and inflection rules of one language.
 
-    Words must be folded (in lower case and without accents). An instance is not
+    Stemmers need a word's accents, so the methods take words as they were typed. Their
+    results are folded (in lower case and without accents). An instance is not
     thread-safe.
     """
 
@@ -71,7 +84,7 @@ class Language:
 
     def root(self, word: str) -> str:
         """Return the beginning that a word shares with its stem."""
-        stem = self._stem(word)
+        stem, word = fold(self._stem(_lower(word))), fold(word)
         while len(word) > _FORM_LETTERS_MIN and not stem.startswith(word):
             word = word[:-1]
         return word
@@ -82,19 +95,45 @@ class Language:
         The index has no stems, so this shortens the word letter by letter: "vasen" may
         be "vase" or "vas".
         """
-        shortest = len(self.root(word))
-        forms = [word[:length] for length in range(len(word) - 1, shortest - 1, -1)]
-        forms += [
+        folded, shortest = fold(word), len(self.root(word))
+        forms = [folded[:length] for length in range(len(folded) - 1, shortest - 1, -1)]
+        forms += [*self._irregular_forms(folded), self._stem(_lower(word))]
+        return _fold_others(forms, folded)
+
+    def inflections(self, word: str) -> list[str]:
+        """Return other words with the same stem, such as the singular or the plural.
+
+        Unlike :meth:`other_forms`, they are whole words: "batteries" gives "battery",
+        but not "batter".
+        """
+        word = _lower(word)
+        if len(word) < _FORM_LETTERS_MIN or any(map(str.isdigit, word)):
+            return []
+        stem = self._stem(word)
+        starts = (word, word[:-1], word[:-2], stem)
+        guesses = (start + ending for start in starts for ending in _COMMON_ENDINGS)
+        forms = [each for each in guesses if self._stem(each) == stem]
+        return _fold_others(forms + self._irregular_forms(word), fold(word))
+
+    def _irregular_forms(self, word: str) -> list[str]:
+        return [
             word.removesuffix(old) + new
             for old, new in self._endings
             if word.endswith(old)
         ]
-        forms.append(self._stem(word))
-        return [
-            form
-            for form in dict.fromkeys(forms)
-            if form != word and len(form) >= _FORM_LETTERS_MIN
-        ]
+
+
+def _lower(word: str) -> str:
+    return unicodedata.normalize("NFKC", word).lower()
+
+
+def _fold_others(forms: list[str], folded: str) -> list[str]:
+    """Fold the forms of a word, and drop duplicates, short ones and the word itself."""
+    return [
+        form
+        for form in dict.fromkeys(map(fold, forms))
+        if form != folded and len(form) >= _FORM_LETTERS_MIN
+    ]
 
 
 def _load_stemmer(code: str) -> Callable[[str], str]:

@@ -6,12 +6,25 @@ import re
 from enum import Enum, auto
 from typing import Final, NamedTuple
 
-# These classes mean the same in Python, in GLOB and in PostgreSQL's expressions. Their
-# ranges may span the capital letters, because folded text has none.
-_BOUNDARY: Final = "[ -/:-`{-\u00bf\u2018-\u201f]"
-_LETTER_OR_HYPHEN: Final = "[^ -,.-`{-\u00bf\u2018-\u201f]"
+# These classes mean the same in Python, in GLOB and in PostgreSQL's expressions. For
+# pg_trgm to look up the ends of words, BOUNDARY must have no letter, and nothing above
+# U+07FF.
+BOUNDARY: Final = "[ -/:-@[-`{-\u00a9\u00ab-\u00b1\u00b6\u00b7\u00bb\u00bf]"
+_LETTER_OR_HYPHEN: Final = "[^ -,.-`{-\u00bf]"
+
+_split: Final = re.compile(BOUNDARY).split
 
 _HINT_LETTERS: Final = 4
+
+
+def split_at_boundaries(text: str) -> list[str]:
+    """Split a folded text at spaces and punctuation."""
+    return list(filter(None, _split(text)))
+
+
+def word_expression(word: str) -> str:
+    """Return an expression for a folded word, in which all punctuation is alike."""
+    return BOUNDARY.join(_split(word))
 
 
 class Position(Enum):
@@ -58,9 +71,9 @@ class Pattern(NamedTuple):
         core = _LETTER_OR_HYPHEN.join(self.parts)
         return {
             Position.ANYWHERE: [core] if len(self.parts) > 1 else [],
-            Position.START_OR_END: [_BOUNDARY + core, core + _BOUNDARY],
-            Position.END: [core + _BOUNDARY],
-            Position.WHOLE: [_BOUNDARY + core + _BOUNDARY],
+            Position.START_OR_END: [BOUNDARY + core, core + BOUNDARY],
+            Position.END: [core + BOUNDARY],
+            Position.WHOLE: [BOUNDARY + core + BOUNDARY],
         }[self.position]
 
     def find(self, text: str) -> str | None:
@@ -71,4 +84,4 @@ class Pattern(NamedTuple):
         if not expressions:
             return self.parts[0]
         match = re.search("|".join(expressions), f" {text} ")
-        return match and re.sub(f"^{_BOUNDARY}+|{_BOUNDARY}+$", "", match[0])
+        return match and re.sub(f"^{BOUNDARY}+|{BOUNDARY}+$", "", match[0])

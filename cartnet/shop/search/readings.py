@@ -74,7 +74,8 @@ class Word:
         )
         self._spellings = list(dict.fromkeys(spellings))
         self._has_digits = any(map(str.isdigit, self.folded))
-        forms = (f for each in self._spellings for f in language.other_forms(each))
+        self._stemmed = (typed, *self._spellings)
+        forms = (f for each in self._stemmed for f in language.other_forms(each))
         self._forms = [] if self._has_digits else list(dict.fromkeys(forms))
 
     def plain(self) -> list[Reading]:
@@ -110,8 +111,8 @@ class Word:
     def other_endings(self) -> list[Reading]:
         """Return readings with another word ending, so that "rojas" finds "rojo"."""
         readings = []
-        for word in [] if self._has_digits else self._spellings:
-            root = self._language.root(word)
+        roots = ((fold(each), self._language.root(each)) for each in self._stemmed)
+        for word, root in [] if self._has_digits else dict.fromkeys(roots):
             if root == word:
                 continue
             patterns = [Pattern((root, ""), _unless_short(root, Position.END))]

@@ -36,7 +36,7 @@ class SearchRoutes:
         # Pass a dictionary, because only then can the client leave out the arguments
         # that an older replica does not know.
         args = msgspec.to_builtins(context.args)
-        if context.args.forgiving:
+        if context.args.text:
             args["language"] = (await self._settings.get()).language
         return await self._forward(context, args)
 

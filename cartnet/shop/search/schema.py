@@ -15,11 +15,18 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 LAYOUT: Final = 2
-"""The version of the index's tables and tokens.
+"""The version of the index's tables.
 
 Increase it with any change to them, which makes existing indexes rebuild. On
 PostgreSQL, two releases share the tables during an upgrade, and each would discard the
 other's index. A new layout therefore needs new names for the tables too.
+"""
+
+TEXT_VERSION: Final = 1
+"""The version of the folded texts, sort keys and tokens in the tables.
+
+If an index has another version when it is opened, SQLite's is rebuilt, and PostgreSQL's
+is corrected in place while it keeps answering.
 """
 
 TABLES: Final = {
@@ -103,6 +110,8 @@ class State(msgspec.Struct):
     :ivar pass_after: During a pass over the whole catalogue, the last id compared.
     :ivar is_ready: Whether a pass has ever been completed.
     :ivar last_number: The number of the newest item row. Numbers are never reused.
+    :ivar text_version: The ``TEXT_VERSION`` that all rows have, or will have after the
+        current pass. Releases up to 0.7.0 drop this field whenever they write.
     """
 
     layout: int = LAYOUT
@@ -117,6 +126,7 @@ class State(msgspec.Struct):
     hidden: int = 0
     units: int = 0
     sold_out: int = 0
+    text_version: int = 0
 
 
 class IndexDamaged(Exception):
@@ -134,11 +144,13 @@ class Text(msgspec.Struct, frozen=True):
         of its product, if there is one, follows on a second line.
     :ivar words: All its folded words.
     :ivar category: The path of its category, or "".
+    :ivar is_whole: Whether a search asks for whole words only.
     """
 
     title: str
     words: str
     category: str
+    is_whole: bool = False
 
 
 class Sql(Protocol):
@@ -204,7 +216,7 @@ class Index(Protocol):
         """Create the tables if there are none. It may be called again after a failure.
 
         :return: whether the index must be compared with the whole catalogue, because
-            the catalogue may have been replaced while the index stayed the same.
+            the catalogue may have been replaced, or another release has written rows.
         """
 
     async def read(self, job: Callable[[Sql], T]) -> T:
@@ -242,8 +254,10 @@ def read_state(sql: Sql) -> State:
     :raises IndexDamaged: if it is unreadable, or was written by another release.
     """
     rows = sql.rows("SELECT state FROM search_state")
+    if not rows:
+        return State(text_version=TEXT_VERSION)
     try:
-        state = msgspec.json.decode(rows[0][0], type=State) if rows else State()
+        state = msgspec.json.decode(rows[0][0], type=State)
     except (msgspec.MsgspecError, TypeError):
         raise IndexDamaged("its state is unreadable") from None
     if state.layout != LAYOUT:

@@ -2,7 +2,8 @@
 
 FTS5's own trigram tokenizer cannot find words of one or two characters, which are the
 usual ones in Chinese and Japanese. So this module makes the tokens: every run of one to
-three characters of each word, and one token for each category that contains the item.
+three characters of each word, each whole word, and each category that contains the
+item.
 """
 
 from __future__ import annotations
@@ -18,11 +19,14 @@ from twisted.internet.defer import CancelledError, Deferred, DeferredList, succe
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import observe
+from cartnet.shop.search.patterns import split_at_boundaries
 from cartnet.shop.search.schema import (
     INDEXES,
     TABLES,
+    TEXT_VERSION,
     DiskFull,
     IndexDamaged,
+    read_state,
     run_all,
     too_much_work,
 )
@@ -327,6 +331,8 @@ def _create(connection: Any) -> None:
         if not sql.rows("SELECT 1 FROM sqlite_master"):
             indexes = [f"CREATE {index}" for index in INDEXES]
             run_all([*_CREATE_TABLES, *indexes, *_CREATE_STATISTICS], sql)
+        if read_state(sql).text_version != TEXT_VERSION:
+            raise IndexDamaged("it was written by another release")
 
     # A power cut may lose the last changes. The indexer then applies them again.
     connection.cursor().execute("PRAGMA synchronous = NORMAL")
@@ -413,15 +419,25 @@ class _Sql:
 
 
 def _token_query(wanted: Text) -> str:
+    tokenize = _whole_word_tokens if wanted.is_whole else _longest_runs
     tokens = [
-        f"{prefix}{word[at : at + _RUN]}"
+        prefix + token
         for prefix, words in (("title", wanted.title), ("", wanted.words))
-        for word in words.translate(_AS_LETTERS).split()
-        for at in range(max(1, len(word) - _RUN + 1))
+        for word in words.split()
+        for token in tokenize(word)
     ]
     if wanted.category:
         tokens.append(_category_token(wanted.category))
     return " ".join(f'"{token}"' for token in dict.fromkeys(tokens))
+
+
+def _longest_runs(word: str) -> list[str]:
+    letters = word.translate(_AS_LETTERS)
+    return [letters[at : at + _RUN] for at in range(max(1, len(word) - _RUN + 1))]
+
+
+def _whole_word_tokens(word: str) -> list[str]:
+    return [f"word{each}" for each in split_at_boundaries(word)]
 
 
 def _tokens(text: Text) -> bytes:
@@ -446,7 +462,10 @@ class _Runs(dict[str, bytes]):
     def __missing__(self, word: str) -> bytes:
         letters = word if word.isalnum() else word.translate(_AS_LETTERS)
         pairs = list(map(add, letters, letters[1:]))
-        runs = " ".join([*letters, *pairs, *map(add, pairs, letters[2:])]).encode()
+        triples = map(add, pairs, letters[2:])
+        runs = " ".join(
+            [*letters, *pairs, *triples, *_whole_word_tokens(word)]
+        ).encode()
         # A longer word with a digit is usually an id, which no other item has.
         if len(word) <= 4 or (len(word) <= 16 and not _DIGIT.search(word)):
             if len(self) >= 20_000:

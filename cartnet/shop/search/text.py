@@ -23,7 +23,8 @@ _IGNORED: Final = re.compile(
     "[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff"
     "\u0300-\u036f\u0591-\u05c7\u064b-\u065f]"
 )
-_APOSTROPHES: Final = re.compile("[\u2018\u2019\u00b4]")
+_APOSTROPHES: Final = re.compile("[\u2018-\u201b\u00b4]")
+_QUOTES: Final = re.compile("[\u201c-\u201f]")
 _DASHES: Final = re.compile("[\u058a\u2010-\u2015\u2e3a\u2e3b\u301c\u3030\u30a0]")
 _SPELLINGS: Final = {
     "æ": "ae",
@@ -40,10 +41,21 @@ _SPELLINGS: Final = {
 _SPELLED: Final = re.compile(f"[{''.join(_SPELLINGS)}]")
 _NUMBER: Final = re.compile(r"0*([0-9]{1,40})")
 
-_SIZES: Final = (
-    *("xxxs", "xxs", "xs", "s", "small", "m", "medium", "l", "large"),
-    *("xl", "xxl", "2xl", "xxxl", "3xl", "4xl", "5xl"),
-)
+_SIZE_WORDS: Final = {
+    "s": "s|sm|small|klein|petite?|pequen[oa]",
+    "m": "m|md|med|medium|mittel|moyen|moyenne|median[oa]",
+    "l": "l|lg|large|gross|grande?",
+}
+_SIZE_KEYS: Final = {
+    "s": ("03", "02", "01", "00", "-3", "-2", "-1"),
+    "m": ("05",),
+    "l": ("07", "09", "10", "12", *map(str, range(14, 23))),
+}
+"""The sort keys of each size, by its number of Xs. They sort correctly among the keys
+that earlier releases write to a shared index.
+"""
+
+_EXTRA: Final = "extra|sehr|tres|muy|x"
 _UNITS: Final = {
     "g": 1,
     "kg": 1000,
@@ -54,9 +66,20 @@ _UNITS: Final = {
     "mm": 1,
     "cm": 10,
     "m": 1000,
+    "oz": 1,
+    "lb": 16,
+    "lbs": 16,
+    "gb": 1,
+    "tb": 1000,
 }
 _OPTION_PART: Final = re.compile(
-    r"([0-9]+(?:[.,][0-9]+)?)(?:\s*(kg|g|ml|cl|dl|l|mm|cm|m))?(?![^\W_])|[^\s,;/|]+"
+    # A size. The x in "2 x large" and in "2x large" is a multiplication sign.
+    r"(?:(?P<times>[0-9]{1,2})-?x-?"
+    rf"|(?!(?<=[0-9] )x )(?P<extras>(?:(?:{_EXTRA})[- ]?){{0,12}}))"
+    rf"(?:{'|'.join(f'(?P<{size}>{words})' for size, words in _SIZE_WORDS.items())})"
+    r"(?![\w'])[-.]?"
+    rf"|(?P<amount>[0-9]+(?:[.,][0-9]+)?)(?:\s*(?P<unit>{'|'.join(_UNITS)}))?(?![^\W_])"
+    r"|(?P<word>-?[^-\s,;:/|()]+)-?"
 )
 
 
@@ -67,7 +90,7 @@ def fold(text: str) -> str:
         return text.lower()
     text = unicodedata.normalize("NFKD", _APOSTROPHES.sub("'", text))
     text = _DASHES.sub("-", _IGNORED.sub("", text).casefold())
-    return _SPELLED.sub(lambda letter: _SPELLINGS[letter[0]], text)
+    return _SPELLED.sub(lambda letter: _SPELLINGS[letter[0]], _QUOTES.sub('"', text))
 
 
 def search_words(text: str) -> tuple[str, ...]:
@@ -104,22 +127,24 @@ def option_key(option: str) -> str:
     Amounts sort numerically, clothing sizes from small to large, and other words
     alphabetically.
     """
-    keys = []
-    for part in _OPTION_PART.finditer(option.lower()):
-        if part[1]:
-            amount = float(part[1].replace(",", ".")) * _UNITS.get(part[2], 1)
-            keys.append(f"a{amount:016.4f}")
-        elif part[0] in _SIZES:
-            keys.append(f"s{_SIZES.index(part[0]):02}")
-        else:
-            keys.append(f"w{name_key(part[0])}")
-    return " ".join(keys)[:_KEY_CHARACTERS]
+    parts = _OPTION_PART.finditer(fold(option))
+    return " ".join(map(_option_part_key, parts))[:_KEY_CHARACTERS]
+
+
+def _option_part_key(part: re.Match[str]) -> str:
+    if part["word"]:
+        return f"w{name_key(part['word'])}"
+    if part["amount"]:
+        amount = float(part["amount"].replace(",", ".")) * _UNITS.get(part["unit"], 1)
+        return f"a{amount:016.4f}"
+    keys = next(keys for size, keys in _SIZE_KEYS.items() if part[size])
+    extras = int(part["times"] or len(re.findall(_EXTRA, part["extras"])))
+    return f"s{keys[min(extras, len(keys) - 1)]}"
 
 
 def is_size(option: str) -> bool:
     """Return whether an option consists only of amounts and clothing sizes."""
-    parts = _OPTION_PART.finditer(option.lower())
-    return all(part[1] or part[0] in _SIZES for part in parts)
+    return not any(part["word"] for part in _OPTION_PART.finditer(fold(option)))
 
 
 def category_levels(category: str) -> list[str]:

@@ -71,7 +71,12 @@ def check(
     """Check the results of a forgiving search, which searched for ``instead``."""
     story = f"{args} meant {meant} and searched for {instead}"
     text = instead or args["text"]
-    assert found == model.find(items, args | {"text": text}), story
+    searched = {
+        "text": fold(instead or "") or text,
+        "forgiving": True,
+        "language": "de",
+    }
+    assert found == model.find(items, args | searched), story
 
     def ids(text: str) -> set[str]:
         return {i["id"] for i in model.find(items, {"text": text, "ungrouped": True})}

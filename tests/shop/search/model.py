@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from random import Random
+from string import punctuation
 from typing import Any
 
+from cartnet.shop.search.languages import Language
 from cartnet.shop.search.text import fold, name_key, option_key
 
 Item = dict[str, Any]
@@ -14,6 +17,7 @@ WORDS = [
     *("Café", "cafe", "Gartenstuhl", "Stuhl", "Straße", "STRASSE", "椅子", "木製椅子"),
     *("50%", "a_b", "axb", '12"', "O'Neil", "AND", "NEAR(a", "x*", "-b", "c:\\d", "^"),
     *("9", "10", "0000", "000", "title", "{tokens}:", "🙂", "Ⅻ", "abcab"),
+    *("Ring", "rings", "Earrings", "„Ring“"),
 ]
 SEARCHES = [
     *WORDS,
@@ -75,6 +79,14 @@ def _contains(item: Item, text: str, *fields: str) -> bool:
     return all(word in found for word in fold(text).split())
 
 
+def _has_word(item: Item, forms: list[str], *fields: str) -> bool:
+    found = fold(" ".join(item.get(name, "")[:200] for name in fields))
+    if not forms[0].strip(punctuation):
+        return forms[0] in found
+    edge = f"[ {re.escape(punctuation)}]"
+    return any(re.search(edge + re.escape(f) + edge, f" {found} ") for f in forms)
+
+
 def _is_in(item: Item, category: str) -> bool:
     return f"{item.get('category')} > ".startswith(f"{category} > ")
 
@@ -101,10 +113,28 @@ def find(items: list[Item], args: dict[str, Any]) -> list[Item]:
     lists_variants = args.get("group") or args.get("ungrouped")
     everything = ("name", "id", "group", "option", "category", "description")
     everything += ("title", "brand", "gtin")
+    names = ("name", "group", "title")
+    language = Language(args.get("language", "en"))
+    words = [[fold(w), *language.inflections(w)] for w in text.split() if fold(w)]
+
+    def relevance(item: Item, name: str) -> int:
+        return [
+            item["id"] == text,
+            name == name_key(text),
+            all(_has_word(item, forms[:1], *names) for forms in words),
+            all(_has_word(item, forms, *names) for forms in words),
+            all(_has_word(item, forms, *everything) for forms in words),
+            _contains(item, text, *names),
+            True,
+        ].index(True)
 
     def matches(item: Item) -> bool:
         return (
-            _contains(item, text, *everything)
+            all(
+                _contains(item, forms[0], *everything)
+                or (args.get("forgiving") and _has_word(item, forms, *names))
+                for forms in words
+            )
             and (not args.get("category") or _is_in(item, args["category"]))
             and (not args.get("group") or item.get("group") == args["group"])
             and (not args.get("hidden") or item.get("hidden", False))
@@ -122,9 +152,8 @@ def find(items: list[Item], args: dict[str, Any]) -> list[Item]:
         ):
             continue
         exact = [item for item in found if item["id"] == text]
-        in_title = any(_contains(i, text, "name", "group", "title") for i in found)
-        rank = (not exact, not (exact or in_title)) if sort == "relevance" else ()
         name = name_key(first.get("title") or first.get("group") or first["name"])
+        rank = min(relevance(i, name) for i in found) if sort == "relevance" else 0
         if lists_variants:
             found.sort(
                 key=lambda i: (option_key(i.get("option") or i["name"]), i["id"])

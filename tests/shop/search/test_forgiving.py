@@ -13,7 +13,7 @@ from cartnet.base.i18n import use_language
 from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.search.calls import FindItemsArgs
-from cartnet.shop.search.forgiving import ForgivingSearch
+from cartnet.shop.search.forgiving import search
 from cartnet.shop.search.updates import searched_text
 from cartnet.web.files.sample_items import sample_items
 from tests.shop.search.memory_index import MemoryIndex
@@ -29,7 +29,7 @@ class Catalogue:
     def search(self, text: str) -> tuple[list[str], str | None]:
         """Return the ids of the results, and the words searched for instead."""
         args = FindItemsArgs(text=text, forgiving=True, language=self._language)
-        hits, rewrite = self._index.read(ForgivingSearch(args).run)
+        hits, rewrite = self._index.read(lambda sql: search(sql, args))
         ids = [hit.item for hit in hits.hits]
         if rewrite is None:
             return ids, None
@@ -110,7 +110,7 @@ def test_a_name_comes_before_a_description_with_the_exact_word() -> None:
     ]
     catalogue = Catalogue("en", items)
     assert catalogue.search("cups") == (["b", "a"], "Cup")
-    assert catalogue.search("teapots") == (["teapots"], None)
+    assert catalogue.search("teapots") == (["teapots", "a"], None)
 
 
 def test_the_longest_texts_fit_in_a_query() -> None:
@@ -129,3 +129,37 @@ def test_an_older_replica_gets_the_exact_search() -> None:
 def test_the_stemmer_is_loaded_only_when_needed() -> None:
     code = "import sys, cartnet.shop.search.handlers; exit('Stemmer' in sys.modules)"
     subprocess.run([sys.executable, "-c", code], check=True)
+
+
+@pytest.mark.parametrize(
+    ("language", "text", "names"),
+    [
+        ("en", "rings", "Tin ring; Agate earrings"),
+        ("en", "rings", "Rings; Two rings; Tin ring; Agate earrings"),
+        ("en", "ring", "Tin “Ring”; Set of rings; Agate earring; Ringlet comb"),
+        ("en", "green  TEA", "Green tea; Best green tea; Evergreen teak"),
+        ("en", "t-shirts", "Two T-shirts; Red T-shirt; A sweat-shirts box"),
+        ("en", "battery", "Spare battery; Four batteries"),
+        ("de", "Stühle", "Zwei Stühle; Roter Stuhl; Gartenstühle"),
+        ("pl", "stolików", "Stolik"),
+        ("pl", "STOLIKO\u0301W", "Zestaw stolików; Stolik; Stoliki"),
+        ("pl", "dębowych stolików", "Stolik dębowy"),
+        ("ro", "cărțile", "Cărți"),
+    ],
+)
+def test_ranking(language: str, text: str, names: str) -> None:
+    items = [DescribedItem(str(n), x, 1, 1) for n, x in enumerate(names.split("; "))]
+    others = [DescribedItem("x", "String batter", 1, 1)] * (text != "ring")
+    found, _ = Catalogue(language, items + others).search(text)
+    assert found == [item.id for item in items]
+
+
+def test_a_whole_word_anywhere_comes_before_a_part_of_a_name() -> None:
+    items = [
+        DescribedItem("rings", "Zinc box", 1, 1),
+        DescribedItem("a", "Rings", 1, 1),
+        DescribedItem("b", "Solitaire", 1, 1, "Rings"),
+        DescribedItem("c", "Earrings", 1, 1),
+        DescribedItem("d", "Banjo", 1, 1, description="Five strings."),
+    ]
+    assert Catalogue("en", items).search("rings") == ([i.id for i in items], None)

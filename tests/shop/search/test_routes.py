@@ -105,7 +105,8 @@ class SearchTests(SynchronousTestCase):
         self.patch(sqlite_index, "SEARCH_INSTRUCTIONS_MAX", 1_500)
         statements = self.record_statements()
         self.assertEqual(self.code("find_items", text="cottonic"), "too_large")
-        self.assertEqual(sum("instr(" in each for each in statements), 1)
+        # One replica tries both rankings, and no other replica is asked.
+        self.assertEqual(sum("instr(" in each for each in statements), 2)
         self.assertEqual(self.ids(text="i199"), ["i199"])
         for n in range(20):  # Updates have no such limit.
             self.put(f"i{n}", "Vest")

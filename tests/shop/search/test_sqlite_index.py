@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sqlite3
 import threading
+from base64 import urlsafe_b64encode
 from contextlib import closing
 from pathlib import Path
 from typing import Any
@@ -96,6 +97,26 @@ class SqliteIndexTests(ModelCase):
         await index.discard()
         self.assertNotEqual(mode, [("memory",)])
 
+    async def test_an_index_without_tokens_for_whole_words_is_rebuilt(self) -> None:
+        store = new_inventory()
+        searcher = await self.start_with_chair(store)
+        older = "UPDATE search_state SET state = json_remove(state, '$.text_version')"
+        await searcher.index.write(lambda sql: sql.rows(older))
+        await self.assert_rebuilt(await self.start(store), "it was written by another")
+
+    async def test_a_list_from_an_older_release_keeps_its_order(self) -> None:
+        searcher = await self.start(new_inventory())
+        for name in ("Bowstring", "Earring", "Ring", "Tin ring"):
+            await searcher.put(name[:3], name)
+        await searcher.settle()
+        after = urlsafe_b64encode(b'["relevance",1,"bowstring","iBow",null]').decode()
+        found = []
+        while after:
+            page = await searcher.ask("find_items", text="ring", limit=1, after=after)
+            found += [item["id"] for item in page["items"]]
+            after = page["next"]
+        self.assertEqual(found, ["Ear", "Rin", "Tin"])
+
     async def test_a_restart_rewrites_nothing(self) -> None:
         store = new_inventory()
         query = "SELECT number, id FROM search_items"
@@ -119,7 +140,7 @@ class SqliteIndexTests(ModelCase):
             searcher = await self.start(store)
             await searcher.put("new", f"Stuhl {start}")
             await searcher.settle()
-            self.assertEqual(await searcher.ids(text="stuhl"), ["chair", "new"], start)
+            self.assertEqual(await searcher.ids(text="stuhl"), ["new", "chair"], start)
 
     async def test_deleted_while_running(self) -> None:
         searcher = await self.start_with_chair(new_inventory())

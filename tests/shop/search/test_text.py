@@ -50,3 +50,28 @@ def test_categories_sort_below_their_parents() -> None:
 )
 def test_category_paths_have_no_empty_levels(category: str, path: str) -> None:
     assert text.category_path(category) == path
+
+
+@pytest.mark.parametrize(
+    "sizes",
+    [
+        "XX-Small; X-Small; Small; Medium; Large; X-Large; XX-Large; 3X-Large",
+        "Extra extra small; Extra Small; Med.; Extra-Large; XXLarge; XXX Large",
+        "4XS; 3XS; 2XS; XS; Sm; Md; Lg; 1XL; XXL; 3-XL; XXXXL; 6XL; 10XL",
+        "XS-S; S; S/M; M\u2013L; L-XL",
+        "Sehr klein; Klein; Mittel; Groß; Extra groß",
+        "Très petit; Petite; Moyen; Grand; Très grand",
+        "Pequeño; Mediana; Grande; Extragrande",
+        "8 oz; 1 lb; 20oz; 2 lbs",
+        "512 GB; 1 TB",
+    ],
+)
+def test_sizes_sort_from_small_to_large(sizes: str) -> None:
+    assert all(map(text.is_size, sizes.split("; ")))
+    for template in ("{}", "Red / {}", "Red-{}", "Cap ({})", "Size:{}", "2 x {}"):
+        options = [template.format(each) for each in sizes.split("; ")]
+        assert sorted(options, key=text.option_key, reverse=True) == options[::-1]
+
+
+def test_words_that_start_like_sizes_are_none() -> None:
+    assert not any(map(text.is_size, ["Smaller", "Extra", "X", "L'or", "Max-Large"]))

@@ -73,6 +73,8 @@ def indexes() -> Iterator[tuple[MeasuredIndex, ...]]:
         {"sort": "price", "after": LATE},
         {"text": "chair", "sort": "price"},
         {"text": "椅子"},
+        {"text": "hai"},
+        {"text": "chairs", "forgiving": True},
         {"text": "qz"},
         {"text": "zq"},
         {"category": "Dear", "sort": "price"},
