@@ -23,6 +23,8 @@ VARY: Final = frozenset(
         *("requests_per_second", "errors_per_second", "X-Request-Id"),
         *("created_at", "ends_at", "pay_by", "speaks", "waiting"),
         *("first_tried_at", "received_at", "access_key", "Date", "Time"),
+        *("started_at", "ordered_at", "written_at", "paid_at", "supplied_at", "date"),
+        *("acknowledged_at", "resolved_at", "due_by"),
     }
 )
 """Fields that differ from run to run. Only their types are compared."""
@@ -79,6 +81,7 @@ SUBCOMMAND: Final = re.compile(r"(?m)^    ([a-z][a-z-]*)(?:  |$)")
 PATTERNS: Final = {
     r"\b(s\d|it)\.[\w-]{43}(?![\w-])": r"\1.TOKEN",
     r"\bcs_test_\w+": "STRIPE_SESSION",
+    r"\bdu_\w+": "STRIPE_DISPUTE",
     r"\b[0-9a-f]{16}-\d+\b": "ORDER",
     r"\b\d{4}-\d\d-\d\d \d\d:\d\d(:\d\d)?\b": "TIME",
     r"\bcartnet \d[\w.]*": "cartnet VERSION",
@@ -135,7 +138,10 @@ def normalise(value: Any, names: Mapping[str, str], key: str = "") -> Any:
             # The ports suggested for a new shard depend on which are free.
             return {**value, "addresses": ["(address)" for _ in value["addresses"]]}
         case dict():
-            return {name: normalise(part, names, name) for name, part in value.items()}
+            return {
+                normalise(name, names): normalise(part, names, name)
+                for name, part in value.items()
+            }
         case [{"kind": _, "text": _}, *_] if key == "timeline":
             # The events depend on timing, but there is always one about a leader.
             event = next(event for event in value if event["kind"] == "leader")
@@ -145,6 +151,9 @@ def normalise(value: Any, names: Mapping[str, str], key: str = "") -> Any:
             return [normalise({**refund, "id": "N"}, names) for refund in value]
         case str() if key == "refund" and value.isdigit():
             return "N"
+        case str() if key == "id" and re.fullmatch(r"\d{1,15}-\d+", value):
+            # A document's id starts with a log index.
+            return f"N-{value.partition('-')[2]}"
         case [str(), *_] if key == "lines":
             return ["(log lines)"]
         case list():

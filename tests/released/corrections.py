@@ -7,9 +7,9 @@ listed here.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Final
+from typing import Any, Final
 
-from tests.released import BEFORE_V7, FIRST, LATEST
+from tests.released import BEFORE_V7, BEFORE_V8, FIRST, LATEST
 from tests.released.comparison import Difference
 
 _PAYMENT_WITHOUT_ORDERS_RIGHT: Final = (
@@ -56,8 +56,34 @@ _BUGS_OF_0_5_0: Final = {
 CORRECTED: Final[Mapping[str, Mapping[Difference, str]]] = {
     FIRST: {},
     BEFORE_V7: _BUGS_OF_0_5_0,
+    BEFORE_V8: {},
     LATEST: {},
 }
 """Each release's allowed differences, as the failing test prints them, and why it was
 wrong. The test also fails if a listed difference no longer occurs.
 """
+
+
+def hide_staff(released: Any, today: Any, caller: str = "") -> Any:
+    """Return a release's response with "staff" for the names that customers lose.
+
+    Releases up to 0.7.0 show customers the login names of staff in ``changes[].by``.
+    Staff must still get those names. An order counts as shown to its customer if it
+    has the private link's key, which staff never get, or if it belongs to ``caller``.
+    """
+    match released, today:
+        case {"changes": list(changes), "user": user}, dict() if (
+            "access_key" in today or user == caller
+        ):
+            shown = (None, user, "stripe")
+            hidden = [
+                each if each.get("by") in shown else {**each, "by": "staff"}
+                for each in changes
+            ]
+            return {**released, "changes": hidden}
+        case dict(), dict():
+            return {k: hide_staff(v, today.get(k), caller) for k, v in released.items()}
+        case list(), list() if len(released) == len(today):
+            pairs = zip(released, today, strict=True)
+            return [hide_staff(old, new, caller) for old, new in pairs]
+    return released

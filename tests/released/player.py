@@ -33,6 +33,8 @@ from tests.system.line_clients import (
     NoResponse,
 )
 
+ROOT: Final = Path(__file__).parents[2]
+
 PORTS: Final = [
     "lb0",
     "s1r0",
@@ -172,7 +174,7 @@ class Player:
         self.names = {
             **LENGTHS,
             "newline": "\n",
-            "root": str(Path(__file__).parents[2]),
+            "root": str(ROOT),
             **dict(zip(PORTS, ports, strict=True)),
         }
         self._last: Response = {}
@@ -192,6 +194,9 @@ class Player:
         environment["PATH"] = os.pathsep.join([scripts, environment["PATH"]])
         if release:
             environment["PYTHONPATH"] = str(source(version))
+            # The archives lack the templates that `cartnet init` copies.
+            with suppress(FileExistsError):
+                (source(version) / "deploy").symlink_to(ROOT / "deploy")
         self._shell = Shell(folder, environment)
 
     def close(self) -> None:

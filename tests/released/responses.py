@@ -9,8 +9,9 @@ import json
 import re
 from collections.abc import Iterable
 from typing import Any, Final
+from zipfile import ZipFile
 
-HEADERS: Final = ("Content-Type", "Allow", "Retry-After", "X-Request-Id")
+HEADERS: Final = ("Content-Type", "Allow", "Location", "Retry-After", "X-Request-Id")
 """The documented response headers, apart from cookies."""
 
 Response = dict[str, Any]
@@ -23,18 +24,7 @@ def parsed(text: str) -> Any:
 
 def read_response(response: http.client.HTTPResponse) -> Response:
     """Return an HTTP response's status, headers, cookies and body."""
-    body: Any = response.read().decode()
-    kind = response.getheader("Content-Type", "")
-    if kind.startswith("application/json"):
-        body = json.loads(body)
-        if "openapi" in body:
-            body = _summarise_openapi(body)
-    elif kind.startswith("text/plain"):
-        body = _summarise_metrics(body)
-    elif kind.startswith("text/csv"):
-        body = _rows(body)
-    elif kind.startswith("text/html"):
-        body = "a page"
+    body = _summarise_body(response.read(), response.getheader("Content-Type", ""))
     headers = {name: response.getheader(name) for name in HEADERS}
     given = {name: value for name, value in headers.items() if value is not None}
     cookies = dict(
@@ -46,6 +36,24 @@ def read_response(response: http.client.HTTPResponse) -> Response:
         "cookies": cookies,
         "body": body,
     }
+
+
+def _summarise_body(content: bytes, content_type: str) -> Any:
+    match content_type.partition(";")[0]:
+        case "application/json" if content:
+            body = json.loads(content)
+            return _summarise_openapi(body) if "openapi" in body else body
+        case "application/pdf":
+            return {"signature": content[:5].decode(), "xml": b"factur-x" in content}
+        case "application/zip":
+            return ZipFile(io.BytesIO(content)).namelist()
+        case "text/plain":
+            return _summarise_metrics(content.decode())
+        case "text/csv":
+            return _rows(content.decode())
+        case "text/html":
+            return "a page"
+    return content.decode()
 
 
 def _summarise_openapi(document: Response) -> Response:

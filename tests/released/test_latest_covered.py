@@ -10,18 +10,18 @@ from typing import Final
 
 import pytest
 
-from tests.released import BEFORE_V7, LATEST, source
+from tests.released import BEFORE_V7, BEFORE_V8, LATEST, source
 from tests.released.conversation import conversations_of, read
 
-pytestmark = pytest.mark.parametrize("release", [BEFORE_V7, LATEST])
+pytestmark = pytest.mark.parametrize("release", [BEFORE_V7, BEFORE_V8, LATEST])
 
-IMPORTS: Final = {
-    BEFORE_V7: """
+IMPORTS_BEFORE_V7: Final = """
 from cartnet.tools.main import _parser
 from cartnet.topology.settings import KEYS
 from cartnet.wire.verbs import VERBS
-""",
-    LATEST: """
+"""
+
+IMPORTS: Final = """
 from cartnet.config.configuration import KEYS
 from cartnet.config.settings import list_keys
 from cartnet.config.stripe import StripeConfig
@@ -29,17 +29,16 @@ from cartnet.shop.api.admin_commands import ADMIN_COMMANDS as VERBS
 from cartnet.tools.main import make_parser as _parser
 
 KEYS = {**KEYS, "stripe": list_keys(StripeConfig, "stripe")}
-""",
-}
+"""
 
 LIST_NAMES: Final = """
-import json
+import argparse, json
 
 tools = _parser()._subparsers._group_actions[0].choices
 print(json.dumps({
     "tools": {
         name: [max(each.option_strings, key=len) for each in tool._actions
-               if each.option_strings]
+               if each.option_strings and each.help != argparse.SUPPRESS]
         for name, tool in tools.items()
     },
     "keys": [key for keys in KEYS.values() for key in keys],
@@ -91,7 +90,8 @@ def test_routes(release: str) -> None:
 
 
 def test_tools_admin_commands_and_keys(release: str) -> None:
-    command = [sys.executable, "-c", IMPORTS[release] + LIST_NAMES]
+    imports = IMPORTS_BEFORE_V7 if release == BEFORE_V7 else IMPORTS
+    command = [sys.executable, "-c", imports + LIST_NAMES]
     names = json.loads(subprocess.check_output(command, cwd=source(release)))
     texts = requests(release)
     admin = " ".join(text for text in texts if "@admin>" in text).split()

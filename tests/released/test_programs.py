@@ -24,10 +24,10 @@ from tests.released.conversation import (
     parse,
     read,
 )
-from tests.released.corrections import CORRECTED
+from tests.released.corrections import CORRECTED, hide_staff
 from tests.released.player import Player, play, play_both
 
-STANDARD = {"0.6.0/selling", "0.1.0/http"}
+STANDARD = {"0.7.0/selling", "0.1.0/http"}
 """The conversations of the standard tier."""
 
 
@@ -67,6 +67,17 @@ def test_conversation(version: str, path: Path, tmp_path: Path) -> None:
     compare(release, today, requests)
 
 
+def test_only_customers_lose_staff_names() -> None:
+    def order(*names: str) -> dict[str, Any]:
+        return {"user": "ann", "changes": [{"by": name} for name in names]}
+
+    released, hidden = order("ann", "stripe", "bob"), order("ann", "stripe", "staff")
+
+    assert hide_staff([released], [{**hidden, "access_key": "key"}]) == [hidden]
+    assert hide_staff(released, hidden, caller="ann") == hidden
+    assert hide_staff(released, hidden, caller="bob") == released
+
+
 def without_expected_message(request: Request) -> Request:
     """Expect only a command's exit status, since later releases reword its message."""
     is_command = request.form == "shell"
@@ -80,7 +91,8 @@ def compare(release: Player, today: Player, requests: list[Request]) -> None:
     found: list[Difference] = []
     for request, released, current in play_both(release, today, requests):
         assert has_outcome(released[0], request.ends), (request.place, released[0])
-        found += differences(request.text, released[1], current[1])
+        corrected = hide_staff(released[1], current[1])
+        found += differences(request.text, corrected, current[1])
     texts = {request.text for request in requests}
     expected = {each for each in CORRECTED[release.version] if each.request in texts}
     assert not set(found) ^ expected, "\n".join(map(str, set(found) ^ expected))
