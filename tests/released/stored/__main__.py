@@ -14,11 +14,12 @@ from typing import Final
 from tests import released
 from tests.postgres import server as postgresql
 from tests.released import LATEST
-from tests.released.stored.features import Features
+from tests.released.stored.books import Books
 from tests.released.stored.record import Record
 from tests.released.stored.shop import Shop, shop_in
 from tests.released.write_files import lose_file, without_owner
 from tests.system.conditions import eventually
+from tests.system.test_offsite import wait_until_uploaded
 
 DAYS_AGO: Final = 15
 """The shop's age, enough for payments to be overdue and failing webhooks stopped."""
@@ -38,6 +39,14 @@ async def look(self, deadline):
 ImportMerger._look = look
 """
 """A patch that keeps committed import jobs from being merged."""
+
+HURRIED: Final = """
+from cartnet.shop.payments.stripe import job as stripe
+from cartnet.supervisor.alerts import job as alerts
+
+stripe.STRIPE_REPLAY_SECONDS = alerts.CHECK_SECONDS = 1
+"""
+"""A patch that reads Stripe's events and looks for problems every second."""
 
 UNFINISHED: Final = """
 from cartnet.shop.checkout.coordinator import Coordinator
@@ -62,7 +71,7 @@ def patched(*patches: str) -> tuple[str, ...]:
     return sys.executable, "-c", "".join([*patches, _RUN_THE_REST])
 
 
-def open_shop(shop: Shop) -> Features:
+def open_shop(shop: Shop) -> Books:
     """Start the release on an earlier day, and stop it after the first order."""
     shop.use_release()
     assert shop.mail is not None
@@ -70,7 +79,7 @@ def open_shop(shop: Shop) -> Features:
     shop.set_clock(shop.now() - DAYS_AGO * 86_400)
     shop.start()
     assert f"cartnet {LATEST}," in shop.cluster.out("all")
-    history = Features(shop)
+    history = Books(shop)
     history.open_shop()
     history.leave_unpaid()
     shop.cluster.stop()
@@ -94,21 +103,28 @@ def replace_member(shop: Shop) -> None:
 
 
 def write_replicas(shop: Shop, kept: Path) -> Record:
-    """Write the folder ``replicas`` and the backup; return the backup's record."""
+    """Write the folder ``replicas`` and both backups; return the backups' record."""
     cluster = shop.cluster
     shop.set_members(without="s1r3")
     history = open_shop(shop)
     shop.start()
     replace_member(shop)
     shop.tool("recover", "s2", "--yes")
-    shop.start(wrapper=patched(UNMERGED))
-    lose_file(cluster, "it1")
-    # it2 keeps its write-ahead log, and will need a snapshot.
-    cluster.admin_command("kill it2")
-    history.sell()
-    history.add_shard()
-    history.use_features()
-    history.leave_loose_ends()
+    bucket = kept / "offsite" / "bucket"
+    bucket.mkdir(parents=True)
+    with shop.using_bucket(bucket):
+        shop.start(wrapper=patched(UNMERGED, HURRIED))
+        lose_file(cluster, "it1")
+        # it2 keeps its write-ahead log, and will need a snapshot.
+        cluster.admin_command("kill it2")
+        history.add_shard()
+        history.lose_shard()
+        # The last chain has its base now, so all that follows is only in its rounds.
+        wait_until_uploaded(cluster)
+        history.sell()
+        history.use_features()
+        history.leave_loose_ends()
+        wait_until_uploaded(cluster)
     (kept / "backup").mkdir()
     shop.tool("backup", "--with-credentials", str(kept / "backup" / "shop.backup"))
     backed_up = copy.deepcopy(history.record)
@@ -130,7 +146,7 @@ def write_replicas(shop: Shop, kept: Path) -> Record:
 def write_postgresql(shop: Shop, kept: Path) -> None:
     """Write the folder ``postgresql``."""
     history = open_shop(shop)
-    shop.start(wrapper=patched(UNMERGED))
+    shop.start(wrapper=patched(UNMERGED, HURRIED))
     history.sell()
     history.use_features()
     history.leave_loose_ends()
@@ -144,7 +160,7 @@ def write_postgresql(shop: Shop, kept: Path) -> None:
     (kept / "postgresql" / "dump.sql").write_text(dump, "utf-8")
 
 
-def keep(shop: Shop, history: Features, folder: Path) -> None:
+def keep(shop: Shop, history: Books, folder: Path) -> None:
     """Copy a stopped shop's data folder, then start it to record its responses."""
     # With the cache, a lost picture would still be served.
     ignore = shutil.ignore_patterns("picture-cache")
@@ -158,7 +174,7 @@ def keep(shop: Shop, history: Features, folder: Path) -> None:
 def write_restored(shop: Shop, record: Record, folder: Path) -> None:
     """Record the release's responses after it has restored its own backup."""
     shop.use_release()
-    shop.tool("restore", str(folder / "shop.backup"))
+    shop.restore(folder)
     shop.start()
     record.log_in(shop)
     record_answers(shop, record, folder)
@@ -177,8 +193,9 @@ def write(folder: Path) -> None:
     kept.mkdir()
     with shop_in(folder / "replicas", LATEST) as shop:
         backed_up = write_replicas(shop, kept)
-    with shop_in(folder / "restored", LATEST, restored=True) as shop:
-        write_restored(shop, backed_up, kept / "backup")
+    for name in ("backup", "offsite"):
+        with shop_in(folder / name, LATEST, restored=True) as shop:
+            write_restored(shop, backed_up, kept / name)
     with (
         postgresql.running() as server,
         shop_in(folder / "database", LATEST, server) as shop,

@@ -144,6 +144,7 @@ class Features(History):
         """Commit an import job, in a shop that does not merge it."""
         self.record.import_job = batch = "spring"
         lamp = {"item": "lamp", "name": "Lamp", "price": 9900, "stock": 4}
+        lamp["handle"] = "old-lamp"
         items = [
             {**lamp, "options": {"Colour": "Red"}, "category": "Home > Light"},
             {"item": "shirt-m", "price": 1400, "track_stock": False},

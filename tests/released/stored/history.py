@@ -205,7 +205,7 @@ class History:
             ("clerk", "find_orders", {"text": "zurich"}),
             ("clerk", "find_orders", {"refund": True}),
             ("clerk", "find_orders", {"status": "unpaid"}),
-            ("provider", "list_order_events", {}),
+            ("provider", "list_order_events", {"limit": 1000}),
             ("gone", "find_orders", {}),
             ("leaver", "whoami", {}),
             ("operator", "get_account", {"user": "leaver"}),

@@ -11,6 +11,7 @@ from typing import Any, Final
 
 import msgspec
 
+from tests.released.corrections import hide_staff
 from tests.released.files import without_new_fields, without_volatile
 from tests.released.stored.shop import Shop
 from tests.system.conditions import eventually
@@ -25,6 +26,7 @@ CONTACT: Final = {
     "note": "Ring twice",
 }
 
+_NEXT_NUMBER: Final = r'("next_number": "R-)[\d-]+'
 _SET_WHEN_DECIDED: Final = frozenset({"placed_at", "pay_by"})
 _SET_WHEN_RETRIED: Final = frozenset({"retry_at"})
 
@@ -87,7 +89,8 @@ class Record(msgspec.Struct):
 
     def feed(self, shop: Shop) -> list[dict[str, Any]]:
         """Return all order events."""
-        return list(self.call(shop, "operator", "list_order_events")["events"])
+        page = self.call(shop, "operator", "list_order_events", limit=1000)
+        return list(page["events"])
 
     def waiting(self, shop: Shop) -> dict[str, int]:
         """Return the number of undelivered events for each subscriber."""
@@ -124,11 +127,19 @@ class Record(msgspec.Struct):
 
         :param restored: ignore the random prefix that each restore gives to cursors.
         """
+        callers = {
+            question["as"]: answer["ok"]["user"]
+            for question, answer in zip(self.questions, self.answers, strict=True)
+            if question["call"] == "whoami" and "ok" in answer
+        }
         both = [self.current_answers(shop), self.answers]
         if restored:
             both = json.loads(re.sub(r'("cursor": ")\w+', r"\1", json.dumps(both)))
-        pairs = zip(*both, strict=True)
-        for question, (today, released) in zip(self.questions, pairs, strict=True):
+        if restored or shop.server is not None:
+            # A restore, even of a dump, starts a series that is named after its time.
+            both = json.loads(re.sub(_NEXT_NUMBER, r"\1", json.dumps(both)))
+        for question, today, answer in zip(self.questions, *both, strict=True):
+            released = hide_staff(answer, today, callers.get(question["as"], ""))
             assert without_new_fields(today, released) == released, (
                 question,
                 today,

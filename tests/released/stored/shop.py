@@ -18,14 +18,14 @@ from uuid import uuid4
 from typing_extensions import override
 
 from tests.postgres.server import Server
-from tests.released import BEFORE_V7, LATEST, clock, source
+from tests.released import BEFORE_V7, BEFORE_V8, LATEST, clock, source
 from tests.released.files import reserved_ports, send_with_retry
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.test_receivers import ScriptedWebhook
 
-STORED_RELEASES: Final = (BEFORE_V7, LATEST)
+STORED_RELEASES: Final = (BEFORE_V7, BEFORE_V8, LATEST)
 OPERATOR_PASSWORD: Final = "of the operator"
 GROUPS: Final = {"lb": 1, "s1": 4, "s2": 1, "it": 3}
 """Shard s1 has three members at a time: s1r3 replaces s1r0."""
@@ -70,6 +70,12 @@ listen = tcp:{console}:interface=127.0.0.1
 STRIPE_SETTINGS: Final = """[stripe]
 secret_key = sk_live_fake
 api_base = http://127.0.0.1:{port}
+"""
+
+BUCKET_SETTINGS: Final = f"""[backup]
+bucket = file://{{folder}}
+encryption_key = {"5e" * 32}
+seconds = 1
 """
 
 
@@ -148,6 +154,23 @@ class Shop:
             vacancy = " -" if without == "s1r0" else ""
             path.write_text(path.read_text().replace(f" {address}", vacancy))
         cluster.groups = {name: len(cluster.members(name)) for name in cluster.groups}
+
+    @contextmanager
+    def using_bucket(self, folder: Path) -> Iterator[None]:
+        """Give the processes that start in this context a folder as their bucket."""
+        path = self.cluster.folder / "cartnet.ini"
+        settings = path.read_text()
+        path.write_text(settings + BUCKET_SETTINGS.format(folder=folder))
+        yield
+        path.write_text(settings)
+
+    def restore(self, folder: Path) -> None:
+        """Restore the archive's folder ``backup`` or ``offsite``."""
+        if folder.name == "backup":
+            self.tool("restore", str(folder / "shop.backup"))
+            return
+        with self.using_bucket(folder / "bucket"):
+            self.tool("restore", f"file://{folder}/bucket")
 
     def use_release(self) -> None:
         """Run the release from now on, instead of today's version."""

@@ -103,8 +103,8 @@ def orders(cluster):
 def test_stored_shop(release, tmp_path):
     """The release gives its recorded responses again, and reuses no order number.
 
-    The shop has pictures, tokens, a replaced member and a recovered group. That of
-    0.6.0 also has a shard that is not in the configuration.
+    The shop has pictures, tokens, a replaced member and a recovered group. Since
+    0.6.0, it also has a shard that is not in the configuration.
     """
     extract(f"shop-{release}", tmp_path / "stored")
     with shop_in(tmp_path / "shop", release) as shop:

@@ -9,13 +9,14 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from contextlib import closing
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from tests.postgres.server import Server
-from tests.released import BEFORE_V7, LATEST, extract, source
+from tests.released import BEFORE_V7, BEFORE_V8, LATEST, extract, source
 from tests.released.stored.record import Record
 from tests.released.stored.shop import STORED_RELEASES, Shop, shop_in
 from tests.system.conditions import eventually
@@ -24,10 +25,14 @@ from tests.system.test_receivers import ScriptedWebhook
 Rows = dict[tuple[str, str], list[dict[str, Any]]]
 """The rows of each table, by group and table name."""
 
-TABLES_MODULE = {BEFORE_V7: "shop.state", LATEST: "shop.machines.tables"}
+TABLES_MODULE = {
+    BEFORE_V7: "shop.state",
+    BEFORE_V8: "shop.machines.tables",
+    LATEST: "shop.assembly.machines",
+}
 
 LATEST_IS_STANDARD = pytest.mark.parametrize(
-    "release", [BEFORE_V7, pytest.param(LATEST, marks=pytest.mark.standard)]
+    "release", [BEFORE_V7, BEFORE_V8, pytest.param(LATEST, marks=pytest.mark.standard)]
 )
 
 CHANGED_BY_OPENING = {"machine", "sessions", "receivers", "finished_orders"}
@@ -107,8 +112,8 @@ def test_replica_files(release: str, stored: Path, tmp_path: Path) -> None:
     """Old replica files open, and the shop can carry on trading.
 
     They include a replaced member, a recovered group, a replica that needs a snapshot,
-    and two interrupted checkouts. Those of 0.6.0 also have a shard that is not in the
-    configuration, and an import job that is committed but not merged.
+    and two interrupted checkouts. Since 0.6.0, they also have a shard that is not in
+    the configuration, and an import job that is committed but not merged.
     """
     with shop_in(tmp_path / "shop", release) as shop:
         record = install(shop, stored / "replicas")
@@ -153,7 +158,6 @@ def test_replica_files_keep_their_rows(
                 assert any(row.items() <= each for each in today), (place, row)
 
 
-@pytest.mark.parametrize("release", [BEFORE_V7, LATEST])
 def test_postgresql_database(
     release: str, stored: Path, tmp_path: Path, server: Server
 ) -> None:
@@ -167,11 +171,19 @@ def test_postgresql_database(
         shop.cluster.stop()
 
 
-def test_backup(stored: Path, empty_shop: Shop) -> None:
-    """An old backup restores into either engine with the release's own results."""
-    shop, record = empty_shop, Record.read(stored / "backup")
+@pytest.mark.parametrize(
+    ("release", "kind"),
+    [*[(release, "backup") for release in STORED_RELEASES], (LATEST, "offsite")],
+)
+def test_backup(kind: str, stored: Path, empty_shop: Shop) -> None:
+    """An old backup restores into either engine with the release's own results.
+
+    A bucket has most of the shop only as log entries. Today's code must apply them
+    exactly as the release did, or the digests differ.
+    """
+    shop, record = empty_shop, Record.read(stored / kind)
     shop.set_clock(record.stopped_at)
-    shop.tool("restore", str(stored / "backup" / "shop.backup"))
+    shop.restore(stored / kind)
     shop.start()
     record.log_in(shop)
 
@@ -223,6 +235,8 @@ def finish_orders(shop: Shop, record: Record) -> None:
     assert new["id"] not in {order["id"] for order in known}
     if shop.release != BEFORE_V7:
         finish_refunds(shop, record)
+    if shop.release not in (BEFORE_V7, BEFORE_V8):
+        continue_books(shop, record)
 
 
 def finish_refunds(shop: Shop, record: Record) -> None:
@@ -244,6 +258,32 @@ def finish_refunds(shop: Shop, record: Record) -> None:
     change = {"expected_version": settings["version"], "headline": "Neu"}
     saved = record.call(shop, "operator", "change_settings", **change)
     assert saved["tax_rates"] == settings["tax_rates"]
+
+
+def continue_books(shop: Shop, record: Record) -> None:
+    """Credit a stored invoice, write a postponed one, and resolve the withdrawals."""
+
+    def call(name: str, **args: Any) -> dict[str, Any]:
+        return record.call(shop, "operator", name, **args)
+
+    def last_document(order: str) -> dict[str, Any]:
+        last = call("get_order", order=order)["documents"][-1]["id"]
+        get = partial(call, "get_document", order=order, document=last)
+        eventually(lambda: get().get("number"), "the document has a number")
+        return get()
+
+    returned, shipped = record.orders["corrected"], record.orders["not invoiced"]
+    invoice = last_document(returned)
+    call("cancel_order", order=returned)
+    assert last_document(returned)["invoice"]["number"] == invoice["number"]
+    call("mark_order", order=shipped, delivery="shipped")
+    assert last_document(shipped)["number"].startswith("R-")
+    numbers = [each["number"] for each in call("list_documents")["documents"]]
+    assert len(numbers) == len(set(numbers))
+
+    for each in call("list_withdrawals", resolved=False)["withdrawals"]:
+        call("resolve_withdrawal", withdrawal=each["id"])
+    assert len(call("list_withdrawals", resolved=True)["withdrawals"]) == 3
 
 
 def resume_webhook(shop: Shop, record: Record) -> None:
