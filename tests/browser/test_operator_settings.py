@@ -111,6 +111,20 @@ def expect_error(control: Locator, text: str) -> None:
 # --- Settings ------------------------------------------------------------------------
 
 
+def test_fields_for_e_invoices(browsers: Browsers, shop: ShopHelper) -> None:
+    """The fields are saved, and a later move cannot leave them behind."""
+    browsers.allow_error("400")
+    change(shop, address="Damrak 1\n1012 AB Amsterdam")
+    page = open_page(browsers, shop, "settings")
+    fill(page, {"Street and number": "Damrak 1", "Postcode": "1012 AB"})
+    fill(page, {"City": "Amsterdam", "IBAN": "NL91 ABNA 0417 1643 00"})
+    save(page)
+    assert saved(shop)["iban"] == "NL91ABNA0417164300"
+    fill(page, {"Business address": "Damrak 1\n1012 LG Amsterdam"})
+    click(page, "Save")
+    expect_error(field(page, "Postcode"), "exactly as in the business address")
+
+
 def test_german_shop(browsers: Browsers, shop: ShopHelper) -> None:
     """An owner follows the setup guide, and ships to three countries at two rates."""
     page = open_page(browsers, shop, "")

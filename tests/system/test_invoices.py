@@ -6,13 +6,15 @@ import io
 from zipfile import ZipFile
 
 import pytest
+from pypdf import PdfReader
 
 from tests.shop.books.bookshop import ADDRESS, GERMANY
+from tests.shop.documents.test_pdf import logo_of
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
-from tests.system.picture_client import request
+from tests.system.picture_client import request, upload
 from tests.system.test_mail import ANN, SMALL, engine, mail_section  # noqa: F401
 from tests.web.files.pdf_site import text_of
 
@@ -59,6 +61,7 @@ def test_a_deferred_invoice_survives_a_crash_and_equals_the_downloads(
         with cluster.operator() as operator:
             settings = {**GERMANY, "vat_id": "DE123456789", "mail_invoices": True}
             del settings["currency"]
+            settings["logo"] = upload(cluster, operator.session, logo_of(300, 100))
             operator.call("change_settings", {"expected_version": 0, **settings})
             order = buy(cluster)
             operator.call("issue_invoice", {"order": order["id"]})
@@ -80,5 +83,6 @@ def test_a_deferred_invoice_survives_a_crash_and_equals_the_downloads(
 
     assert status == 200
     assert "Invoice INV-1" in text_of(pdf)
+    assert len(PdfReader(io.BytesIO(pdf)).pages[0].images) == 1
     assert attachments(smtp) == [("INV-1.pdf", "application/pdf", pdf)]
     assert ZipFile(io.BytesIO(archive)).read("INV-1.pdf") == pdf
