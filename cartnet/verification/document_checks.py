@@ -83,10 +83,15 @@ def order_problems(cursor: Any, index: int) -> Iterator[str]:
         return
     yield from _document_problems(documents)
 
+    refunds = decoded("SELECT credit FROM refunds WHERE order_index = ?")
+    fees = sum(each.get("fee", 0) for each in refunds)
+    if fees != (shown := sum(each.get("fee", 0) for each in documents)):
+        yield f"has return fees of {fees}, but its credit notes show {shown}"
+
     sold: Amounts = Counter()
-    if status != "cancelled":
+    if status != "cancelled" or fees:
         sold = _by_rate(total, tax, json.loads(breakdown or "{}").get("taxes", ()))
-        for credit in decoded("SELECT credit FROM refunds WHERE order_index = ?"):
+        for credit in refunds:
             sold.subtract(_by_rate(credit["amount"], credit["tax"], credit["taxes"]))
     invoiced: Amounts = Counter()
     for each in documents:

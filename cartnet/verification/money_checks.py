@@ -82,9 +82,10 @@ def _refund_problems(tables: Tables, order: OrderRow) -> Iterator[str]:
         sum(row.amount for row in rows),
         order.status == "cancelled",
     )
+    fees = sum(credit.fee for credit in credit_notes)
     if refunded > (order.total or 0):
         yield f"has refunds of {refunded}, which exceed its total of {order.total}"
-    elif is_cancelled and refunded != order.total:
+    elif is_cancelled and refunded + fees < (order.total or 0):
         yield f"is cancelled, but only {refunded} of {order.total} is refunded or due"
 
     units = Counter({line.item: line.quantity for line in order.lines})

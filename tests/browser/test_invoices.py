@@ -110,13 +110,14 @@ def history() -> Iterator[tuple[list[Any], list[Refund]]]:
     orders, refunds = [], []
     for _ in range(40):
         order = random_order(market, random, market.ada)
-        market.staff("issue_invoice", order=order["id"])
+        order = market.staff("issue_invoice", order=order["id"])
         left = {line["item"]: line["quantity"] for line in order["lines"]}
         for _ in range(4):
             counts = {item: random.randint(0, left[item]) for item in left}
             lines = [{"item": item, "quantity": n} for item, n in counts.items() if n]
             shipping = random.random() < 0.3
             extra = random.choice([0, 0, 1, order["total"] // 4])
+            fee = random.choice([0, 0, 0, 1, 250])
             try:
                 refunded = market.ask(
                     "refund_order",
@@ -126,10 +127,11 @@ def history() -> Iterator[tuple[list[Any], list[Refund]]]:
                     lines=lines,
                     shipping=shipping,
                     amount=extra,
+                    fee=fee,
                 )
             except ApiError:
-                continue  # Nothing was selected, or the extra amount is too large.
-            amount = refunded["refunds"][-1]["amount"] - extra
+                continue  # Nothing was selected, or an amount is too large.
+            amount = refunded["refunds"][-1]["amount"] - extra + fee
             refunds.append((order, list(counts.values()), shipping, amount))
             order, left = refunded, {item: left[item] - counts[item] for item in left}
         orders.append(order)

@@ -15,6 +15,7 @@ def test_leaders_crash_and_hang() -> None:
         "crash leader",
         "pause",
         "an invoice was replaced",
+        "a refund kept back a return fee",
         "an invoice series was started",
         sizes={"lb": 1, "s1": 3, "s2": 1, "it": 3},
         faults=("crash leader", "pause"),

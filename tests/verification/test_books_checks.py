@@ -115,6 +115,7 @@ def test_sound_books(groups):
         ("B2", "has had 2 documents, but 0 are", [("s2", "DELETE FROM documents")]),
         ("B2", "is not in the books", [("s2", "UPDATE orders SET invoice_at = NULL")]),
         ("B3", "rates do not add up", [edit(1, "total", 1)]),
+        ("B3", "its credit notes show 5", [edit(4, "fee", 5)]),
         ("B3", "INV-4, which names none", [edit(4, "invoice.number", "'INV-5'")]),
         ("B3", "net at 7 % after its refunds", [("s1", "DELETE FROM refunds")]),
         ("B3", "has no invoice", [("s1", "DELETE FROM documents")]),

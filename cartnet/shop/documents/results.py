@@ -125,6 +125,7 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     :ivar note: The shop's note for all documents.
     :ivar untaxed_note: The reason why part of ``total`` is not taxed, if any is
         untaxed.
+    :ivar fee: The return fee that a credit note deducts, with tax.
     """
 
     id: str
@@ -162,12 +163,14 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     timezone: str | None = None
     note: str | None = None
     untaxed_note: str | None = None
+    fee: Annotated[int, Since(versions.V9)] = 0
 
     @property
     def adjustment(self) -> int:
-        """The part of a credit note's total that is neither a line nor shipping.
+        """The part of a credit note's total that is not a line, shipping or a fee.
 
         A positive amount is a price reduction. A negative amount deducts money that was
         refunded earlier.
         """
-        return self.total - self.shipping - sum([line.total for line in self.lines])
+        lines = sum([line.total for line in self.lines])
+        return self.total + self.fee - self.shipping - lines

@@ -58,6 +58,8 @@ def refund_rows(order: Order, refund: Refund, currency: Currency) -> list[Row]:
     ]
     if refund.shipping:
         parts.append((_("Shipping"), refund.shipping))
+    if refund.fee:
+        parts.append((_("Return fee"), -refund.fee))
     difference = refund.amount - sum([part[1] for part in parts])
     if difference:
         label = _("Additional refund") if difference > 0 else _("Already refunded")

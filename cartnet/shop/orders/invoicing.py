@@ -314,6 +314,7 @@ def _uncredited(
     net: Counter[str | None] = Counter()
     tax: Counter[str | None] = Counter()
     shipping = sum([credit.shipping for credit in refunded])
+    fee = sum([credit.fee for credit in refunded])
     for credit in refunded:
         for line in credit.lines:
             units[line.item] += line.quantity
@@ -323,6 +324,7 @@ def _uncredited(
             tax[each.rate] += each.tax
     for note in _since_last_invoice(existing)[1:]:
         shipping -= note.shipping
+        fee -= note.fee
         for credited in note.lines:
             units[credited.item] -= credited.quantity
             amounts[credited.item] -= credited.total
@@ -337,6 +339,7 @@ def _uncredited(
         shipping,
         tax.total(),
         tuple([each for each in taxes if each.net or each.tax]),
+        fee,
     )
 
 
@@ -358,6 +361,7 @@ def _credit_note(
         taxes=_by_rate(credit),
         lines=tuple(lines),
         shipping=credit.shipping,
+        fee=credit.fee,
         shipping_price=None,
         paid_at=None,
         pay_by=None,

@@ -4,6 +4,10 @@ To avoid rounding errors, each refund is the difference between two rounded runn
 totals: all of the order's refunds including this one, and all its earlier refunds. The
 refunds of a whole order therefore add up to exactly its total and its tax, however the
 order is divided.
+
+A return fee is a part of the price that the shop keeps, at the tax rates of the
+returned goods. Later refunds leave it alone, unless an extra amount exceeds all the
+other money.
 """
 
 from __future__ import annotations
@@ -34,7 +38,7 @@ class Refundable:
 
     :ivar units: The units of each item that have not been refunded.
     :ivar shipping: The shipping cost, with tax, that has not been refunded.
-    :ivar amount: The money that has not been refunded.
+    :ivar amount: The money that has not been refunded, including return fees.
     """
 
     def __init__(
@@ -54,41 +58,45 @@ class Refundable:
         for line in [line for credit in earlier for line in credit.lines]:
             self.units[line.item] -= line.quantity
         left = [charge.amount for charge in breakdown.shipping]
+        self._fees: Counter[str | None] = Counter()
         for credit in earlier:
-            left = list(map(sub, left, spread(credit.shipping, left)))
+            shares = spread(credit.shipping, left)
+            self._fees += _split(credit.fee, self._by_rate(credit.lines, shares))
+            left = list(map(sub, left, shares))
         self._shipping_left, self.shipping = left, sum(left)
         self.amount = order.total - sum([credit.amount for credit in earlier])
 
     def everything(self) -> Credit:
-        """Calculate a refund of everything in the order that is not yet refunded."""
+        """Calculate a refund of all that is left of the order, except return fees."""
         units = {item: count for item, count in self.units.items() if count}
-        return self.credit(units, self.shipping, self.amount)
+        rest = self.amount - self._fees.total()
+        extra = max(0, rest - self.credit(units, self.shipping, 0).amount)
+        return self.credit(units, self.shipping, extra)
 
-    def credit(self, units: Mapping[str, int], shipping: int, extra: int) -> Credit:
+    def credit(
+        self, units: Mapping[str, int], shipping: int, extra: int, fee: int = 0
+    ) -> Credit:
         """Calculate a refund. Its amount is capped at the money that is left.
 
         :param units: The units of each item to refund; at most those in :attr:`units`.
         :param shipping: The shipping cost to refund; at most :attr:`shipping`.
         :param extra: An amount to refund on top of the lines and the shipping.
+        :param fee: An amount to keep; less than the refund for lines and shipping.
         """
         lines = tuple([self._line(item, count) for item, count in units.items()])
-        wanted: Counter[str | None] = Counter()
-        for line in lines:
-            wanted[self._lines[line.item].charge.rate] += line.amount
-        shares = spread(shipping, self._shipping_left)
-        for part, share in zip(self._breakdown.shipping, shares, strict=True):
-            wanted[part.rate] += share
-        amount = min(wanted.total() + extra, self.amount)
+        wanted = self._by_rate(lines, spread(shipping, self._shipping_left))
+        fees = _split(fee, wanted)
+        wanted.subtract(fees)
+        fees.update(self._fees)
 
-        # At each tax rate, refund no more than is still unrefunded at that rate. Spread
-        # any excess, and ``extra``, over the rates that have money left.
         left = self._left_by_rate()
-        gross = {rate: min(wanted[rate], left[rate]) for rate in left}
-        room = [left[rate] - gross[rate] for rate in left]
-        for rate, share in zip(
-            left, spread(amount - sum(gross.values()), room), strict=True
-        ):
-            gross[rate] += share
+        free = left.copy()
+        free.subtract(_take(min(fees.total(), self.amount), fees, left))
+        amount = min(min(wanted.total(), free.total()) + extra, self.amount)
+        if amount <= free.total():
+            gross = _take(amount, wanted, free)
+        else:
+            gross = _take(amount, free, left)
         taxes = tuple(
             [
                 _tax_share(sold, left[sold.rate], gross[sold.rate])
@@ -96,21 +104,33 @@ class Refundable:
                 if gross[sold.rate]
             ]
         )
-        return Credit(amount, lines, shipping, self._total_tax(amount, taxes), taxes)
+        tax = self._total_tax(amount, taxes)
+        return Credit(amount, lines, shipping, tax, taxes, fee)
+
+    def _by_rate(
+        self, lines: Sequence[RefundedLine], shipping: Sequence[int]
+    ) -> Counter[str | None]:
+        """Add up refunded lines, and shares of the shipping charges, by tax rate."""
+        amounts: Counter[str | None] = Counter()
+        for line in lines:
+            amounts[self._lines[line.item].charge.rate] += line.amount
+        for part, share in zip(self._breakdown.shipping, shipping, strict=True):
+            amounts[part.rate] += share
+        return amounts
 
     def _line(self, item: str, count: int) -> RefundedLine:
         sold, charge = self._lines[item]
         before = sold - self.units[item]
         return RefundedLine(item, count, _share(charge.amount, before, count, sold))
 
-    def _left_by_rate(self) -> dict[str | None, int]:
+    def _left_by_rate(self) -> Counter[str | None]:
         """Return the gross amount left at each tax rate. None stands for no tax."""
         left: dict[str | None, int] = {
             sold.rate: sold.net + sold.tax for sold in self._breakdown.taxes
         }
         for refunded in [each for credit in self._earlier for each in credit.taxes]:
             left[refunded.rate] -= refunded.net + refunded.tax
-        return {**left, None: self.amount - sum(left.values())}
+        return Counter({**left, None: self.amount - sum(left.values())})
 
     def _total_tax(self, amount: int, taxes: Sequence[Tax]) -> int | None:
         if self._tax is None:
@@ -121,11 +141,31 @@ class Refundable:
         return _share(self._tax, self._total - self.amount, amount, self._total)
 
 
+def _split(amount: int, weights: Mapping[str | None, int]) -> Counter[str | None]:
+    """Split an amount among tax rates, in proportion to their weights."""
+    shares = spread(amount, list(weights.values()))
+    return Counter(dict(zip(weights, shares, strict=True)))
+
+
+def _take(
+    amount: int, wanted: Counter[str | None], left: Counter[str | None]
+) -> Counter[str | None]:
+    """Take an amount out of the money that is left at each tax rate.
+
+    Each rate gives what is ``wanted`` of it, as far as it can. The rest of the amount
+    is spread over the rates that still have money.
+    """
+    taken = Counter({rate: min(wanted[rate], left[rate]) for rate in left})
+    room = {rate: left[rate] - taken[rate] for rate in left}
+    taken.update(_split(amount - taken.total(), room))
+    return taken
+
+
 def split_credit(credit: Credit, amount: int) -> tuple[Credit, Credit]:
     """Split a calculated refund into two parts.
 
     The first is ``amount``, with its share of the tax. The second has the remaining
-    money, and keeps all the refunded lines and the shipping.
+    money, and keeps all the refunded lines, the shipping and the return fee.
     """
     grosses = [each.net + each.tax for each in credit.taxes]
     shares = spread(amount, [*grosses, credit.amount - sum(grosses)])

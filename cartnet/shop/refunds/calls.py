@@ -49,6 +49,7 @@ class RefundOrderArgs(Arguments, frozen=True):
     note: Note | None = None
     by: Trusted[SingleLine] | None = None
     internal_note: InternalNote | None = None
+    fee: Annotated[Total, Needs(versions.V9, "the return fee")] | None = None
 
     def __post_init__(self) -> None:
         if not (self.lines or self.shipping or self.amount):
@@ -62,14 +63,15 @@ REFUND_ORDER: Final = Call(
     RefundOrderArgs,
     "staff",
     "Refund a part of an order at the prices paid. `amount` is an extra sum to refund"
-    " in addition to `lines` and `shipping`. The call requires an idempotency key",
+    " in addition to `lines` and `shipping`, and `fee` a return fee to deduct from"
+    " them. The call requires an idempotency key",
     PlacedOrder,
     http="POST /orders/{id=order}/refunds 201",
     errors=("not_found", "conflict", "too_large"),
     right="payments",
     group="order",
     command=RefundOrder,
-    shuts_out_older=True,
+    shuts_out_older=lambda args: versions.V7 if args.fee is None else versions.V9,
 )
 
 

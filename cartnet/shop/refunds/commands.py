@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Any
+
+from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
@@ -19,6 +21,7 @@ class RefundOrder(CommandWithNotes, frozen=True, tag="refund_order"):
         that has not been refunded yet.
     :ivar amount: An extra amount to refund, on top of the lines and the shipping.
     :ivar restock: Whether the lines go back into stock.
+    :ivar fee: A return fee to deduct from the lines and the shipping.
     """
 
     since = versions.V7
@@ -34,6 +37,12 @@ class RefundOrder(CommandWithNotes, frozen=True, tag="refund_order"):
     note: str | None = None
     by: str | None = None
     internal_note: str | None = None
+    fee: Annotated[int | None, Since(versions.V9)] = None
+
+    @override
+    def key_arguments(self) -> list[Any]:
+        arguments = super().key_arguments()
+        return [*arguments, {"fee": self.fee}] if self.fee else arguments
 
 
 class UpdateRefund(Command, frozen=True, tag="update_refund"):

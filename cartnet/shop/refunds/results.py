@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 import msgspec
 
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.pricing.results import Tax
 
 
@@ -23,6 +27,7 @@ class Credit(msgspec.Struct, frozen=True, omit_defaults=True):
         less if earlier refunds left too little of the payment.
     :ivar tax: The tax included in ``amount``; null if the order has none.
     :ivar taxes: The tax for each rate. It is empty if the order has no rates recorded.
+    :ivar fee: The return fee, which has been deducted from ``amount``.
     """
 
     amount: int
@@ -30,9 +35,10 @@ class Credit(msgspec.Struct, frozen=True, omit_defaults=True):
     shipping: int
     tax: int | None
     taxes: tuple[Tax, ...]
+    fee: Annotated[int, Since(versions.V9)] = 0
 
 
-class Refund(Credit, frozen=True, omit_defaults=True):
+class Refund(Credit, frozen=True, omit_defaults=True, kw_only=True):
     """A refund of a part of an order. Amounts include tax.
 
     :ivar id: Identifies the refund within its order. It is ``cancellation`` for the

@@ -107,10 +107,17 @@ def _credit(left: Refundable, command: RefundOrder) -> Credit | CommandRejected:
     shipping = left.shipping if command.shipping is True else int(command.shipping)
     if shipping > left.shipping:
         return _too_much("shipping", "the shipping cost", left.shipping)
-    room = left.amount - left.credit(units, shipping, 0).amount
+    price, fee = left.credit(units, shipping, 0).amount, command.fee or 0
+    if fee and fee >= price:
+        return stored_rejection(
+            "conflict",
+            "The return fee must be less than the refund for the items and shipping.",
+            {"field": "fee", "most": max(0, price - 1)},
+        )
+    room = left.amount - price
     if command.amount > room:
         return _too_much("amount", "the order's total", room)
-    credit = left.credit(units, shipping, command.amount)
+    credit = left.credit(units, shipping, command.amount, fee)
     return credit if credit.amount or credit.lines else NOTHING_LEFT
 
 
@@ -189,7 +196,7 @@ def cancels_by_refund(tables: Tables, order: OrderRow) -> bool:
 def refund_remainder(
     tables: Tables, index: int, now: int, order: OrderRow, *, restock: bool
 ) -> OrderRow:
-    """Refund all that is left of an order.
+    """Refund all that is left of an order, except return fees.
 
     Return the updated order. The caller records the event.
     """

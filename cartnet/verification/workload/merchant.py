@@ -59,6 +59,7 @@ class Merchant(WorkloadClient):
         self._think_seconds = profile.think_seconds
         self._password = profile.operator_password
         self._makes_refunds = profile.settings
+        self._keeps_fees = not profile.is_upgrade  # An older release refuses them.
         self._provider: tuple[str, str] | None = None
         self._paid: dict[tuple[str, str], Any] = {}
 
@@ -161,7 +162,11 @@ class Merchant(WorkloadClient):
                 "amount": random.choice((0, 0, 50, order["total"] // 2)),
                 "restock": random.random() < 0.8,
             }
-            await self._handle("refund_order", order, args)
+            if self._keeps_fees and random.random() < 0.4:
+                args["fee"] = random.choice((1, 45, order["total"] // 3))
+            done = await self._handle("refund_order", order, args)
+            if done.outcome == "ok" and args.get("fee"):
+                self.tally.reached["a refund kept back a return fee"] += 1
             if random.random() < 0.4:
                 await self._handle("cancel_order", order, {})
 

@@ -121,6 +121,11 @@ def trade(shop, random):
                 {"lines": [{"item": item, "quantity": random.randint(1, units[item])}]},
                 {"amount": random.randint(1, order["total"] // 2 + 1)},
                 {"shipping": True},
+                {
+                    "lines": [{"item": each, "quantity": 1} for each in units],
+                    "shipping": random.random() < 0.5,
+                    "fee": random.randint(1, 600),
+                },
             ]
         )
         try:
@@ -157,8 +162,12 @@ def test_random_orders_and_refunds_are_valid(prices_include_tax):
     shop.stop()
 
     assert sum(each.kind == "credit_note" for each in documents) > 20
+    assert any(each.fee for each in documents)
     for document in documents:
         xml = e_invoice(document)
+        if document.taxes == (RateTotal(None, 0, 0),):
+            assert xml is None  # A free export gives no reason for charging no tax.
+            continue
         assert xml_problems(xml) == [], document
         for name, stored in (
             ("GrandTotalAmount", document.total),

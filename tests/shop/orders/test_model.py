@@ -299,7 +299,14 @@ class OrderLifecycle(RuleBasedStateMachine):
             at = current.refunds[0].at if current.refunds else self.group.time
             lines = (RefundedLine("A", 2, 14),)
             whole = Refund(
-                14, lines, 0, None, (), "cancellation", current.payment.refund, at
+                14,
+                lines,
+                0,
+                None,
+                (),
+                id="cancellation",
+                status=current.payment.refund,
+                at=at,
             )
             current = replace(current, refunds=(whole,))
         order.current = replace(current, changes=(*current.changes, change))

@@ -299,8 +299,8 @@ class PlacedCart:
         breakdown = Breakdown(prices.lines, prices.shipping_charges, prices.taxes)
         return Refundable(self._row, breakdown, self.credits)
 
-    def refund(self, units, shipping=0, extra=0):
-        self.credits.append(self.left.credit(units, shipping, extra))
+    def refund(self, units, shipping=0, extra=0, fee=0):
+        self.credits.append(self.left.credit(units, shipping, extra, fee))
         return self.credits[-1]
 
     def refunded_at(self, rate):
@@ -348,6 +348,35 @@ def test_refunds_add_up_to_the_total_and_to_the_tax_at_each_rate(cart, refunds):
     assert order.credits[-1].amount == money
     assert sum(credit.tax or 0 for credit in order.credits) == (prices.tax or 0)
     for sold in prices.taxes:
+        assert order.refunded_at(sold.rate) == (sold.net, sold.tax)
+    for credit in order.credits:
+        assert all(min(each.net, each.tax) >= 0 for each in credit.taxes)
+        assert sum(each.net + each.tax for each in credit.taxes) <= credit.amount
+
+
+@examples(150)
+@given(CARTS, REFUNDS, PORTIONS)
+def test_refunds_and_return_fees_add_up_to_the_total(cart, refunds, fee_portion):
+    order = PlacedCart(cart)
+    money, kept = order.prices.total, 0
+
+    for portions, shipping, extra in refunds:
+        left = order.left
+        pairs = zip(left.units.items(), portions, strict=False)
+        units = {item: rounded(count * portion) for (item, count), portion in pairs}
+        shipping = rounded(left.shipping * shipping)
+        price = left.credit(units, shipping, 0).amount
+        assert price <= money - kept
+        fee = rounded(max(0, price - 1) * fee_portion)
+        extra = rounded((money - price) * extra)
+        assert order.refund(units, shipping, extra, fee).amount == price + extra - fee
+        money -= price + extra - fee
+        kept = min(kept + fee, money)
+    order.credits.append(order.left.everything())
+
+    assert (order.left.amount, order.left.everything().amount) == (kept, 0)
+    order.refund({}, extra=kept)  # As a refund in Stripe's dashboard does.
+    for sold in order.prices.taxes:
         assert order.refunded_at(sold.rate) == (sold.net, sold.tax)
     for credit in order.credits:
         assert all(min(each.net, each.tax) >= 0 for each in credit.taxes)

@@ -110,8 +110,10 @@ class CellTests(SynchronousTestCase):
             prices_include_tax=False,
             taxes=(Tax("8.875", 5000, 444), Tax("7", 1800, 126)),
             refunds=(
-                Refund(963, tea, 0, 63, (Tax("7", 900, 63),), "5", "done", 1),
-                Refund(107, (), 0, 7, (Tax("7", 100, 7),), "6", "due", 2),
+                Refund(
+                    963, tea, 0, 63, (Tax("7", 900, 63),), id="5", status="done", at=1
+                ),
+                Refund(107, (), 0, 7, (Tax("7", 100, 7),), id="6", status="due", at=2),
             ),
         )
 

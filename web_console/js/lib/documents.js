@@ -97,6 +97,7 @@ function deriveDocuments(order, shop) {
       total: amount,
     })),
     shipping: refund.shipping,
+    fee: refund.fee,
     supplied_at: suppliedAt(changes.filter(({ at }) => at <= refund.at)),
   }));
   return [invoice, ...creditNotes];

@@ -216,10 +216,10 @@ function invoiceLines(doc) {
 }
 
 function creditLines(doc) {
-  const { lines, taxes, total, shipping = 0 } = doc;
+  const { lines, taxes, total, shipping = 0, fee = 0 } = doc;
   const money = (amount) => formatMoney(amount, doc);
   const hasRates = taxesOfSale(doc).some(({ rate }) => rate !== null);
-  const rest = total - shipping - sum(lines.map((line) => line.total));
+  const rest = total + fee - shipping - sum(lines.map((line) => line.total));
   const otherRow = (label, amount) => amount !== 0 && [label, "", hasRates && "", money(amount)];
   return table(
     "invoice-lines",
@@ -237,6 +237,7 @@ function creditLines(doc) {
         money(line.total),
       ]),
       otherRow(gettext("Shipping"), shipping),
+      otherRow(gettext("Return fee"), -fee),
       otherRow(rest > 0 ? gettext("Price reduction") : gettext("Refunded earlier"), rest),
     ].filter(Boolean),
     [[gettext("Total credited"), money(total)]],

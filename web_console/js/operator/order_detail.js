@@ -509,18 +509,19 @@ function adviceAfterFailure({ payment }, { status, failure, disputed }) {
 }
 
 /** List the parts of a refund, for example "2 × Tea (restocked) · Shipping". */
-function describeRefund(order, { amount, lines, shipping, restock }) {
+function describeRefund(order, { amount, lines, shipping, fee = 0, restock }) {
   if (lines.length === 0 && shipping === 0)
     return amount === order.total ? "The whole payment" : "Part of the payment";
   const units = lines.map(({ item, quantity }) => {
     const { name } = order.lines.find((line) => line.item === item);
     return `${quantity} × ${isolateText(name)}`;
   });
-  const extra = lines.reduce((rest, line) => rest - line.amount, amount - shipping);
+  const extra = lines.reduce((rest, line) => rest - line.amount, amount + fee - shipping);
   const restocked = { true: " (restocked)", false: " (not restocked)" }[restock] ?? "";
   return [
     units.length > 0 && units.join(", ") + restocked,
     shipping > 0 && "Shipping",
+    fee > 0 && `Return fee of ${formatMoney(fee, order)} kept`,
     extra > 0 && `Extra amount of ${formatMoney(extra, order)}`,
   ]
     .filter(Boolean)

@@ -142,7 +142,7 @@ function refundBadge(order) {
   }
   const owed = refunds.filter((refund) => !refund.not_owed);
   if (status === "cancelled" || owed.length === 0) return null;
-  const isPartial = owed.reduce((sum, { amount }) => sum + amount, 0) < total;
+  const isPartial = owed.reduce((sum, { amount, fee = 0 }) => sum + amount + fee, 0) < total;
   return h("span", { class: "badge" }, isPartial ? "Partly refunded" : "Refunded");
 }
 

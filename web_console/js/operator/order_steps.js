@@ -245,7 +245,7 @@ function describeCancellationRefund(order) {
   if (order.clearing) return "Stripe cannot stop the payment. If it arrives, you must refund it.";
   if (order.refunding) return "Stripe is already refunding the payment, so it is not sent twice.";
   if (!payment && refunds.length === 0) return "No payment is recorded, so nothing is refunded.";
-  const { amount } = new Refundable(order);
+  const { remainder: amount } = new Refundable(order);
   if (amount === 0) return "No money is left to refund.";
   const returned = returnedByBank(order);
   if (returned > 0) {

@@ -17,10 +17,12 @@ export class Refundable {
     }));
     this.shipping = total - sum(this.lines, "paid") - sum(refunds, "shipping");
     this.amount = total - sum(refunds, "amount");
+    /** The money that a cancellation refunds: all of `amount` except the return fees. */
+    this.remainder = Math.max(0, this.amount - sum(refunds, "fee"));
   }
 
   /**
-   * Return the amount of a refund, which is capped at the money that is left.
+   * Return the amount of a refund, which is capped at `remainder`.
    *
    * @param counts the number of units to refund, for each of `lines`
    * @param withShipping whether to refund the shipping cost that is left
@@ -31,7 +33,7 @@ export class Refundable {
       const before = quantity - left;
       amount += share(paid, before + counts[index], quantity) - share(paid, before, quantity);
     });
-    return Math.min(amount, this.amount);
+    return Math.min(amount, this.remainder);
   }
 }
 
@@ -41,5 +43,5 @@ function share(amount, count, whole) {
 }
 
 function sum(objects, field) {
-  return objects.reduce((total, each) => total + each[field], 0);
+  return objects.reduce((total, each) => total + (each[field] ?? 0), 0);
 }

@@ -3,6 +3,7 @@
 import { h, setText } from "../lib/dom.js";
 import { decimals, formatInteger, formatMoney } from "../lib/format.js";
 import { parseAmount, parseInteger } from "../lib/input.js";
+import { fieldRow } from "./fields.js";
 import { CheckboxField, openFormDialog, TextField } from "./form_dialog.js";
 import { updateOrder } from "./order_api.js";
 import { orderName } from "./order_labels.js";
@@ -59,6 +60,11 @@ class RefundForm {
       inputmode: "decimal",
       check: () => this.#extraError(),
     });
+    this.fee = new TextField("fee", "Return fee", {
+      hint: "Optional. Money that you keep back, with tax. The customer sees it.",
+      inputmode: "decimal",
+      check: () => this.#feeError(),
+    });
     this.total = h("strong", {});
     this.error = h("p", { class: "field-error", role: "alert" });
     this.summary = h(
@@ -77,9 +83,14 @@ class RefundForm {
       "div",
       { class: "stack", oninput: () => this.#draw() },
       h("div", { class: "row between" }, h("p", { class: "muted" }, "Units to refund"), selectAll),
-      [...this.quantities, this.shipping, this.restock, this.extra].map(({ element }) => element),
+      [...this.quantities, this.shipping, this.restock].map(({ element }) => element),
+      fieldRow(this.extra, this.fee),
     );
-    const typed = [...this.quantities.filter(({ element }) => !element.hidden), this.extra];
+    const typed = [
+      ...this.quantities.filter(({ element }) => !element.hidden),
+      this.extra,
+      this.fee,
+    ];
     this.fields = [...typed, { name: "refund", input: typed[0].input, read: () => this.#read() }];
     this.#draw();
   }
@@ -123,28 +134,39 @@ class RefundForm {
     return counts.includes(null) ? null : this.left.amountFor(counts, this.shipping.read());
   }
 
-  #extraAmount() {
-    return parseAmount(this.extra.input.value.trim() || "0", this.order.decimals ?? decimals);
+  #amountIn({ input }) {
+    return parseAmount(input.value.trim() || "0", this.order.decimals ?? decimals);
   }
 
   #extraError() {
     const room = this.left.amount - this.#selectedAmount();
-    const amount = this.#extraAmount();
+    const amount = this.#amountIn(this.extra);
     if (amount === null) return "Enter an amount in digits.";
     return amount > room ? `At most ${this.#money(room)} more can be refunded.` : null;
+  }
+
+  #feeError() {
+    const [fee, selected] = [this.#amountIn(this.fee), this.#selectedAmount()];
+    if (fee === null) return "Enter an amount in digits.";
+    if (fee === 0 || selected === null || fee < selected) return null;
+    return selected === 0
+      ? "Choose the units or the shipping to deduct this from."
+      : `Enter less than ${this.#money(selected)}.`;
   }
 
   /** Return the amount of the refund, or null if an entry is invalid. */
   #amount() {
     const selected = this.#selectedAmount();
-    return selected === null || this.#extraError() ? null : selected + this.#extraAmount();
+    if (selected === null || this.#extraError() || this.#feeError()) return null;
+    return selected + this.#amountIn(this.extra) - this.#amountIn(this.fee);
   }
 
   #draw() {
     setText(this.total, this.#money(this.#amount()));
     setText(this.error, "");
     this.restock.element.hidden = !this.#counts().some(Boolean);
-    for (const field of [...this.quantities, this.extra]) field.read(); // This shows its error.
+    // Reading a field shows its error.
+    for (const field of [...this.quantities, this.extra, this.fee]) field.read();
   }
 
   #read() {
@@ -157,7 +179,8 @@ class RefundForm {
       return null;
     }
     const [shipping, restock] = [this.shipping.read(), this.restock.read()];
-    return { lines, shipping, amount: this.#extraAmount(), restock };
+    const fee = this.#amountIn(this.fee) || undefined; // Older releases refuse the argument.
+    return { lines, shipping, amount: this.#amountIn(this.extra), fee, restock };
   }
 
   #money(amount) {

@@ -44,6 +44,13 @@ function refundRow(order, refund) {
       h("span", { class: `badge dot ${className}` }, status),
     ),
     parts.length > 0 && h("p", { class: "wrap-anywhere" }, parts.join(", ")),
+    refund.fee > 0 &&
+      h(
+        "p",
+        { class: "row between" },
+        gettext("Return fee"),
+        h("span", { class: "num" }, formatMoney(-refund.fee, order)),
+      ),
     h("time", { class: "small muted" }, formatDateTime(refund.at)),
   );
 }

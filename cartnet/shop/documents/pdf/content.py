@@ -309,6 +309,7 @@ def _credit_lines(document: Document) -> Table:
     rows = [_line_row(document, line, [], line.total) for line in document.lines]
     for label, amount in (
         (_("Shipping"), document.shipping),
+        (_("Return fee"), -document.fee),
         (adjustment_label(document.adjustment), document.adjustment),
     ):
         if amount:

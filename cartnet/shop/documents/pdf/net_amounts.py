@@ -8,6 +8,7 @@ is shared out among the lines with that rate.
 
 from __future__ import annotations
 
+from operator import add, sub
 from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
@@ -50,17 +51,22 @@ def net_amounts(document: Document) -> NetAmounts:
     totals = {each.rate: each for each in document.taxes}
     for line in document.lines:
         totals.setdefault(line.tax_rate, RateTotal(line.tax_rate, 0, 0))
-    # At each tax rate, the amount that the lines do not account for is either shipping
-    # or an adjustment.
+    # At each tax rate, the amount that the lines do not account for is shipping, a
+    # return fee or an adjustment.
     rests = {rate: each.net + each.tax for rate, each in totals.items()}
     for line in document.lines:
         rests[line.tax_rate] -= line.total
+    gross = [each.net + each.tax for each in totals.values()]
+    fees = _fee_shares(document.fee, gross, list(rests.values()))
+    for rate, fee in zip(totals, fees, strict=True):
+        rests[rate] += fee
     shares = spread(document.shipping, [max(rest, 0) for rest in rests.values()])
     others = [
         DocumentLine("", name, 1, amount, amount, tax_rate=rate)
-        for (rate, rest), share in zip(rests.items(), shares, strict=True)
+        for (rate, rest), share, fee in zip(rests.items(), shares, fees, strict=True)
         for name, amount in (
             (_("Shipping"), share),
+            (_("Return fee"), -fee),
             (adjustment_label(rest - share), rest - share),
         )
         if amount
@@ -82,6 +88,19 @@ def net_amounts(document: Document) -> NetAmounts:
         else:
             result.charges.append(Charge(part.name, part.tax_rate, part.total))
     return result
+
+
+def _fee_shares(fee: int, gross: Sequence[int], rests: Sequence[int]) -> list[int]:
+    """Split a return fee among tax rates, about in proportion to their gross amounts.
+
+    :param rests: Each rate's gross amount less its lines. The fee covers negative ones
+        first, so that rounding leaves no cent that would look like an adjustment.
+    """
+    gaps = [max(-rest, 0) for rest in rests]
+    if fee <= sum(gaps):
+        return spread(fee, gaps)
+    weights = [max(each, 0) for each in map(sub, spread(fee, gross), gaps)]
+    return list(map(add, gaps, spread(fee - sum(gaps), weights)))
 
 
 def _from_net_prices(
