@@ -30,7 +30,7 @@ class OrderFilter(msgspec.Struct, frozen=True):
         refunded.
     :ivar any_refund: Whether to select only the orders for which any refund is due.
     :ivar owed_on_delivery: Whether to select only the orders that are to be paid on
-        delivery, and are neither paid nor cancelled.
+        delivery, and are not paid, cancelled or returned.
     :ivar before: The :class:`OrderPosition` after which the page starts, as a string.
     """
 
@@ -57,7 +57,7 @@ It repeats the condition of the partial index on ``refunds``, so that SQLite use
 """
 
 _IS_OWED_ON_DELIVERY: Final = (
-    "status IS NULL AND total > 0"
+    "status IS NULL AND total > 0 AND COALESCE(delivery, '') <> 'returned'"
     """ AND breakdown LIKE '%"payment_method":{"id":"on_delivery"%'"""
     " AND NOT EXISTS"
     " (SELECT 1 FROM payments WHERE payments.log_index = orders.log_index)"

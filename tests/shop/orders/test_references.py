@@ -84,8 +84,8 @@ def test_money_owed_on_delivery(shop):
     shop.pay(paid)
     for order in (shipped, returned):
         shop.staff("mark_order", order=order["id"], delivery="shipped")
-    for order in (cancelled, returned):
-        shop.staff("cancel_order", order=order["id"])
+    shop.staff("mark_order", order=returned["id"], delivery="returned")
+    shop.staff("cancel_order", order=cancelled["id"])
 
     assert found(shop, owed_on_delivery=True) == [waiting["number"], shipped["number"]]
     assert found(shop, owed_on_delivery=True, delivery="shipped") == [shipped["number"]]
