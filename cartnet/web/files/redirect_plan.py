@@ -67,30 +67,41 @@ class RedirectReport(msgspec.Struct, frozen=True):
     warnings_count: int
 
 
+class Chain(msgspec.Struct, frozen=True, gc=False):
+    """The chain of redirects that starts at one row of a file.
+
+    :ivar pages: The addresses along the chain at which there may be a page.
+    """
+
+    row: int
+    source: str
+    end: str
+    pages: tuple[str, ...]
+
+
 class RedirectPlan(NamedTuple):
     """The redirects to store, and the data for the report on them.
 
     :ivar report: The report without its warnings, which depend on the shop's pages.
-    :ivar chains: For each usable row, the warning to give if it leads nowhere, and the
-        addresses along its chain of redirects at which there may be a page.
     """
 
     changes: list[Redirect]
     report: RedirectReport
-    chains: list[tuple[RedirectProblem, list[str]]]
+    chains: list[Chain]
 
     @property
     def targets(self) -> list[str]:
         """The addresses at which the shop should have pages."""
-        return list(dict.fromkeys(each for _, pages in self.chains for each in pages))
+        return list(dict.fromkeys(each for c in self.chains for each in c.pages))
 
     def complete_report(self, missing: set[str]) -> RedirectReport:
         """Return the report with its warnings, given the targets that have no page."""
-        warnings = [each for each, pages in self.chains if missing.issuperset(pages)]
+        dead = [each for each in self.chains if missing.issuperset(each.pages)]
+        shown = dead[:REDIRECT_ROWS_SHOWN_MAX]
         return msgspec.structs.replace(
             self.report,
-            warnings=tuple(warnings[:REDIRECT_ROWS_SHOWN_MAX]),
-            warnings_count=len(warnings),
+            warnings=tuple(_problem(c, _explain_missing(c.end)) for c in shown),
+            warnings_count=len(dead),
         )
 
 
@@ -118,8 +129,8 @@ def plan_upload(
     chains = []
     for row in wanted.values():
         chain = _chain(row.target, after)
-        warning = _problem(row, _explain_missing(chain[-1]))
-        chains.append((warning, list(filter(_may_be_page, chain))))
+        pages = tuple(filter(_may_be_page, chain))
+        chains.append(Chain(row.row, row.source, chain[-1], pages))
     changes = [
         row for digest, row in wanted.items() if before.get(digest) != row.target
     ]
@@ -188,7 +199,7 @@ def _may_be_page(address: str) -> bool:
     return bool(_PAGE.fullmatch(path_of(address)) or handles_in(address))
 
 
-def _problem(row: TableRow, reason: str) -> RedirectProblem:
+def _problem(row: TableRow | Chain, reason: str) -> RedirectProblem:
     source = shorten(printable(row.source), _SOURCE_CHARACTERS_SHOWN)
     return RedirectProblem(row.row, source, reason)
 
