@@ -137,6 +137,11 @@ def normalise(value: Any, names: Mapping[str, str], key: str = "") -> Any:
         case {"addresses": list(), "starts_here": _}:
             # The ports suggested for a new shard depend on which are free.
             return {**value, "addresses": ["(address)" for _ in value["addresses"]]}
+        case {"documents": list(documents), "status": _}:
+            # An order's documents get their numbers and dates a moment later.
+            rest = {name: part for name, part in value.items() if name != "documents"}
+            masked = [{**each, "number": "N", "date": ""} for each in documents]
+            return {**normalise(rest, names), "documents": normalise(masked, names)}
         case dict():
             return {
                 normalise(name, names): normalise(part, names, name)
@@ -186,8 +191,6 @@ def differences(
         case list(), list() if len(released) == len(today):
             for n, pair in enumerate(zip(released, today, strict=True)):
                 yield from differences(request, *pair, f"{at}.{n}")
-        case _ if is_hidden_staff_name(key, released, today):
-            return
         case str(), str():
             if (missing := _missing_text(request, at, released, today)) is not None:
                 yield _difference(request, at, missing, today)

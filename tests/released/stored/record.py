@@ -111,12 +111,20 @@ class Record(msgspec.Struct):
         """Wait for background work to finish, then send all the recorded requests."""
         eventually(lambda: len(self.feed(shop)) >= self.events, "the feed is complete")
         self.wait_for_notifications(shop)
+        if "bounced" in self.orders:
+            eventually(partial(self._has_bounced, shop), "the queued mails bounce")
         if self.import_job:
             status = partial(self.call, shop, "operator", "get_import")
             eventually(lambda: status()["state"] == "done", "the import job is merged")
             eventually(partial(self._is_indexed, shop), "the search index is current")
         answers = [self.send(shop, question) for question in self.questions]
         return [self._stable(without_volatile(response)) for response in answers]
+
+    def _has_bounced(self, shop: Shop) -> bool:
+        """Return whether an order's confirmation and its documents have bounced."""
+        call = partial(self.call, shop, "operator", order=self.orders["bounced"])
+        documents = call("get_order").get("documents", ())
+        return len(call("list_undelivered_mail")["mails"]) == 1 + len(documents)
 
     def _is_indexed(self, shop: Shop) -> bool:
         found = shop.send({"call": "find_items", "args": {"text": "lamp"}})
@@ -138,8 +146,9 @@ class Record(msgspec.Struct):
         if restored or shop.server is not None:
             # A restore, even of a dump, starts a series that is named after its time.
             both = json.loads(re.sub(_NEXT_NUMBER, r"\1", json.dumps(both)))
-        for question, today, answer in zip(self.questions, *both, strict=True):
-            released = hide_staff(answer, today, callers.get(question["as"], ""))
+        for question, today, released in zip(self.questions, *both, strict=True):
+            if not shop.runs_release:
+                released = hide_staff(released, today, callers.get(question["as"], ""))
             assert without_new_fields(today, released) == released, (
                 question,
                 today,

@@ -21,7 +21,12 @@ from tests.postgres.server import Server
 from tests.released import BEFORE_V7, BEFORE_V8, LATEST, clock, source
 from tests.released.files import reserved_ports, send_with_retry
 from tests.shop.notifications.smtp_server import SmtpServer
-from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
+from tests.system.clusters import (
+    BOOKS_WARNINGS,
+    ProcessCluster,
+    free_ports,
+    temporary_cluster,
+)
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.test_receivers import ScriptedWebhook
 
@@ -137,6 +142,7 @@ class Shop:
             cluster.warnings.append(r"warning  cartnet.ini: \[shop\] .+\n")
         self._addresses = dict(cluster.addresses)
         self._offset = 0.0
+        self.runs_release = False
         self.set_members(without="s1r0")
 
     def close(self) -> None:
@@ -174,6 +180,7 @@ class Shop:
 
     def use_release(self) -> None:
         """Run the release from now on, instead of today's version."""
+        self.runs_release = True
         self.cluster.environment = {"PYTHONPATH": str(source(self.release))}
 
     def now(self) -> int:
@@ -214,6 +221,8 @@ class Shop:
 
     def tool(self, *arguments: str) -> str:
         """Run a ``cartnet`` command that must succeed; return its output."""
+        if arguments[0] in ("restore", "recover"):
+            self.cluster.warnings += BOOKS_WARNINGS
         script = str(Path(sysconfig.get_path("scripts")) / "cartnet")
         dated = [sys.executable, clock.__file__, str(self.now()), sys.executable]
         done = subprocess.run(

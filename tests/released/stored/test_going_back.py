@@ -19,7 +19,7 @@ from tests.released import BEFORE_V7, FIRST, LATEST, clock, extract, files, sour
 from tests.released.stored.record import CONTACT
 from tests.released.stored.shop import ADDED_SHARD_PORT, STORED_RELEASES, shop_in
 from tests.released.stored.test_opening import install
-from tests.system.clusters import free_ports, temporary_cluster
+from tests.system.clusters import BOOKS_WARNINGS, free_ports, temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import RetryingClient
 from tests.system.test_full_disk import mount_namespace_command
@@ -46,6 +46,7 @@ def use(cluster, release=None):
 
 def go_back(cluster, *arguments):
     """Run the command that was announced, from another folder."""
+    cluster.warnings += BOOKS_WARNINGS
     (command,) = set(ADVICE.findall(cluster.logs()))
     return subprocess.run(
         [*shlex.split(command), *arguments],

@@ -19,6 +19,7 @@ from tests.postgres.server import Server
 from tests.released import BEFORE_V7, BEFORE_V8, LATEST, extract, source
 from tests.released.stored.record import Record
 from tests.released.stored.shop import STORED_RELEASES, Shop, shop_in
+from tests.system.clusters import BOOKS_WARNINGS
 from tests.system.conditions import eventually
 from tests.system.test_receivers import ScriptedWebhook
 
@@ -70,6 +71,7 @@ def install(shop: Shop, folder: Path) -> Record:
     shutil.copytree(folder / "db", shop.cluster.folder / "db")
     if shop.server is not None:
         shop.server.sql((folder / "dump.sql").read_text("utf-8"), shop.database)
+        shop.cluster.warnings += BOOKS_WARNINGS  # Loading a dump is a restore.
     shop.set_clock(record.stopped_at)
     return record
 
