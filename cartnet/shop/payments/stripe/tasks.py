@@ -40,7 +40,10 @@ _SESSIONS_TO_END: Final = """is_open = 1 AND log_index > ? AND (
 _PENDING_REFUNDS: Final = """status <> 'done' AND status = 'pending' AND order_index > ?
 ORDER BY order_index, refund LIMIT ?"""
 
-_REFUNDING: Final = "is_refunding = 1 AND log_index > ? ORDER BY log_index LIMIT ?"
+# On PostgreSQL, release 0.7.0 can cancel an order without clearing `is_refunding`.
+_REFUNDING: Final = """is_refunding = 1 AND log_index > ? AND EXISTS (
+    SELECT 1 FROM orders WHERE orders.log_index = payments.log_index AND status IS NULL
+) ORDER BY log_index LIMIT ?"""
 
 _DISPUTES_TO_WATCH: Final = """status <> 'won' AND (status = 'open' OR EXISTS (
     SELECT 1 FROM orders WHERE log_index = order_index AND orders.status IS NULL
