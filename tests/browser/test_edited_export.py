@@ -1,0 +1,132 @@
+"""An owner edits the catalogue in LibreOffice while the shop keeps selling."""
+
+from __future__ import annotations
+
+import csv
+import shutil
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Browser, Page, expect
+
+from tests.browser.browsers import ShopHelper, open_browsers, violations
+from tests.browser.operator_page import open_page
+from tests.shop.catalogue.spreadsheets.files import csv_text
+from tests.system.clusters import temporary_cluster
+from tests.system.customers import RetryingClient
+
+WOOCOMMERCE = """\
+Type,SKU,Name,Regular price,Stock,Tax status,Tax class,GTIN,Description
+simple,007,Grüner Tee,12.95,5,taxable,reduced-rate,4006381333931,<p>Mild</p><b>Loose</b>
+simple,3-12,"Pot, 5"" tall",30,5,taxable,,,
+simple,stamp,Stamps,6.50,,none,,,
+"""
+
+
+@pytest.fixture
+def grocer(tmp_path: Path) -> Iterator[ShopHelper]:
+    groups, extra = {"lb": 1, "s1": 1, "it": 1}, "[shop]\ncurrency = EUR\n"
+    with temporary_cluster(
+        tmp_path / "shop", groups, console=True, extra=extra
+    ) as cluster:
+        cluster.start_all()
+        cluster.wait_until_upgraded()
+        with cluster.operator() as operator:
+            shop = ShopHelper(cluster, operator)
+            set_rates(shop, {"standard": "19", "reduced": "7"})
+            (cluster.folder / "old.csv").write_text(WOOCOMMERCE, "utf-8")
+            report = cluster.tool("import-catalog", "old.csv").stdout
+            assert "007 (reduced)" in report
+            assert "has no rate" not in report
+            yield shop
+
+
+def set_rates(shop: ShopHelper, rates: dict[str, str]) -> None:
+    version = shop.operator.call("get_shop", {})["settings_version"]
+    listed = [{"country": "DE", "class": name, "rate": n} for name, n in rates.items()]
+    shop.operator.call(
+        "change_settings", {"expected_version": version, "tax_rates": listed}
+    )
+
+
+def raise_prices(export: Path, folder: Path, extension: str) -> Path:
+    """Reverse an export's rows, and let LibreOffice add 10 % to its prices."""
+    with export.open(encoding="utf-8-sig", newline="") as file:
+        titles, *rows = csv.reader(file)
+    for row in rows:
+        row[titles.index("price")] = f"={row[titles.index('price')]}*1.1"
+    source = folder / "edited.csv"
+    source.write_bytes(csv_text([titles, *reversed(rows)]).encode())
+    utf8_csv = "Text - txt - csv (StarCalc):44,34,76,1,,1033"
+    command = [
+        *("soffice", "--headless", f"--infilter={utf8_csv}"),
+        f"-env:UserInstallation={(folder / 'profile').as_uri()}",
+        *("--convert-to", f"csv:{utf8_csv}" if extension == "csv" else extension),
+        *("--outdir", str(folder / "saved"), str(source)),
+    ]
+    subprocess.run(command, check=True, capture_output=True, timeout=180)
+    return folder / "saved" / f"edited.{extension}"
+
+
+def buy_tea(customer: RetryingClient) -> None:
+    customer.call("add_to_cart", {"item": "007", "quantity": 2})
+    address = {"name": "Ada", "line1": "Weg 1", "postcode": "10115", "city": "Berlin"}
+    customer.call("checkout", {"address": address | {"country": "DE"}})
+
+
+def upload(page: Page, file: Path) -> None:
+    page.get_by_role("link", name="Import", exact=True).click()
+    page.locator(".import input[type=file]").set_input_files(file)
+
+
+@pytest.mark.skipif(not shutil.which("soffice"), reason="LibreOffice is not installed")
+@pytest.mark.parametrize("extension", ["csv", "xlsx", "ods"])
+def test_prices_rise_while_tax_and_stock_stay(
+    chromium: Browser, grocer: ShopHelper, tmp_path: Path, extension: str
+) -> None:
+    with open_browsers(chromium, grocer.cluster) as browsers:
+        page = open_page(browsers, grocer, "items")
+        with page.expect_download() as download:
+            page.get_by_role("link", name="Export").click()
+        with grocer.customer(grocer.create_account()) as customer:
+            buy_tea(customer)
+            upload(page, raise_prices(download.value.path(), tmp_path, extension))
+            expect(page.get_by_label("Import unedited cells too")).not_to_be_checked()
+            expect(page.locator(".import .notice.warn")).to_have_count(0)
+            buy_tea(customer)
+        before = grocer.operator.call("list_items", {})["items"]
+        page.get_by_role("button", name="Import 3 items").click()
+        expect(page.get_by_role("link", name="View products")).to_be_visible()
+
+    tea, pot, stamp = after = grocer.operator.call("list_items", {})["items"]
+    assert [each["price"] for each in after] == [1425, 3300, 715]
+    assert (tea["stock"], pot["stock"]) == (1, 5)
+    assert (tea["tax_class"], stamp["tax"]) == ("reduced", "0.00")
+    for old, new in zip(before, after, strict=True):
+        assert new == old | {"price": new["price"]}
+
+
+def test_page_warns_of_missing_rates_and_tenfold_prices(
+    chromium: Browser, grocer: ShopHelper, tmp_path: Path
+) -> None:
+    set_rates(grocer, {"standard": "19", "reduced-rate": "7"})
+    file = tmp_path / "new.csv"
+    file.write_text(WOOCOMMERCE.replace(",30,", ",300,"), "utf-8")
+    with open_browsers(chromium, grocer.cluster) as browsers:
+        page = open_page(browsers, grocer, "items")
+        expect(page.get_by_text("No tax rate for reduced")).to_be_visible()
+        upload(page, file)
+        expect(page.get_by_text("007 (reduced-rate)")).to_be_visible()
+        page.get_by_label("Ignore the file's tax").check()
+        button = page.get_by_role("button", name="Import 1 item")
+        button.click()
+        confirmation = page.get_by_label("The tenfold price changes are right")
+        expect(confirmation).to_be_focused()
+        assert grocer.price("3-12") == 3000
+        assert violations(page) == []
+        confirmation.check()
+        button.click()
+        expect(page.get_by_role("link", name="View products")).to_be_visible()
+    assert grocer.price("3-12") == 30000
