@@ -29,7 +29,7 @@ ACTORS: Final = {
 
 pytestmark = pytest.mark.parametrize("release", ACTORS)
 
-SEEDS: Final = range(6 * (TIMES or 1))
+SEEDS: Final = range(10 * (TIMES or 1))
 ACTIONS: Final = 1_000
 
 LIMITS: Final = {

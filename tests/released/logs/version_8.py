@@ -51,7 +51,7 @@ class Version8Staff(Staff):
         tables = groups.all["shard"].release.tables
         today = str(datetime.fromtimestamp(groups.time, UTC).date())
         if groups.chance(0.3):
-            prefix = groups.pick("R-", "R-1", "", "1001-", groups.unique("S") + "-")
+            prefix = groups.pick("R-", "R-1", "", "1-", groups.unique("S") + "-")
             self._keyed(commands.StartInvoiceSeries, prefix, groups.pick(1, 500))
         for order in rules.legacy_orders(tables)[-3:]:
             groups.shard(commands.StoreLegacyDocuments(order, "DE", None, ("US",)))

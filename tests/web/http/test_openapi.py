@@ -35,6 +35,7 @@ SAMPLES = {
 BODIES: dict[str, Any] = {
     "create_account": {"username": "ann", "password": PASSWORD},
     "login": {"username": "ann", "password": PASSWORD},
+    "discard_withdrawals": {"withdrawals": ["0" * 16]},
     "put_item": {"name": "Apple", "price": 1, "stock": 2},
     "change_item": {"price": 2},
     "change_items": {"items": [{"ids": ["A"], "price": 3}]},
