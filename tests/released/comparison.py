@@ -24,7 +24,7 @@ VARY: Final = frozenset(
         *("created_at", "ends_at", "pay_by", "speaks", "waiting"),
         *("first_tried_at", "received_at", "access_key", "Date", "Time"),
         *("started_at", "ordered_at", "written_at", "paid_at", "supplied_at", "date"),
-        *("acknowledged_at", "resolved_at", "due_by"),
+        *("acknowledged_at", "resolved_at", "due_by", "free_bytes", "folder"),
     }
 )
 """Fields that differ from run to run. Only their types are compared."""

@@ -7,6 +7,7 @@ listed here.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import partial
 from typing import Any, Final
 
 from tests.released import BEFORE_V7, BEFORE_V8, FIRST, LATEST
@@ -64,16 +65,19 @@ wrong. The test also fails if a listed difference no longer occurs.
 """
 
 
-def hide_staff(released: Any, today: Any, caller: str = "") -> Any:
+def hide_staff(released: Any, today: Any, *, for_customer: bool = False) -> Any:
     """Return a release's response with "staff" for the names that customers lose.
 
     Releases up to 0.7.0 show customers the login names of staff in ``changes[].by``.
-    Staff must still get those names. An order counts as shown to its customer if it
-    has the private link's key, which staff never get, or if it belongs to ``caller``.
+    Staff must still get those names.
+
+    :param for_customer: the whole response is meant for a customer. Otherwise, only
+        orders with the key of their private link are, because staff never get that.
     """
+    hide = partial(hide_staff, for_customer=for_customer)
     match released, today:
         case {"changes": list(changes), "user": user}, dict() if (
-            "access_key" in today or user == caller
+            for_customer or "access_key" in today
         ):
             shown = (None, user, "stripe")
             hidden = [
@@ -82,8 +86,7 @@ def hide_staff(released: Any, today: Any, caller: str = "") -> Any:
             ]
             return {**released, "changes": hidden}
         case dict(), dict():
-            return {k: hide_staff(v, today.get(k), caller) for k, v in released.items()}
+            return {k: hide(v, today.get(k)) for k, v in released.items()}
         case list(), list() if len(released) == len(today):
-            pairs = zip(released, today, strict=True)
-            return [hide_staff(old, new, caller) for old, new in pairs]
+            return list(map(hide, released, today))
     return released

@@ -74,8 +74,8 @@ def test_only_customers_lose_staff_names() -> None:
     released, hidden = order("ann", "stripe", "bob"), order("ann", "stripe", "staff")
 
     assert hide_staff([released], [{**hidden, "access_key": "key"}]) == [hidden]
-    assert hide_staff(released, hidden, caller="ann") == hidden
-    assert hide_staff(released, hidden, caller="bob") == released
+    assert hide_staff(released, hidden, for_customer=True) == hidden
+    assert hide_staff(released, hidden) == released
 
 
 def without_expected_message(request: Request) -> Request:
@@ -91,7 +91,8 @@ def compare(release: Player, today: Player, requests: list[Request]) -> None:
     found: list[Difference] = []
     for request, released, current in play_both(release, today, requests):
         assert has_outcome(released[0], request.ends), (request.place, released[0])
-        corrected = hide_staff(released[1], current[1])
+        is_export = "export_guest" in request.text or "guests/export" in request.text
+        corrected = hide_staff(released[1], current[1], for_customer=is_export)
         found += differences(request.text, corrected, current[1])
     texts = {request.text for request in requests}
     expected = {each for each in CORRECTED[release.version] if each.request in texts}

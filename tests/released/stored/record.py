@@ -26,6 +26,7 @@ CONTACT: Final = {
     "note": "Ring twice",
 }
 
+_STAFF: Final = ("operator", "clerk", "provider")
 _NEXT_NUMBER: Final = r'("next_number": "R-)[\d-]+'
 _SET_WHEN_DECIDED: Final = frozenset({"placed_at", "pay_by"})
 _SET_WHEN_RETRIED: Final = frozenset({"retry_at"})
@@ -135,11 +136,6 @@ class Record(msgspec.Struct):
 
         :param restored: ignore the random prefix that each restore gives to cursors.
         """
-        callers = {
-            question["as"]: answer["ok"]["user"]
-            for question, answer in zip(self.questions, self.answers, strict=True)
-            if question["call"] == "whoami" and "ok" in answer
-        }
         both = [self.current_answers(shop), self.answers]
         if restored:
             both = json.loads(re.sub(r'("cursor": ")\w+', r"\1", json.dumps(both)))
@@ -148,7 +144,9 @@ class Record(msgspec.Struct):
             both = json.loads(re.sub(_NEXT_NUMBER, r"\1", json.dumps(both)))
         for question, today, released in zip(self.questions, *both, strict=True):
             if not shop.runs_release:
-                released = hide_staff(released, today, callers.get(question["as"], ""))
+                is_export = question["call"] == "export_guest"
+                for_customer = is_export or question["as"] not in _STAFF
+                released = hide_staff(released, today, for_customer=for_customer)
             assert without_new_fields(today, released) == released, (
                 question,
                 today,
