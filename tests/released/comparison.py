@@ -206,11 +206,6 @@ def has_only_new_names(key: str, released: Any, today: Any) -> bool:
     return is_list and today == released + NEW_NAMES[key]
 
 
-def is_hidden_staff_name(key: str, released: Any, today: Any) -> bool:
-    """Return whether a field had a login name that customers no longer see (0.8.0)."""
-    return key == "by" and isinstance(released, str) and today == "staff"
-
-
 def _difference(request: str, at: str, released: Any, today: Any) -> Difference:
     shown = (str(side)[:CHARACTERS_SHOWN] for side in (released, today))
     return Difference(request, at, *shown)

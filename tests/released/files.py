@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from tests.released import clock
-from tests.released.comparison import has_only_new_names, is_hidden_staff_name
+from tests.released.comparison import has_only_new_names
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import eventually
 from tests.system.customers import TRANSIENT
@@ -147,7 +147,7 @@ def without_volatile(value: Any) -> Any:
 
 def without_new_fields(now: Any, then: Any, key: str = "") -> Any:
     """Return ``now`` without the fields and names that the older ``then`` lacks."""
-    if has_only_new_names(key, then, now) or is_hidden_staff_name(key, then, now):
+    if has_only_new_names(key, then, now):
         return then
     if isinstance(now, dict) and isinstance(then, dict):
         return {
