@@ -188,3 +188,6 @@ PROTECTED_WITHDRAWALS: Final = Capability(V9)
 """The first withdrawal with an order's access key is exempt from the mail limits."""
 EXEMPT_NOTES: Final = Capability(V9)
 """An invoice for a place where the shop charges tax never gets the note for exports."""
+
+DUTCH_POSTCODES: Final = Capability(V9)
+"""An invoice stores the parts of a Dutch seller's address, even without the fields."""
