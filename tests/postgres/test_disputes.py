@@ -7,6 +7,7 @@ from typing import Any
 from twisted.internet.defer import gatherResults
 
 from cartnet.base.stripe_api import PaymentAction
+from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import (
     CancelOrder,
@@ -24,7 +25,7 @@ from cartnet.shop.payments.commands import (
 )
 from cartnet.shop.payments.stripe import tasks
 from cartnet.shop.pricing.results import Choice
-from cartnet.shop.refunds.commands import UpdateDispute, UpdateShippingHold
+from cartnet.shop.refunds.commands import RefundOrder, UpdateDispute, UpdateShippingHold
 from tests.postgres import test_terms_and_refunds as terms
 
 
@@ -119,6 +120,21 @@ class DisputeTests(terms.TwoProcessTestCase):
         )
 
         self.assertTrue((await self.report(order, mark)).refunds[0].not_owed)
+
+    async def test_cancellation_includes_a_fee_that_was_charged_back(self) -> None:
+        order = await self.place()
+        pay = ConfirmPayment(None, None, order.id, order.total, "pi", "s", "stripe")
+        await self.shard.propose(pay)
+        lines = (RequestedLine(order.lines[0].item, 1),)
+        await self.report(
+            order, RefundOrder(None, None, order.id, lines, by="operator", fee=1)
+        )
+        await self.report(order, UpdateDispute(order.id, "du", order.total, "lost"))
+
+        now = await self.report(order, CancelOrder(None, None, order.id, by="operator"))
+
+        self.assertEqual(now.refunds[0].fee, 1)
+        self.assertEqual(sum(each.amount for each in now.refunds), order.total)
 
     async def test_unmatched_payment(self) -> None:
         await self.open()

@@ -66,12 +66,15 @@ class Refundable:
         self._shipping_left, self.shipping = left, sum(left)
         self.amount = order.total - sum([credit.amount for credit in earlier])
 
-    def everything(self) -> Credit:
-        """Calculate a refund of all that is left of the order, except return fees."""
+    def everything(self, fees: int = 0) -> Credit:
+        """Calculate a refund of all that is left of the order, except return fees.
+
+        :param fees: The part of the return fees to refund too.
+        """
         units = {item: count for item, count in self.units.items() if count}
         rest = self.amount - self._fees.total()
         extra = max(0, rest - self.credit(units, self.shipping, 0).amount)
-        return self.credit(units, self.shipping, extra)
+        return self.credit(units, self.shipping, extra + fees)
 
     def credit(
         self, units: Mapping[str, int], shipping: int, extra: int, fee: int = 0

@@ -113,7 +113,7 @@ def _follow_disputes(tables: Tables, index: int, now: int, order: OrderRow) -> O
     amount = disputes.unsettled_amount(known, history.rows_of(tables, order))
     order = _settle(tables, index, now, order, amount)
     _release(tables, order)
-    return order
+    return _credit_lost_fees(tables, index, now, order)
 
 
 def _settle(
@@ -134,6 +134,22 @@ def _settle(
                 tables, index, now, order, part, "done", failure=DISPUTE_LOST
             )
     return order
+
+
+def _credit_lost_fees(
+    tables: Tables, index: int, now: int, order: OrderRow
+) -> OrderRow:
+    """Add a settled refund for the return fees that the bank has taken back.
+
+    This applies only to a cancelled order, because staff can no longer refund it.
+    """
+    has_fees = any(history.credit_of(r).fee for r in history.rows_of(tables, order))
+    if order.status != "cancelled" or not has_fees:
+        return order
+    lost = refunds.remainder_of(tables, order)
+    if lost.amount == 0:
+        return order
+    return refunds.add(tables, index, now, order, lost, "done", failure=DISPUTE_LOST)
 
 
 def _release(tables: Tables, order: OrderRow) -> None:

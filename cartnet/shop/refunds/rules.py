@@ -21,7 +21,7 @@ from cartnet.shop.orders.events import changes, record
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.pricing.sale import decode_breakdown
-from cartnet.shop.refunds import history
+from cartnet.shop.refunds import disputes, history
 from cartnet.shop.refunds.failures import (
     KEY_SECONDS,
     NOT_OWED,
@@ -196,15 +196,30 @@ def cancels_by_refund(tables: Tables, order: OrderRow) -> bool:
 def refund_remainder(
     tables: Tables, index: int, now: int, order: OrderRow, *, restock: bool
 ) -> OrderRow:
-    """Refund all that is left of an order, except return fees.
+    """Refund all that is left of an order, except the return fees that the shop has.
 
     Return the updated order. The caller records the event.
     """
-    credit = history.refundable(order, history.rows_of(tables, order)).everything()
+    credit = remainder_of(tables, order)
     if not (credit.amount or credit.lines):
         return order
     status = _first_status(tables, order, credit)
     return add(tables, index, now, order, credit, status, restock=restock)
+
+
+def remainder_of(tables: Tables, order: OrderRow) -> Credit:
+    """Calculate the refund for a cancellation.
+
+    It includes return fees only as far as lost disputes have taken them from the shop.
+    """
+    rows = history.rows_of(tables, order)
+    left = history.refundable(order, rows)
+    credit = left.everything()
+    if credit.amount == left.amount:
+        return credit
+    taken = disputes.unsettled_amount(disputes.rows_of(tables, order.log_index), rows)
+    owed = credit.amount + sum([row.amount for row in rows if disputes.is_unpaid(row)])
+    return left.everything(fees=max(0, taken - owed))
 
 
 def add_whole_refund(

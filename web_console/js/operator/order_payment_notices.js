@@ -101,8 +101,9 @@ function inquiryAdvice({ total, refunds = [] }, howToRespond) {
   if (sum(refunds.filter(({ failure, disputed }) => !failure && !disputed)) >= total) {
     return "Your full refund ends this inquiry. Check in Stripe's dashboard that it needs no response.";
   }
+  // A cancellation keeps return fees, so it would not refund the whole payment.
   const refund =
-    sum(refunds) < total
+    sum(refunds) < total && !refunds.some(({ fee }) => fee)
       ? "cancel the order or refund all of it"
       : "refund all of the payment there";
   return `${howToRespond} Or ${refund}, which ends this inquiry without a dispute fee. Partial refunds wait. Do not ship.`;
