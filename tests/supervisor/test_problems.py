@@ -153,6 +153,11 @@ def test_stripe_key_is_unknown_until_it_is_accepted():
     assert find_problems(restarted, (), NOW).rules_out(("stripe", ""), "it0")
 
 
+def test_key_that_only_cannot_read_disputes_is_no_outage():
+    statuses = [replace(s, stripe_refusals=(NO_DISPUTES,)) for s in cluster()]
+    assert find_problems(statuses, (), NOW).rules_out(("stripe", ""), "it0")
+
+
 @pytest.mark.parametrize("verb", ["read", "write"])
 def test_key_without_checkout_sessions_is_an_outage(verb):
     refusal = NO_DISPUTES.replace("read disputes", f"{verb} Checkout Sessions")
