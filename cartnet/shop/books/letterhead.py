@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+import re
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import asdict, replace
 
 from cartnet.base import versions
 from cartnet.base.arithmetic import parse_percent
+from cartnet.base.i18n import _, use_language
 from cartnet.shop.books.results import Letterhead
 from cartnet.shop.documents.results import LEGACY_SERIES, Issuer
 from cartnet.shop.pricing.tax import home_of
@@ -21,6 +23,8 @@ from cartnet.shop.settings.seller_fields import (
 if TYPE_CHECKING:
     from cartnet.shop.documents.results import Document
     from cartnet.shop.settings.model import Settings
+
+_DUTCH_TOWN: Final = re.compile(r"(?:NL-)?([0-9]{4} ?[A-Z]{2}),? +(.+)")
 
 
 def letterhead_of(settings: Settings, version: int) -> Letterhead:
@@ -43,7 +47,16 @@ def letterhead_of(settings: Settings, version: int) -> Letterhead:
         settings.untaxed_note,
         settings.exempt_note,
         _taxed_countries(settings) if has_two_notes else (),
+        _default_exempt_note(settings) if has_two_notes else None,
     )
+
+
+def _default_exempt_note(settings: Settings) -> str | None:
+    """Return a neutral reason, so that ``untaxed_note`` alone is enough for the XML."""
+    if not settings.untaxed_note:
+        return None
+    with use_language(settings.language):
+        return _("No tax is charged on amounts without a tax rate.")
 
 
 def _taxed_countries(settings: Settings) -> tuple[str, ...]:
@@ -61,9 +74,12 @@ def with_letterhead(
 
     :param version: The shard's format version.
     """
+    seller = _seller(invoice, letterhead.seller)
+    if seller.street is None and versions.DUTCH_POSTCODES.is_available(version):
+        seller = _split_dutch_address(seller)
     invoice = replace(
         invoice,
-        seller=_seller(invoice, letterhead.seller),
+        seller=seller,
         language=letterhead.language,
         timezone=letterhead.timezone,
     )
@@ -75,6 +91,8 @@ def with_letterhead(
         reason = None
     elif versions.EXEMPT_NOTES.is_available(version) and _is_taxed(invoice, letterhead):
         reason = letterhead.exempt_note
+        if not reason and any(each.rate is None for each in invoice.taxes):
+            reason = letterhead.default_exempt_note
     return replace(invoice, note=letterhead.note, untaxed_note=reason)
 
 
@@ -90,6 +108,20 @@ def _seller(invoice: Document, today: Issuer) -> Issuer:
     details = method.instructions if method and method.id == "bank_transfer" else None
     if today.iban and is_in_bank_details(today.iban, details):
         seller = replace(seller, iban=today.iban)
+    return seller
+
+
+def _split_dutch_address(seller: Issuer) -> Issuer:
+    """Fill in a Dutch seller's address fields from its text, if that is possible.
+
+    The XML's own pattern would count the postcode's letters as part of the city.
+    """
+    lines = [line.strip() for line in (seller.address or "").split("\n")]
+    lines = [line for line in lines if line and line != seller.name]
+    for at, line in enumerate(lines[1:], 1):
+        if seller.country == "NL" and (town := _DUTCH_TOWN.fullmatch(line)):
+            street = ", ".join(lines[:at])
+            return replace(seller, street=street, postcode=town[1], city=town[2])
     return seller
 
 

@@ -170,6 +170,7 @@ class Letterhead(msgspec.Struct, frozen=True, omit_defaults=True):
     """The settings that are copied into an invoice when it is numbered.
 
     :ivar taxed_countries: The countries with a tax rate above 0, or ``*`` for all.
+    :ivar default_exempt_note: Stands in for ``exempt_note`` if the XML needs a reason.
     """
 
     seller: Issuer
@@ -179,6 +180,7 @@ class Letterhead(msgspec.Struct, frozen=True, omit_defaults=True):
     untaxed_note: str | None
     exempt_note: Annotated[str | None, Since(versions.V9)] = None
     taxed_countries: Annotated[tuple[str, ...], Since(versions.V9)] = ()
+    default_exempt_note: Annotated[str | None, Since(versions.V9)] = None
 
 
 class Numbered(msgspec.Struct, frozen=True):

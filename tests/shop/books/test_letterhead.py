@@ -55,7 +55,7 @@ def invoice_of(shop, order):
         ({}, IRELAND, None),
         ({}, SWITZERLAND, EXPORT),
         ({}, NORWAY, EXPORT),
-        ({"shipping_tax": "none"}, ADDRESS, None),
+        ({"shipping_tax": "none", "untaxed_note": None}, ADDRESS, None),
         ({"exempt_note": "Books are exempt."}, ADDRESS, "Books are exempt."),
         ({"exempt_note": "Books are exempt."}, NORWAY, EXPORT),
         # A small business charges no tax at home either, and must say why.
@@ -80,15 +80,36 @@ def test_an_item_at_zero_percent_in_a_shop_with_one_rate_is_zero_rated(shop):
     assert values(xml, "ExemptionReason") == []
 
 
-def test_format_version_8_keeps_its_note():
+def test_untaxed_shipping_at_home_keeps_its_xml_without_the_note_for_exports(shop):
+    shop.change_settings(
+        shipping_tax="none", untaxed_note=EXPORT, vat_id="DE123456789", language="de"
+    )
+    xml = e_invoice(invoice_of(shop, shop.buy()))
+    assert values(xml, "ExemptionReason") == [
+        "Auf Beträge ohne Steuersatz wird keine MwSt. berechnet."
+    ]
+
+
+def test_format_version_8_keeps_its_note_and_its_seller():
     shop = Bookshop(version=versions.V8)
-    shop.change_settings(tax_rates=RATES, untaxed_note=EXPORT)
-    assert invoice_of(shop, shop.buy()).untaxed_note == EXPORT
+    shop.change_settings(tax_rates=RATES, untaxed_note=EXPORT, **DUTCH)
+    invoice = invoice_of(shop, shop.buy())
+    assert (invoice.untaxed_note, invoice.seller.street) == (EXPORT, None)
     shop.stop()
 
 
+@pytest.mark.parametrize(
+    "text", [DUTCH["address"], "Buchladen\nDamrak 1\nNL-1012 AB  Amsterdam\nNederland"]
+)
+def test_a_dutch_address_is_split_without_the_fields(shop, text):
+    shop.change_settings(**DUTCH | {"address": text})
+    xml = e_invoice(invoice_of(shop, shop.buy()))
+    address = values(xml, "SellerTradeParty/PostalTradeAddress/*")
+    assert address == ["1012 AB", "Damrak 1", "Amsterdam", "NL"]
+
+
 def test_new_invoices_get_the_fields_and_stored_ones_stay(shop):
-    shop.change_settings(**DUTCH)
+    shop.change_settings(**DUTCH | {"address": "Damrak 1, 1012 AB Amsterdam"})
     earlier, later = shop.buy(), shop.buy()
     stored = invoice_of(shop, earlier)
     shop.change_settings(**FIELDS)
@@ -106,7 +127,7 @@ def test_new_invoices_get_the_fields_and_stored_ones_stay(shop):
 def test_fields_that_contradict_the_printed_text_are_not_used(shop):
     shop.change_settings(**DUTCH, **FIELDS)
     shop.change_settings(
-        address="Damrak 12\n1012 AB Amsterdam",
+        address="Damrak 12, 1012 AB Amsterdam",
         payment_methods=transfer("DE89 3704 0044 0532 0130 00"),
     )
     seller = invoice_of(shop, shop.buy()).seller

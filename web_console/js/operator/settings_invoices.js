@@ -74,8 +74,8 @@ export function invoicesSection({ shop }) {
       h(
         "p",
         { class: "hint" },
-        "Optional. Copy these from your business address and bank details, so that your " +
-          "customers' accounting software can read them.",
+        "Copy these from your business address and bank details, for your customers' accounting " +
+          "software. Otherwise it gets no IBAN, and may get your address split wrongly.",
       ),
       fieldRow(...address),
       iban.element,
