@@ -202,6 +202,11 @@ class ConfirmRefundArgs(Arguments, frozen=True):
         if self.not_owed and self.refund is None:
             raise ValueError("'not_owed' needs the refund's id in 'refund'")
 
+    def required_version(self) -> int:
+        if self.not_owed:
+            return versions.V9  # Release 0.7.0 would tell the customer it was paid.
+        return 0 if self.refund is None else versions.PARTIAL_REFUNDS.since
+
 
 class IssueInvoiceArgs(Arguments, frozen=True):
     order: Logged[OrderId]
@@ -383,9 +388,7 @@ CONFIRM_REFUND: Final = Call(
     right="payments",
     group="order",
     command=ConfirmRefund,
-    shuts_out_older=lambda args: (
-        0 if args.refund is None else versions.PARTIAL_REFUNDS.since
-    ),
+    shuts_out_older=ConfirmRefundArgs.required_version,
 )
 
 ISSUE_INVOICE: Final = Call(

@@ -120,8 +120,8 @@ def _with_money(tables: Tables, row: OrderRow, order: Order) -> Order:
             statuses = {refund.status for refund in refunds if refund.amount}
             statuses = statuses or {refunds[0].status}
             whole_refund = statuses.pop() if statuses in ({"due"}, {"done"}) else None
-            if sum([refund.amount for refund in refunds]) < paid.amount:
-                whole_refund = None  # The shop has kept a return fee.
+            if sum([r.amount for r in refunds if not r.not_owed]) < paid.amount:
+                whole_refund = None  # The shop keeps a return fee, or money not owed.
         is_test = is_test_payment(tables, paid)
         payment = Paid(
             paid.reference, paid.amount, whole_refund, paid.provider, is_test

@@ -165,9 +165,5 @@ def remove_disputes(order: Order) -> Order:
         if each.what not in EVENT_KINDS
         and not (each.refund in hidden and each.what.startswith("refund_"))
     ]
-    if hidden and order.payment is not None:
-        owed = tuple([each for each in order.refunds if not each.not_owed])
-        order = replace(
-            order, refunds=owed, payment=replace(order.payment, refund=None)
-        )
-    return replace(order, changes=tuple(changes), disputes=())
+    owed = tuple([each for each in order.refunds if not each.not_owed])
+    return replace(order, changes=tuple(changes), refunds=owed, disputes=())

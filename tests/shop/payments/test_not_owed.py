@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.replication.objects.group import minimum_version
 from tests.fake_stripe.account import DAY
 from tests.shop.payments.test_disputes import bank
 
@@ -33,6 +35,8 @@ def test_nothing_is_paid_and_the_customer_hears_of_no_refund(shop, paid, cause):
     shop.skip(DAY)
 
     assert marked["refunds"][0]["not_owed"]
+    assert "refund" not in marked["payment"]
+    assert shop.groups["s1"].query(minimum_version) == versions.V9
     assert mark(shop, order) == marked
     assert (shop.due(), shop.account.refunds, shop.mails(order)) == ([], {}, mails)
     seen = shop.ask("get_order", shop.ada, order=order)

@@ -47,5 +47,5 @@ def test_an_inquiry_holds_a_full_refund(shop, paid):
 
     assert "inquiry" not in shop.get(order)["disputes"][0]
     assert SEND not in shop.stripe.requests
-    with pytest.raises(ApiError, match="omit not_owed"):
+    with pytest.raises(ApiError, match=r"0\.8\.0"):
         mark(shop, order)
