@@ -130,3 +130,14 @@ def test_page_warns_of_missing_rates_and_tenfold_prices(
         button.click()
         expect(page.get_by_role("link", name="View products")).to_be_visible()
     assert grocer.price("3-12") == 30000
+
+
+def test_command_line_applies_unedited_cells_on_request(grocer: ShopHelper) -> None:
+    tool = grocer.cluster.tool
+    tool("export-catalog", "--for-editing", "out.csv")
+    grocer.operator.call("change_item", {"item": "007", "stock": 2})
+
+    assert "with --all-cells" in tool("import-catalog", "out.csv").stdout
+    assert grocer.stock("007") == 2
+    tool("import-catalog", "--all-cells", "out.csv")
+    assert grocer.stock("007") == 5
