@@ -108,6 +108,17 @@ class ConnectionTests(NetworkTestCase):
         self.assertEqual(far.received, b"".join(sent))
         self.assertGreater(far.pieces, 1000)
 
+    def test_checkers_run_after_a_delivery(self) -> None:
+        """A message can commit an entry, which the checkers must see at once."""
+        near, far = self.connect()
+        seen: list[bytes] = []
+        self.b.process.on_step = lambda: seen.append(far.received)
+
+        near.transport.write(b"x")
+        self.world.clock.run_for(1)
+
+        self.assertEqual(seen, [b"x"])
+
     def test_addresses(self) -> None:
         """Each end knows its own address and its peer's."""
         near, far = self.connect()

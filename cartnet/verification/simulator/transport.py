@@ -275,7 +275,7 @@ class SimulatedTransport:
             return
         self._network.trace(self.remote, self.local, data)
         assert self._protocol is not None
-        self._protocol.dataReceived(data)
+        self._network.processes[self.local].enter(self._protocol.dataReceived, data)
 
     def _consumed(self, count: int) -> None:
         self.unread -= count
