@@ -43,6 +43,11 @@ def find(tables: Tables, order_index: int | None) -> OrderClientRow | None:
     return tables.get(OrderClientRow, order_index)
 
 
+def forget(tables: Tables, order_index: int) -> None:
+    if (row := find(tables, order_index)) is not None:
+        tables.remove(row)
+
+
 def delete_expired(tables: Tables, now: int) -> None:
     """Delete one batch of expired hashes.
 

@@ -192,8 +192,7 @@ def _apply_decision(
         case _:
             assert_never(decision)
     tables.remove(order)
-    if (client := clients.find(tables, order.log_index)) is not None:
-        tables.remove(client)
+    clients.forget(tables, order.log_index)
     carts.unfreeze(tables, order.username)
     if order.key is not None:
         idempotency.store_checkout_rejection(

@@ -15,6 +15,7 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.erasure import erase_user
 from cartnet.shop.accounts.results import AccountDeleted
+from cartnet.shop.checkout import clients
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.orders import contacts
@@ -118,6 +119,7 @@ def anonymise(tables: Tables, orders: Sequence[OrderRow]) -> None:
         _anonymise_keys(tables, orders)
     keeps_place = versions.ANONYMISED_COUNTRY.is_available(version)
     for order in orders:
+        clients.forget(tables, order.log_index)
         country, region = contacts.decode_place(order.contact if keeps_place else None)
         anonymised = replace(
             order, username=GUEST_PREFIX, key=None, contact=None, found_by=None

@@ -134,6 +134,12 @@ class ClientLimitTests(MailQueueCase):
             self.market.order(self.session, contact={"email": ANN}, expected_total=1)
         self.assertEqual(self.stored_hashes(), 0)
 
+    def test_erasure_leaves_no_hash(self) -> None:
+        [order] = self.flood(CLIENT)
+        self.call("mark_order", order=order, delivery="shipped")
+        self.market.ask("delete_account", self.session, password="correct horse")
+        self.assertEqual(self.stored_hashes(), 0)
+
     def test_mail_waits_for_a_shard_without_a_leader(self) -> None:
         self.delivery.stop()
         self.flood(CLIENT)
