@@ -220,7 +220,7 @@ class WithdrawalsJob(ShardJob):
         found = await self._ask_shards(task, None)
         numbers: list[int | None] = [*contract_numbers(contract)]
         found.sort(key=lambda m: numbers.index(m.number) if m.number in numbers else 0)
-        return sorted(found + by_invoice, key=lambda match: not match.verified)
+        return sorted(found + by_invoice, key=lambda m: (not m.has_key, not m.verified))
 
     async def _ask_shards(self, task: Task, order: str | None) -> list[Match]:
         """Return the matching orders of all shards that respond.

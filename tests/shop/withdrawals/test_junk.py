@@ -39,6 +39,16 @@ def test_first_statement_with_the_key_is_mailed_once(shop, junk):
     assert recipients(shop, real) == [ADA, OWNER]
 
 
+def test_key_decides_between_two_orders_of_one_customer(shop):
+    _, order = shop.buy(), shop.buy()
+
+    shop.withdraw(contract="1 mug of order 2", access_key=order["access_key"])
+    shop.work()
+
+    [statement] = shop.listed()
+    assert (statement["order"], statement.get("protected")) == (order["id"], True)
+
+
 def test_key_counts_once_the_shard_of_its_order_is_back(shop):
     link = link_of(shop.buy("s1"))
     shop.groups["s1"].elect(None)

@@ -26,7 +26,8 @@ const LABELS = {
 /** Create the view for /withdraw. With `#order=ID&key=KEY`, the form is filled in for an order. */
 export function withdrawView({ session }) {
   const fields = createFields();
-  let named = null; // The `{ contract, order, access_key }` of the order that was filled in.
+  let named = null; // The `{ contract, order }` of the order that was filled in.
+  let accessKey; // It is also sent with a typed order number, so that spam limits do not apply.
 
   const { element: form } = createForm({
     fields: Object.values(fields),
@@ -46,7 +47,8 @@ export function withdrawView({ session }) {
         name: textOf(fields.name.input),
         email: normaliseEmail(textOf(fields.email.input)),
       };
-      const body = { ...(named?.contract === statement.contract && named), ...statement };
+      const order = named?.contract === statement.contract ? named.order : undefined;
+      const body = { ...statement, order, access_key: accessKey };
       const receipt = await withRetry(() => api("POST", "/withdrawals", { body, key }));
       setChildren(element, receiptView(statement, receipt));
       scrollTo(0, 0);
@@ -63,14 +65,15 @@ export function withdrawView({ session }) {
   /** Fill the empty fields from the order in the hash, or else from the customer's account. */
   async function prefill() {
     const query = new URLSearchParams(location.hash.slice(1));
-    const [id, accessKey] = [query.get("order"), query.get("key") ?? undefined];
+    const id = query.get("order");
     const fill = (values) => {
       for (const [name, { input }] of Object.entries(fields)) input.value ||= values[name] ?? "";
     };
     try {
       if (id) {
+        accessKey = query.get("key") ?? undefined;
         const order = await fetchOrder(id, accessKey);
-        named = { contract: String(order.number ?? id), order: id, access_key: accessKey };
+        named = { contract: String(order.number ?? id), order: id };
         const { name = order.address?.name, email } = order.contact ?? {};
         fill({ contract: named.contract, name, email });
       }
@@ -79,6 +82,8 @@ export function withdrawView({ session }) {
         fill({ email: (await api("GET", "/account")).email });
     } catch (error) {
       if (!(error instanceof ApiError)) throw error; // The customer can still type everything.
+      // A malformed key would make the server refuse the statement.
+      if (error.code === "bad_request") accessKey = undefined;
     }
   }
 
