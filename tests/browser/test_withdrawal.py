@@ -80,6 +80,21 @@ def order_as_guest(guest, email: str, headers=None):
     return guest.post("/api/v1/checkout", data=data, headers=headers).json()
 
 
+def order_over_a_websocket(page, email: str, headers) -> None:
+    assert page.request.post("/api/v1/session/guest", data={}).ok
+    assert page.request.post("/api/v1/cart/items", data={"item": "A", "quantity": 1}).ok
+    page.set_extra_http_headers(headers)
+    page.goto("/")
+    send = """(request) => new Promise((resolve, reject) => {
+        const socket = new WebSocket(`ws://${location.host}/ws`);
+        socket.onopen = () => socket.send(JSON.stringify(request));
+        socket.onmessage = ({ data }) => resolve(JSON.parse(data));
+        socket.onclose = reject;
+    })"""
+    args = {"contact": {"name": "Ann Lee", "email": email}}
+    assert "ok" in page.evaluate(send, {"id": 1, "call": "checkout", "args": args})
+
+
 def test_guest_withdraws_on_a_phone_and_staff_resolve_it(browsers, shop, smtp) -> None:
     change_settings(shop, withdrawal=False, withdrawal_notice=None, language="en")
     phone = browsers.page(width=PHONE, height=740)
@@ -208,14 +223,48 @@ def test_staff_discard_the_mails_of_a_guest_behind_a_proxy(
     guest = browsers.page().request
     for count, host in enumerate((7, 7, 7, 7, 8)):
         headers = {"X-Forwarded-For": f"203.0.113.{host}"}
-        order_as_guest(guest, f"{count}@stranger.example", headers)
+        if count == 1:
+            order_over_a_websocket(browsers.page(), "1@stranger.example", headers)
+        else:
+            order_as_guest(guest, f"{count}@stranger.example", headers)
     mail_with(smtp, "4@stranger.example", "")
     assert [to[0] for to in smtp.recipients() if "stranger" in to] == ["0", "1", "4"]
 
-    staff = open_page(browsers, shop, "programs")
+    staff = open_page(browsers, shop, "orders")
+    warning = staff.get_by_text("Emails to customers were held back")
+    expect(warning).to_be_visible()
+    staff.get_by_role("button", name="Show the emails").click()
     card = staff.get_by_role("region", name="Undelivered email")
     expect(card.get_by_text("same network address")).to_have_count(2)
     assert violations(staff) == []
     card.get_by_role("button", name="Discard held-back emails").click()
     dialog(staff, "Discard all").get_by_role("button", name="Discard").click()
     expect(card).to_be_hidden()
+    expect(warning).to_be_hidden()
+
+
+@pytest.mark.parametrize("is_order_readable", [True, False])
+def test_form_sends_the_key_with_a_typed_number(browsers, shop, is_order_readable):
+    change_settings(shop, withdrawal=True, language="en")
+    order = order_as_guest(browsers.page().request, "typed@example.org")
+    page = browsers.page()
+    eventually(lambda: page.request.get("/withdraw").ok, "the form is on")
+    if not is_order_readable:
+        browsers.allow_error("503")
+        error = {"error": {"code": "unavailable", "message": "Try again."}}
+        page.route("**/view", lambda route: route.fulfill(status=503, json=error))
+    with page.expect_response("**/view"):
+        page.goto(f"/withdraw#order={order['id']}&key={order['access_key']}")
+    expect(page.get_by_label("Name")).to_have_value("Ann Lee" * is_order_readable)
+
+    page.get_by_label("Order number").fill(f"{order['number']}, the blue mug")
+    page.get_by_label("Name").fill("Ann Lee")
+    page.get_by_label("Email address").fill("typed@example.org")
+    page.get_by_role("button", name="Confirm withdrawal", exact=True).click()
+
+    def matched():
+        found = shop.operator.call("list_withdrawals", {"order": order["id"]})
+        return found["withdrawals"]
+
+    [statement] = eventually(matched, "the statement is matched to its order")
+    assert statement.get("protected")

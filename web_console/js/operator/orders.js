@@ -13,6 +13,7 @@ import { OrderPages } from "./order_pages.js";
 import { OrderRow } from "./order_row.js";
 import { OrderSelection } from "./order_selection.js";
 import { searchField } from "./sections.js";
+import { heldBackNotice } from "./undelivered_mail.js";
 import { UnmatchedPayments } from "./unmatched_payments.js";
 import { openWithdrawalsNotice } from "./withdrawals.js";
 
@@ -68,6 +69,7 @@ export class Orders {
     });
     this.problem = h("div", { role: "alert" });
     this.incomplete = h("div", { role: "status" });
+    this.heldBack = heldBackNotice(shop);
     this.withdrawals = openWithdrawalsNotice();
     this.selection = new OrderSelection(slips, this.withdrawals, () => this.#load());
     this.#makeTable();
@@ -91,6 +93,7 @@ export class Orders {
       this.problem,
       this.incomplete,
       this.withdrawals.element,
+      this.heldBack.element,
       this.selection.errors,
       this.unmatched.element,
       this.periodNotice,
@@ -230,6 +233,7 @@ export class Orders {
     const loadId = this.#loadId;
     const { pages } = this;
     if (this.filter === REFUND_FILTER) this.unmatched.load();
+    this.heldBack.load();
     this.withdrawals.load().then(() => {
       for (const order of this.pages.orders) this.rows.get(order.id)?.update(order);
     });

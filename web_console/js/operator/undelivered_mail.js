@@ -4,7 +4,7 @@ import { MAILS_LISTED_MAX } from "../../generated/constants.js";
 import { ApiError, api, newIdempotencyKey } from "../lib/api.js";
 import { h, setChildren } from "../lib/dom.js";
 import { toast } from "../lib/toast.js";
-import { errorNotice } from "./error_notice.js";
+import { errorNotice, warningNotice } from "./error_notice.js";
 import { openFormDialog } from "./form_dialog.js";
 import { icon } from "./icons.js";
 import { CHANGE_LABELS, orderName } from "./order_labels.js";
@@ -13,8 +13,40 @@ import { section, table } from "./sections.js";
 const RECIPIENTS = { "mail to customers": "Customer", "mail to the owner": "Owner" };
 const EVENT_LABELS = { ...CHANGE_LABELS, invoice: "Invoice", credit_note: "Credit note" };
 
+/** Create a warning that appears while emails are held back, and can show their list. */
+export function heldBackNotice(shop) {
+  const mail = new UndeliveredMail(shop);
+  const list = h("div", { hidden: true }, mail.element);
+  const onclick = ({ currentTarget: button }) => {
+    list.hidden = !list.hidden;
+    button.ariaExpanded = String(!list.hidden);
+  };
+  const element = h(
+    "div",
+    { class: "stack", hidden: true },
+    warningNotice(
+      "Emails to customers were held back",
+      "Many unpaid orders had the same email address or network address. If they are real, send " +
+        "the emails from each order's page, and ask whoever runs your server to check " +
+        "[console] proxies and [mail] unpaid_per_client in cartnet.ini.",
+      h(
+        "button",
+        { type: "button", class: "button small", "aria-expanded": "false", onclick },
+        "Show the emails",
+      ),
+    ),
+    list,
+  );
+  mail.onChange = (mails) => {
+    element.hidden = !mails.some((each) => each.held_back);
+  };
+  return { element, load: () => mail.load() };
+}
+
 /** A card that is hidden while all mail has been delivered. */
 export class UndeliveredMail {
+  /** An optional function that is called with the mails whenever they change. */
+  onChange = null;
   #shownSignature = "";
 
   /** @param order an order's id; without it the card lists the mails of all orders */
@@ -64,6 +96,7 @@ export class UndeliveredMail {
     const signature = JSON.stringify([mails, outage]);
     if (signature === this.#shownSignature) return;
     this.#shownSignature = signature;
+    this.onChange?.(mails);
     this.card.hidden = mails.length === 0;
     // A failed email may be out of date, so it can only be retried from its order's page.
     this.retry.hidden = !this.order && mails.every(({ retry_at: retryAt }) => retryAt === null);
