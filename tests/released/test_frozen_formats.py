@@ -26,6 +26,7 @@ FROZEN = FORMATS[LATEST]
 KINDS = ("balancer", "shard", "inventory")
 
 STORED_AS_JSON = (
+    "replication.objects.commands.CommandRejected",
     "shop.catalogue.results.Imported",
     "shop.documents.results.Document",
     "shop.orders.contacts.StoredContact",
