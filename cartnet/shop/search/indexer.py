@@ -5,8 +5,9 @@ listed, the indexer starts a *pass*: it compares the whole catalogue with the in
 page in each step. The index answers searches during a pass, except during the pass that
 first fills it.
 
-If the index is empty, or a pass would rewrite many items, a new index is built in bulk
-instead. Meanwhile the old index suspends its pass, and only applies new changes.
+If the index is empty or has an older release's tokens, or a pass would rewrite many
+items, a new index is built in bulk instead. Meanwhile the old index suspends its pass,
+and only applies new changes.
 """
 
 from __future__ import annotations
@@ -298,6 +299,9 @@ class Indexer:
         before = await self._index.read(read_state)
         query = partial(_read_step, before, self._needs_pass, self._builder is None)
         step = await self._store.read(require_initialised(query), stale=True)
+        if step.state.pass_after == "" and self._index.draft is None:
+            # A pass corrects every text. Only a build renews SQLite's tokens.
+            step.state.text_version = TEXT_VERSION
         if step.page is not None and await self._is_build_better(before):
             assert self._index.draft is not None
             self._builder = Builder(
@@ -310,7 +314,7 @@ class Indexer:
             self._rewritten += count
         self._state = state
         # Another process may have taken the step instead, without starting a pass.
-        self._needs_pass &= state.text_version != TEXT_VERSION
+        self._needs_pass &= state.text_version != step.state.text_version
         if self._builder is not None:
             self._wake_waiters()
             state = await self._build(self._builder) or state
@@ -345,6 +349,8 @@ class Indexer:
         if self._index.draft is None or self._has_build_failed:
             return False
         self._catalogue_items = await self._store.read(_count_items, stale=True)
+        if state.text_version != TEXT_VERSION:
+            return True
         rewrites = self._rewritten + abs(self._catalogue_items - state.items)
         return rewrites > (INDEX_REWRITES_MAX if state.is_ready else 0)
 
@@ -399,7 +405,7 @@ def _read_step(
         # read of the catalogue must not fail.
         return _Step(state, {}, None, {})
     if changed is None or needs_pass:
-        state.pass_after, state.text_version = "", TEXT_VERSION
+        state.pass_after = ""
     changed, page = changed or [], []
     if compares and state.pass_after is not None:
         page = view.page(tables, state.pass_after, INDEX_PAGE_ITEMS_MAX)

@@ -26,7 +26,7 @@ TEXT_VERSION: Final = 1
 """The version of the folded texts, sort keys and tokens in the tables.
 
 If an index has another version when it is opened, SQLite's is rebuilt, and PostgreSQL's
-is corrected in place while it keeps answering.
+is corrected in place. Both keep answering meanwhile.
 """
 
 TABLES: Final = {

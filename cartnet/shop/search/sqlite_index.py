@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import re
 from contextlib import suppress
-from functools import lru_cache, partial
+from functools import cached_property, lru_cache, partial
 from operator import add
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
@@ -331,8 +331,6 @@ def _create(connection: Any) -> None:
         if not sql.rows("SELECT 1 FROM sqlite_master"):
             indexes = [f"CREATE {index}" for index in INDEXES]
             run_all([*_CREATE_TABLES, *indexes, *_CREATE_STATISTICS], sql)
-        if read_state(sql).text_version != TEXT_VERSION:
-            raise IndexDamaged("it was written by another release")
 
     # A power cut may lose the last changes. The indexer then applies them again.
     connection.cursor().execute("PRAGMA synchronous = NORMAL")
@@ -408,7 +406,7 @@ class _Sql:
         )
 
     def candidates(self, *wanted: Sequence[Text]) -> tuple[str, dict[str, Any]]:
-        alternatives = (" OR ".join(map(_token_query, texts)) for texts in wanted)
+        alternatives = (" OR ".join(map(self._token_query, texts)) for texts in wanted)
         return (
             "SELECT rowid AS number FROM search_tokens(:tokens)",
             {"tokens": " AND ".join(f"({each})" for each in alternatives)},
@@ -417,18 +415,23 @@ class _Sql:
     def matches(self, text: str, expression: str, /) -> str:
         return f"({text}) GLOB '*' || {expression} || '*'"
 
+    def _token_query(self, wanted: Text) -> str:
+        is_whole = wanted.is_whole and self._has_whole_word_tokens
+        tokenize = _whole_word_tokens if is_whole else _longest_runs
+        tokens = [
+            prefix + token
+            for prefix, words in (("title", wanted.title), ("", wanted.words))
+            for word in words.split()
+            for token in tokenize(word)
+        ]
+        if wanted.category:
+            tokens.append(_category_token(wanted.category))
+        return " ".join(f'"{token}"' for token in dict.fromkeys(tokens))
 
-def _token_query(wanted: Text) -> str:
-    tokenize = _whole_word_tokens if wanted.is_whole else _longest_runs
-    tokens = [
-        prefix + token
-        for prefix, words in (("title", wanted.title), ("", wanted.words))
-        for word in words.split()
-        for token in tokenize(word)
-    ]
-    if wanted.category:
-        tokens.append(_category_token(wanted.category))
-    return " ".join(f'"{token}"' for token in dict.fromkeys(tokens))
+    @cached_property
+    def _has_whole_word_tokens(self) -> bool:
+        """False for an older release's index, which answers until it is replaced."""
+        return read_state(self).text_version == TEXT_VERSION
 
 
 def _longest_runs(word: str) -> list[str]:

@@ -16,7 +16,9 @@ from twisted.internet.task import Clock
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import InitGroup
 from cartnet.replication.storage.database import ThreadedDisk
-from cartnet.shop.search.schema import Sql
+from cartnet.shop.search import sqlite_index
+from cartnet.shop.search.builder import Builder
+from cartnet.shop.search.schema import TEXT_VERSION, DiskFull, Sql, read_state
 from cartnet.shop.search.sqlite_index import SqliteIndex, index_path
 from tests.shop.memory import MemoryGroup, MemoryLog
 from tests.shop.search.harness import CLOCK, ModelCase, Searcher, until
@@ -97,12 +99,53 @@ class SqliteIndexTests(ModelCase):
         await index.discard()
         self.assertNotEqual(mode, [("memory",)])
 
-    async def test_an_index_without_tokens_for_whole_words_is_rebuilt(self) -> None:
+    async def start_on_older_index(self) -> Searcher:
+        """Start on an index like release 0.7.0's, without tokens for whole words."""
         store = new_inventory()
-        searcher = await self.start_with_chair(store)
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(sqlite_index, "_whole_word_tokens", lambda _: [])
+            patch.setattr(sqlite_index, "_RUNS", sqlite_index._Runs())
+            searcher = await self.start(store)
+            for name in ("Earring", "Gold ring", "Tin ring"):
+                await searcher.put(name[:3], name)
+            await searcher.settle()
         older = "UPDATE search_state SET state = json_remove(state, '$.text_version')"
         await searcher.index.write(lambda sql: sql.rows(older))
-        await self.assert_rebuilt(await self.start(store), "it was written by another")
+        return await self.start(store)
+
+    async def test_an_older_index_answers_until_it_is_replaced(self) -> None:
+        searcher = await self.start_on_older_index()
+        is_building: Deferred[None] = Deferred()
+
+        async def never_finish(_: Builder) -> bool:
+            if not is_building.called:
+                is_building.callback(None)
+            return False
+
+        patch = self.patch(Builder, "step", never_finish)
+        await searcher.put("Gol", "Gold chain")
+        searcher.indexer.on_applied()
+        await is_building
+        self.assertEqual(await searcher.ids(text="ring"), ["Tin", "Ear"])
+
+        patch.restore()
+        await searcher.settle()
+        state = await searcher.index.read(read_state)
+        self.assertEqual((state.text_version, searcher.log), (TEXT_VERSION, []))
+        self.assertEqual(await searcher.ids(text="tin rings", forgiving=True), ["Tin"])
+
+    async def test_an_older_index_is_kept_if_the_build_fails(self) -> None:
+        async def fail(_: Builder) -> bool:
+            raise DiskFull
+
+        searcher = await self.start_on_older_index()
+        self.patch(Builder, "step", fail)
+        await searcher.put("new", "Cup")
+        await searcher.settle()
+        self.assertEqual((await searcher.index.read(read_state)).text_version, 0)
+        self.assertEqual(
+            await searcher.ids(text="rings", forgiving=True), ["Gol", "Tin", "Ear"]
+        )
 
     async def test_a_list_from_an_older_release_keeps_its_order(self) -> None:
         searcher = await self.start(new_inventory())
