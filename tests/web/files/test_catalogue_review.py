@@ -127,13 +127,33 @@ def test_only_edited_cells_are_imported(shop):
     shop.send(edited, "check=true")
     shop.send("id,price,stock,hidden\nmug,,1,\njug,30.00,0,yes\n")
 
-    assert shop.send(edited, "replace=true") == ""
+    assert shop.send(edited, "replace=true").endswith("not imported for 1 item: jug")
 
     assert shop.offers(all_cells="true")
     assert shop.column("price") == {"jug": "30.00", "mug": "14.00"}
     assert shop.column("stock") == {"jug": "0", "mug": "1"}
     assert "raises the stock of 2 items" in shop.send(edited, "all_cells=true")
     assert shop.column("stock") == {"jug": "5", "mug": "5"}
+
+
+def test_cell_that_cannot_be_cleared(shop):
+    shop.send("id,track_stock\njug,no\n")
+    jug, mug = shop.export()
+    for name in ("name", "price", "stock", "hidden"):
+        warning = shop.send([jug, mug | {name: ""}])
+        assert f"column {name} is empty" in warning
+        assert warning.endswith(": mug")
+    assert shop.send([mug | {"stock": "", "track_stock": "no"}]) == ""
+    del jug["track_stock"]
+    assert shop.send([jug]) == ""
+
+
+def test_price_that_is_changed_back_after_an_import(shop):
+    jug, mug = shop.export()
+    shop.send([jug, mug | {"price": "1.95"}])
+    shop.send("id,stock\njug,1\n")
+    assert shop.send([jug, mug]).endswith("not imported for 1 item: mug")
+    assert shop.column("price")["mug"] == "1.95"
 
 
 def test_cell_that_changed_on_both_sides(shop):
@@ -264,6 +284,11 @@ def test_damaged_cell(shop, name, old, new, is_damaged):
 def test_date_is_no_price(shop, cell):
     shop.send(f"SKU;Preis\nmug;{cell}\njug;26,00\n", "check=true")
     assert "is a date" in shop.report["errors"][0]["reason"]
+
+
+def test_sale_price_above_the_regular_price(shop):
+    warning = shop.send("SKU,sale_price\nmug,19.00\njug,19.00\n")
+    assert warning.endswith("replaces the regular price of 1 item: mug")
 
 
 def test_sale_price_alone_keeps_the_regular_price(shop):

@@ -45,7 +45,10 @@ from cartnet.shop.catalogue.spreadsheets.products.rows import (
     parse_rows,
 )
 from cartnet.shop.catalogue.spreadsheets.report import Notice
-from cartnet.shop.catalogue.spreadsheets.review.edits import find_edits
+from cartnet.shop.catalogue.spreadsheets.review.edits import (
+    find_edits,
+    warn_of_empty_cells,
+)
 from cartnet.shop.catalogue.spreadsheets.scratch import DiskList
 from cartnet.shop.catalogue.spreadsheets.text import SCIENTIFIC_ID, quoted, shorten
 
@@ -322,6 +325,7 @@ class TableReader:
                 edits = find_edits(digest, item, self._header)
                 if edits is not None:
                     parsed.edits[str(position)] = edits
+                    warn_of_empty_cells(digest, row, item)
             for note in dict.fromkeys(row.notes):
                 parsed.add_note(note, position, item_row.id)
 

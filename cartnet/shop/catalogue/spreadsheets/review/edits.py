@@ -21,6 +21,7 @@ from cartnet.shop.settings.model import STANDARD_CLASS
 if TYPE_CHECKING:
     from cartnet.shop.catalogue.commands import StagedItem
     from cartnet.shop.catalogue.spreadsheets.columns.headers import Header
+    from cartnet.shop.catalogue.spreadsheets.products.rows import ProductRow
 
 Edits = dict[str, str]
 """The edited fields of a row, each with the hash of the value that was exported."""
@@ -60,6 +61,20 @@ def find_edits(digest: str, item: StagedItem, header: Header) -> Edits | None:
     return {
         name: old for name, old in exported.items() if old != _hash_field(item, name)
     }
+
+
+def warn_of_empty_cells(digest: str, row: ProductRow, item: StagedItem) -> None:
+    """Warn of the cells that were exported with a value, and cannot be cleared."""
+    names = ["name", "price", "hidden"]
+    if _LETTERS["track_stock"] not in digest and item.track_stock is not False:
+        names.append("stock")
+    for name in names:
+        if name in row.texts and getattr(item, name) is None:
+            row.note(
+                f"The column {name} is empty or shows an error for these items, so they"
+                " keep the shop's value",
+                is_warning=True,
+            )
 
 
 def merge_edits(

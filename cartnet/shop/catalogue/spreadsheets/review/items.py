@@ -26,6 +26,11 @@ _KEPT: Final = Note(
     " the export is kept for {items}",
     option=("all_cells", "true"),
 )
+_KEPT_PRICE: Final = Note(
+    "Prices or tax have changed since this export. To change them back, edit a new"
+    " export. The old values in this file are not imported for {items}",
+    is_warning=True,
+)
 _CONFLICT: Final = Note(
     "Cells that you edited have also changed in the shop since the export. The file"
     " overwrites those changes for {items}",
@@ -64,6 +69,9 @@ _CLEARED: Final = Note(
     "Cells that are empty, or show an error such as #N/A, clear values of {items}",
     is_warning=True,
 )
+_DEARER: Final = Note(
+    "A sale price that is higher replaces the regular price of {items}", is_warning=True
+)
 _FREE: Final = Note(
     "The price of {items} becomes 0",
     is_warning=True,
@@ -89,6 +97,8 @@ class ItemReview:
         header = self._header(row)
         if old is not None and header.has_only_sale_prices:
             item = _apply_sale(old, item)
+            if not item.compare_at_price and (item.price or 0) > _regular_price(old):
+                self.findings.add(_DEARER, row)
         if old is not None and header.is_own_export:
             item = self._merge_export(row, old, item)
         if (name := item.tax_class) and name not in self._tax_classes:
@@ -110,6 +120,9 @@ class ItemReview:
                 for note, names in ((_KEPT, kept), (_CONFLICT, overwritten)):
                     if names:
                         add(note, row, ", ".join(names))
+                # A cell that was changed back after an import looks unedited.
+                if {"price", "tax", "tax_class"}.intersection(kept):
+                    add(_KEPT_PRICE, row)
                 return item
             add(_NO_DIGEST, row)
         if old.track_stock and item.track_stock is False:
@@ -155,11 +168,15 @@ class ItemReview:
         return self._parsed.tables[self._parsed.sheet_index(row)].header
 
 
+def _regular_price(item: DescribedItem) -> int:
+    return max(item.price, item.compare_at_price or 0)
+
+
 def _apply_sale(old: DescribedItem, item: StagedItem) -> StagedItem:
     """Keep an item's regular price beside its sale price. 0 ends the sale."""
     if item.price is None:
         return item
-    regular = item.compare_at_price or max(old.price, old.compare_at_price or 0)
+    regular = item.compare_at_price or _regular_price(old)
     price = item.price or regular
     return replace(
         item, price=price, compare_at_price=regular if price < regular else 0
