@@ -194,9 +194,6 @@ class Player:
         environment["PATH"] = os.pathsep.join([scripts, environment["PATH"]])
         if release:
             environment["PYTHONPATH"] = str(source(version))
-            # The archives lack the templates that `cartnet init` copies.
-            with suppress(FileExistsError):
-                (source(version) / "deploy").symlink_to(ROOT / "deploy")
         self._shell = Shell(folder, environment)
 
     def close(self) -> None:
