@@ -144,7 +144,8 @@ DISCARD_WITHDRAWALS: Final = Call(
     DiscardWithdrawalsArgs,
     "staff",
     "Delete junk statements. Those that are resolved or `protected`, or whose"
-    " `access_key` has not been checked yet, are kept",
+    " `access_key` has not been checked yet, are kept. So is the first `verified`"
+    " statement about each order",
     DiscardedWithdrawals,
     http="POST /withdrawals/discard",
     right="orders",

@@ -130,14 +130,21 @@ def resolve(
 def discard(
     tables: Tables, index: int, now: int, command: DiscardWithdrawals
 ) -> DiscardedWithdrawals:
-    """Delete open withdrawals, unless they are protected or have an unchecked key."""
+    """Delete open withdrawals, except those that may be a real customer's."""
     discarded = []
     for withdrawal in command.withdrawals:
         row = tables.get(WithdrawalRow, withdrawal)
-        if row and row.resolved_at is None and not (row.protected or row.access_key):
+        if row and row.resolved_at is None and not _must_stay(tables, row):
             erase(tables, row)
             discarded.append(withdrawal)
     return DiscardedWithdrawals(tuple(discarded))
+
+
+def _must_stay(tables: Tables, row: WithdrawalRow) -> bool:
+    if row.protected or row.access_key:
+        return True
+    first = "order_id = ? AND verified = 1 ORDER BY received_at, withdrawal LIMIT 1"
+    return row in tables.select(WithdrawalRow, first, row.order_id)
 
 
 def finish_task(

@@ -90,6 +90,21 @@ def test_discarding_keeps_resolved_statements_and_those_with_a_key(shop):
     assert code_of(discard, shop, *junk, *junk) == "bad_request"
 
 
+def test_discarding_keeps_the_first_statement_from_an_orders_own_address(shop):
+    """Its date decides whether the customer has withdrawn in time."""
+    contract = str(shop.buy()["number"])
+    first = shop.withdraw(contract=contract)
+    shop.work(2)
+    repeated = [shop.withdraw(contract=contract) for _ in range(6)]
+    shop.work()
+
+    discard(shop, first, *repeated)
+
+    kept = [each["id"] for each in shop.listed()]
+    assert first["id"] in kept
+    assert len(kept) <= len(shop.shards)
+
+
 def test_discarding_fails_only_if_it_needs_the_shard_that_is_down(shop):
     junk = [shop.withdraw(email=f"{count}@example.com") for count in range(8)]
     shop.groups["s1"].elect(None)

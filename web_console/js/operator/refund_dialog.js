@@ -61,7 +61,7 @@ class RefundForm {
       check: () => this.#extraError(),
     });
     this.fee = new TextField("fee", "Return fee", {
-      hint: "Optional. Money that you keep back, with tax. The customer sees it.",
+      hint: "Optional. Money that you keep back, including tax. The customer sees it.",
       inputmode: "decimal",
       check: () => this.#feeError(),
     });

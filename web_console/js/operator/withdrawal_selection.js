@@ -61,7 +61,9 @@ export class WithdrawalSelection {
       danger: true,
       send: (_values, { key }) => api("POST", "/withdrawals/discard", { body, key }),
       done: ({ discarded }) => {
-        toast(`${plural(discarded.length, "withdrawal")} discarded.`);
+        const kept = body.withdrawals.length - discarded.length;
+        const rest = kept ? ` Kept ${kept} that may come from a real customer.` : "";
+        toast(`${plural(discarded.length, "withdrawal")} discarded.${rest}`);
         this.onDiscarded();
       },
     });
