@@ -132,6 +132,29 @@ def test_page_warns_of_missing_rates_and_tenfold_prices(
     assert grocer.price("3-12") == 30000
 
 
+def test_unedited_export_offers_to_undo_changes(
+    chromium: Browser, grocer: ShopHelper
+) -> None:
+    grocer.cluster.tool("export-catalog", "--for-editing", "out.csv")
+    grocer.operator.call("change_item", {"item": "007", "price": 1425})
+    with open_browsers(chromium, grocer.cluster) as browsers:
+        page = open_page(browsers, grocer, "items")
+        upload(page, grocer.cluster.folder / "out.csv")
+        expect(page.get_by_text("This file has no new edits")).to_be_visible()
+        page.go_back()
+        expect(page.get_by_role("link", name="Export")).to_be_visible()
+        assert page.locator(".toast").count() == 0
+        upload(page, grocer.cluster.folder / "out.csv")
+        page.get_by_label("Import unedited cells too").check()
+        button = page.get_by_role("button", name="Import 1 item")
+        expect(button).to_be_visible()
+        page.go_back()
+        expect(page.locator(".toast")).to_contain_text("has not been imported")
+        page.go_forward()
+        expect(button).to_be_visible()
+        assert page.locator(".toast").count() == 0
+
+
 def test_command_line_applies_unedited_cells_on_request(grocer: ShopHelper) -> None:
     tool = grocer.cluster.tool
     tool("export-catalog", "--for-editing", "out.csv")

@@ -68,6 +68,7 @@ export class ImportPage {
   #previewId = 0;
   #previewRequest = new AbortController();
   #isImporting = false;
+  #changesNothing = false;
   #idempotency = new IdempotencyKeys();
 
   constructor() {
@@ -100,12 +101,14 @@ export class ImportPage {
   draw() {}
 
   get unsaved() {
-    return this.#file !== null;
+    return this.#file !== null && !this.#changesNothing;
   }
 
-  /** The text and button label of the toast for leaving this view, if they are not the usual. */
+  /** The text and button label of the toast for leaving this view. */
   get leaveNotice() {
-    return this.#isImporting ? ["The import continues.", "Show progress"] : null;
+    return this.#isImporting
+      ? ["The import continues.", "Show progress"]
+      : ["Your file has not been imported yet.", "Show preview"];
   }
 
   opened() {
@@ -201,6 +204,7 @@ export class ImportPage {
 
   async #preview() {
     this.#previewId += 1;
+    this.#changesNothing = false;
     const previewId = this.#previewId;
     const layout = this.#layout;
     this.#previewRequest.abort();
@@ -270,6 +274,11 @@ export class ImportPage {
     const report = withSheetWarning(received, this.#layout.overlookedSheets);
     const { added, changed, removed, errors_count: errorCount } = report;
     const count = added + changed;
+    this.#changesNothing = count + removed + errorCount === 0;
+    const noChanges = report.notices.some(({ options = {} }) => options.all_cells)
+      ? "This file has no new edits, but your products have changed since the export. " +
+        "To change them back, tick “Import unedited cells too”."
+      : "Your products already match this file.";
     const counts = changeCounts(report);
     const request = columnRequest(report);
     const summary = request ?? reportSummary(report);
@@ -319,7 +328,7 @@ export class ImportPage {
             ? h("p", { class: "muted" }, "Deal with the errors above to continue.")
             : count + removed > 0
               ? this.importButton
-              : h("p", {}, "Your products already match this file."),
+              : h("p", {}, noChanges),
         ),
         h("div", {}, itemsTable(report), skippedList(report)),
       ),

@@ -31,6 +31,7 @@ import { Withdrawals } from "./withdrawals.js";
  */
 export class Views {
   #unsaved = new Map();
+  #dismissToast = new WeakMap(); // For each view, the function that closes its reminder.
 
   /** @param page an object with `model`, `socket`, `shop`, `slips` and `retitle(view)` */
   constructor(page, account) {
@@ -74,6 +75,7 @@ export class Views {
     const subpage = () => (kept?.unsaved ? kept : this.#createSubpage(name, id));
     const view = isSubpage ? subpage() : this.topLevel[name];
     this.#unsaved.delete(key);
+    this.#dismissToast.get(view)?.();
     Object.assign(this, { current: view, key, hash: location.hash });
     return { view, isSubpage };
   }
@@ -90,12 +92,13 @@ export class Views {
         `“${view.title}” has unsaved changes.`,
         "Continue editing",
       ];
-      toast(text, [
+      const dismiss = toast(text, [
         label,
         () => {
           location.hash = address;
         },
       ]);
+      this.#dismissToast.set(view, dismiss);
     }
   }
 
