@@ -11,7 +11,7 @@ from functools import partial
 from typing import Any, Final
 
 from tests.released import BEFORE_V7, BEFORE_V8, FIRST, LATEST
-from tests.released.comparison import CHARACTERS_SHOWN, Difference
+from tests.released.comparison import Difference
 
 _PAYMENT_WITHOUT_ORDERS_RIGHT: Final = (
     'till@lb0> {"id": 1, "call": "confirm_payment", "args": {"order": "{second}",'
@@ -55,31 +55,28 @@ _BUGS_OF_0_5_0: Final = {
 }
 
 
-def _ignored_weights(label: str) -> dict[Difference, str]:
-    """Return the missing warning of a release that names the new item ``label``."""
+def _ignored_weights() -> dict[Difference, str]:
+    """Return the differences from a release that reads no weights from a list."""
     request = (
         "curl -X POST '/api/v1/catalogue?name=list.csv&check=true&weights=kg"
         "&skip_bad_rows=true' -H 'Authorization: Bearer {op}'"
         " -H 'Content-Type: text/csv'"
         " -d 'id,name,price,weight{newline}mug,Mug,4.50,0.3{newline}jug,Jug,cheap,1'"
     )
-    text = f"The file gives no stock for these new items, so they start with 0: {label}"
-    stock = {"text": text, "options": {"stock": "N"}, "warning": False}
-    warning = {
-        "text": "No weights were read. Choose the column that holds them.",
-        "options": {"columns": "weight_grams=TITLE"},
-        "warning": True,
-    }
-    today = str([warning, stock])[:CHARACTERS_SHOWN]
-    difference = Difference(request, "body.notices", str([stock]), today)
-    return {difference: "the release silently ignores the unit of a list's weights"}
+    columns = [{"field": name, "title": name} for name in ("id", "name", "price")]
+    weight = {"field": "weight_grams", "title": "weight"}
+    differences = (
+        Difference(request, "body.columns", str(columns), str([*columns, weight])),
+        Difference(request, "body.columns_left_out", "['weight']", "[]"),
+    )
+    return dict.fromkeys(differences, "the release ignores weights=kg for a list")
 
 
 CORRECTED: Final[Mapping[str, Mapping[Difference, str]]] = {
     FIRST: {},
     BEFORE_V7: _BUGS_OF_0_5_0,
-    BEFORE_V8: _ignored_weights("mug"),
-    LATEST: _ignored_weights("Mug (row 2)"),
+    BEFORE_V8: _ignored_weights(),
+    LATEST: _ignored_weights(),
 }
 """Each release's allowed differences, as the failing test prints them, and why it was
 wrong. The test also fails if a listed difference no longer occurs.

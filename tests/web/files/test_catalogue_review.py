@@ -139,13 +139,39 @@ def test_only_edited_cells_are_imported(shop):
 def test_cell_that_cannot_be_cleared(shop):
     shop.send("id,track_stock\njug,no\n")
     jug, mug = shop.export()
-    for name in ("name", "price", "stock", "hidden"):
+    for name in (
+        "name",
+        "price",
+        "stock",
+        "hidden",
+        "requires_shipping",
+        "track_stock",
+    ):
         warning = shop.send([jug, mug | {name: ""}])
         assert f"column {name} is empty" in warning
         assert warning.endswith(": mug")
     assert shop.send([mug | {"stock": "", "track_stock": "no"}]) == ""
     del jug["track_stock"]
     assert shop.send([jug]) == ""
+
+
+@pytest.mark.parametrize("query", ["", "for_editing=true"])
+def test_small_tax_rate_without_its_apostrophe(shop, query):
+    shop.send("id,tax\nmug,0.15%\njug,0.5%\n")
+    jug, mug = shop.export(query)
+    shop.send([jug | {"tax": "0.5"}, mug | {"tax": "0.15"}])
+    assert shop.column("tax") == {"jug": "0.50", "mug": "0.15"}
+    shop.send([jug | {"tax": "0.19"}, mug | {"tax": "15"}])
+    assert shop.column("tax") == {"jug": "19.00", "mug": "15.00"}
+
+
+def test_price_that_reaches_the_compare_at_price(shop):
+    shop.send("id,compare_at_price\nmug,14.00\njug,30.00\n")
+    jug, mug = shop.export()
+    warning = shop.send([jug | {"price": "27.50"}, mug | {"price": "14.25"}])
+    assert "price of 1 item is no longer below the compare-at price" in warning
+    jug, _ = shop.export()
+    assert shop.send([jug | {"price": "31", "compare_at_price": ""}]) == ""
 
 
 def test_price_that_is_changed_back_after_an_import(shop):
@@ -241,6 +267,41 @@ def test_woocommerce_tax(shop):
     assert shop.offers(ignore_tax="true")
 
 
+@pytest.mark.parametrize(
+    "titles",
+    [
+        "Vergi durumu,Vergi sınıfı",  # noqa: RUF001
+        "Momsstatus,Momsgrupp",
+        "課税ステータス,税区分",
+        "税状态,税类",
+    ],
+)
+def test_translated_tax_titles(shop, titles):
+    assert "no tax on 2 items" in shop.send(WOO.replace("Tax status,Tax class", titles))
+    assert shop.column("tax_class")["tea"] == "reduced"
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        WOO.replace("Tax status", "Abc"),
+        WOO.replace("Tax class", "Abc"),
+        "Type,Name,Regular price,Tax status,Abc\nsimple,Tea,5,taxable,alennettu\n",
+        "SKU,Name,Regular price,Tax status\ntea,Tea,5.00,none\n",
+    ],
+    ids=["status", "class", "translated class", "plain list"],
+)
+def test_tax_column_that_is_not_recognised(shop, text):
+    assert "tax settings" in shop.send(text)
+    assert "tax settings" not in shop.send(text, "ignore_tax=true")
+
+
+def test_class_without_a_rate(shop):
+    warning = shop.send("id,tax_class\nmug,zero-rate\njug,books\n")
+    assert '"zero-rate" and enter 0 as its rate: mug' in warning
+    assert "not listed there: jug (books)" in warning
+
+
 def test_shopify_tax(shop):
     shop.send(
         "Handle,Title,Variant Price,Variant Taxable\nrye,Rye,3,FALSE\ntin,Tin,4,TRUE\n"
@@ -312,6 +373,16 @@ def test_weights_of_a_list(shop, title, query):
         f"columns=weight_grams=C{query}",
     )
     assert shop.column("weight_grams") == {"jug": "2000", "mug": "1250"}
+
+
+@pytest.mark.parametrize("title", ["weight", "Weight (kg)"])
+def test_unit_of_weights_selects_their_column(shop, title):
+    text = f"id,name,price,{title}\nmug,Mug,12.95,0.3\njug,Jug,25.00,heavy\n"
+    for query in ("", "weights=kg&columns=weight_grams="):
+        shop.send(text, query)
+        assert shop.column("weight_grams") == {}
+    shop.send(text, "weights=kg")
+    assert shop.column("weight_grams") == {"mug": "300"}
 
 
 @pytest.mark.parametrize(("end", "columns"), [("", ",name_suffix=D"), (" - XL", "")])

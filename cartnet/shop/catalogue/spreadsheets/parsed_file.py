@@ -82,6 +82,8 @@ class ParsedFile:
         self.options = tables[0].options
         self.table = table
         self.edits = DiskMap[Edits](scratch, "edits")
+        # An export's tax cells such as 0.15, which may mean 0.15 % or 15 %.
+        self.small_rates = DiskMap[str](scratch, "small_rates")
         self.other_readings: list[list[OtherReading]] = [[] for _ in tables]
         self.contradicted: list[set[int]] = [set() for _ in tables]
         self.has_tax_classes = False

@@ -100,6 +100,8 @@ def find_table(sheet: Sheet, options: ImportOptions, currency: str | None) -> Ta
     known = finder.recognise() if chosen is None else None
     number = chosen if known is None else known
     header = finder.header(finder.guess() if number is None else number)
+    if options.weights and "weight_grams" not in options.columns:
+        header = header.with_weights()
     top = list(corrector.apply(top, header.row))
     return Table(sheet, header, options, top, known is not None, error, corrector)
 

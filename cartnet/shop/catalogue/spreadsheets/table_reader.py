@@ -47,6 +47,7 @@ from cartnet.shop.catalogue.spreadsheets.products.rows import (
 from cartnet.shop.catalogue.spreadsheets.report import Notice
 from cartnet.shop.catalogue.spreadsheets.review.edits import (
     find_edits,
+    is_exported_rate,
     warn_of_empty_cells,
 )
 from cartnet.shop.catalogue.spreadsheets.scratch import DiskList
@@ -60,6 +61,7 @@ if TYPE_CHECKING:
     from cartnet.base.currencies import Currency
 
 _ROWS_PER_STEP: Final = 2_000
+_SMALL_RATE: Final = re.compile(r"0\.[0-9]{1,2}")
 _NUMBER: Final = re.compile(r"\d+(\.\d+)?")
 
 _COPY: Final = Note("Listed more than once, and imported once")
@@ -142,7 +144,9 @@ class TableReader:
         self._rows = DiskList[ProductRow](scratch, "surveyed_rows")
         self._completer = RowCompleter(header, scratch)
         self._prices = PriceReader(self._context, table.sheet)
-        self._unknown_columns = UnknownColumns(header, table.options.columns)
+        self._unknown_columns = UnknownColumns(
+            header, table.options.columns, ignore_tax=table.options.ignore_tax
+        )
         self._contents = ColumnContents(header, table.options.columns)
         self._hidden_rows = table.sheet.hidden_rows()
         self._struck_rows = table.sheet.struck_rows(
@@ -294,6 +298,12 @@ class TableReader:
             return
         if self._has_float_ids and _NUMBER.fullmatch(item_row.id):
             item_row.id = item_row.id.removesuffix(".0")
+        if self._header.is_own_export and _SMALL_RATE.fullmatch(
+            rate := row.text("tax")
+        ):
+            parsed.small_rates[str(self._position(row))] = rate.ljust(4, "0")
+            if is_exported_rate(row.text("digest"), rate):
+                row.texts["tax"] += "%"
         # A malformed row still reserves its id, so that correcting it later changes no
         # other row's id.
         item = None if row.error else self._item(item_row)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Container, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import chain
 from typing import Final
@@ -165,6 +165,14 @@ class Header:
             for position, title in enumerate(self.titles)
             if title and position not in used
         )
+
+    def with_weights(self) -> Header:
+        """Return a header that also reads a column titled Weight, if it needs one."""
+        if self.positions.keys().isdisjoint(("weight", "weight_grams")):
+            for at, name in self.unknown.items():
+                if re.fullmatch(r"weight( in)?( (k?g|grams|oz|lbs?))?", name):
+                    return replace(self, positions={**self.positions, "weight": [at]})
+        return self
 
     def title_of(self, role: str) -> str:
         """Return the title of a role's first column, or else an empty string."""

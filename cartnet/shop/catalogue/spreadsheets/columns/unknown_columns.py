@@ -25,6 +25,8 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.spreadsheets.formats.file_types import Row
 
 _NOTHING: Final = re.compile(r"\W*0*([.,]0+)?\W*|no?|false", re.IGNORECASE)
+_TAX_WORDS: Final = frozenset(("taxable", "reduced-rate", "zero-rate"))
+"""Cells that reveal WooCommerce's tax columns, whatever their titles are."""
 
 
 class UnknownColumns:
@@ -35,7 +37,9 @@ class UnknownColumns:
     :param named: the fields whose columns the user has chosen.
     """
 
-    def __init__(self, header: Header, named: Container[str]) -> None:
+    def __init__(
+        self, header: Header, named: Container[str], *, ignore_tax: bool
+    ) -> None:
         self._header = header
         self._examples: dict[int, str] = {}
         self._watched: dict[int, str] = {}  # The field that each column may hold.
@@ -43,6 +47,9 @@ class UnknownColumns:
         self._flags: dict[int, dict[bool | None, tuple[str, int]]] = {}
         self._fields: dict[int, str] = {}
         is_list = header.source is None
+        may_lose_tax = (is_list or header.source == "WooCommerce") and not ignore_tax
+        self._tax_candidates = header.unknown if may_lose_tax else {}
+        self._tax_example = ""
         lacks_stock = is_list and not ("stock" in header.positions or "stock" in named)
         for position, name in header.unknown.items():
             title = header.titles[position]
@@ -71,6 +78,14 @@ class UnknownColumns:
         subtitles = self._header.subtitles
         if not any(row) or (subtitles and tuple(row) == subtitles):
             return
+        for position, name in self._tax_candidates.items():
+            # WooCommerce puts the tax class right after the tax status.
+            is_class = position - 1 in self._header.positions.get("taxable", ())
+            text = _text(row, position)
+            if text in _TAX_WORDS or (text and (is_class or name == "tax status")):
+                self._tax_example = self._example(position, text, number)
+                self._tax_candidates = {}
+                break
         for position, name in tuple(self._watched.items()):
             text = _text(row, position)
             if text and (name == "visible" or not _NOTHING.fullmatch(text)):
@@ -113,6 +128,12 @@ class UnknownColumns:
                 f"Several columns are titled {quoted(title)}, and only one of them was"
                 " read. If the sheet has tables side by side, import the file once for"
                 " each table, and choose that table's columns.",
+                warning=True,
+            )
+        if self._tax_example:
+            yield Notice(
+                f"The column {self._tax_example} was ignored, but may hold tax"
+                " settings. If it is from WooCommerce, export all columns there.",
                 warning=True,
             )
         found = self._examples | dict(self._flag_examples())

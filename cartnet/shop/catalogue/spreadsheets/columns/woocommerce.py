@@ -42,9 +42,11 @@ _TRANSLATIONS: Final = {
     "|indirimli fiyatın bittiği tarih|datum när reapriset upphör|セール価格の終了日"
     "|促销截止日期",
     "tax status": "steuerstatus|état de la tva|estado del impuesto|stato delle imposte"
-    "|status do imposto|btw status|status podatku|статус налога",
+    "|status do imposto|btw status|status podatku|статус налога|vergi durumu"
+    "|momsstatus|課税ステータス|税状态",
     "tax class": "steuerklasse|classe de tva|clase de impuesto|aliquota di imposta"
-    "|classe de imposto|belastingklasse|klasa podatkowa|налоговый класс",
+    "|classe de imposto|belastingklasse|klasa podatkowa|налоговый класс|vergi sınıfı"
+    "|momsgrupp|税区分|税类",
     "in stock": "vorrätig|en stock|existencias|en inventario|em (estoque|stock)"
     "|op voorraad|w magazynie|в наличии|наличие|stokta|(i|på) lager|在庫の有無|有货",
     "weight": r"(gewicht|poids|peso|waga|вес|ağırlık|vikt|vægt|vekt|重量) \w+",

@@ -407,8 +407,8 @@ class PriceReader:
         if isinstance(cell, str) and names_month(cell):
             raise InvalidCell(
                 role,
-                f"{quoted(cell)} is a date, which a spreadsheet may have made of a"
-                " price: format the column as Number, and enter the price again",
+                f"{quoted(cell)} is a date, not a price: format the column as Number"
+                " in your spreadsheet, and enter the price again",
             )
         try:
             number = parse_number(figure, decimals)

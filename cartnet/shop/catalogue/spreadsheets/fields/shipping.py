@@ -42,8 +42,8 @@ _NOT_SHIPPED: Final = frozenset(("digital", "d", "service", "virtual", "download
 def read_weight(row: ProductRow, context: Context) -> int | None:
     """Return the weight in grams. An empty cell in cartnet's export clears it.
 
-    :raises InvalidCell: if the weight is invalid. In another platform's export, an
-        invalid weight is ignored instead.
+    :raises InvalidCell: if the weight is invalid. In another platform's export, or
+        in a column that only the ``weights`` option selected, it is ignored instead.
     """
     header = context.header
     role = "weight" if "weight" in row.texts else "weight_grams"
@@ -59,7 +59,7 @@ def read_weight(row: ProductRow, context: Context) -> int | None:
             expected = describe_type(Weight)
             raise ValueError(f"it must be {expected}, not {quoted(row.text(role))}")
     except ValueError as error:
-        if not header.is_platform_export:
+        if role != "weight" and not header.is_platform_export:
             raise InvalidCell(role, str(error)) from None
         row.note(f"Invalid cells in {header.title_of(role)} were left out")
         return None

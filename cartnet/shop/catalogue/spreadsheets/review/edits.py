@@ -63,9 +63,14 @@ def find_edits(digest: str, item: StagedItem, header: Header) -> Edits | None:
     }
 
 
+def is_exported_rate(digest: str, rate: str) -> bool:
+    """Return whether a row was exported with this tax rate."""
+    return _LETTERS["tax"] + _hash(str(parse_tax_rate(rate))) in digest
+
+
 def warn_of_empty_cells(digest: str, row: ProductRow, item: StagedItem) -> None:
     """Warn of the cells that were exported with a value, and cannot be cleared."""
-    names = ["name", "price", "hidden"]
+    names = ["name", "price", "hidden", "requires_shipping", "track_stock"]
     if _LETTERS["track_stock"] not in digest and item.track_stock is not False:
         names.append("stock")
     for name in names:

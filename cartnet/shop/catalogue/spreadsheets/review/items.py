@@ -27,8 +27,9 @@ _KEPT: Final = Note(
     option=("all_cells", "true"),
 )
 _KEPT_PRICE: Final = Note(
-    "Prices or tax have changed since this export. To change them back, edit a new"
-    " export. The old values in this file are not imported for {items}",
+    "Prices or tax have changed since this export. To change them back, import the"
+    " unedited cells too, and keep the current stock. Otherwise the old values are not"
+    " imported for {items}",
     is_warning=True,
 )
 _CONFLICT: Final = Note(
@@ -54,15 +55,26 @@ _UNTAXED: Final = Note(
     option=("ignore_tax", "true"),
 )
 _CLASSIFIED: Final = _UNTAXED._replace(
-    text="The old shop's tax class is set for {items}"
+    text="The tax on {items} will follow the tax class from the old shop"
 )
 _NO_RATE: Final = Note(
-    "The tax class of {items} has no rate, so the standard rate applies until you add"
-    " one in the settings",
+    "The tax class of {items} has no rate, so the standard rate applies. In Settings,"
+    " under Tax, enter a rate for each class in brackets. Use Add tax class if the"
+    " class is not listed there",
+    is_warning=True,
+)
+_NO_ZERO_RATE: Final = _NO_RATE._replace(
+    text="The standard rate applies to {items} that should have 0 % tax. In Settings,"
+    ' under Tax, add the tax class "zero-rate" and enter 0 as its rate'
+)
+_SALE_ENDED: Final = Note(
+    "The price of {items} is no longer below the compare-at price. Raise that too if"
+    " the sale should go on",
     is_warning=True,
 )
 _DAMAGED: Final = Note(
-    "A spreadsheet seems to have damaged cells that replace good values of {items}",
+    "Some cells of {items} look damaged by a spreadsheet. Correct them or ignore their"
+    " columns, so that they do not replace the shop's values",
     is_warning=True,
 )
 _CLEARED: Final = Note(
@@ -107,7 +119,8 @@ class ItemReview:
                 item = replace(item, tax_class=name)
             own_rate = old.tax if old and item.tax is None else item.tax
             if name not in self._tax_classes and not own_rate:
-                self.findings.add(_NO_RATE, row, name)
+                note = _NO_ZERO_RATE if name == "zero-rate" else _NO_RATE
+                self.findings.add(note, row, name)
         return item
 
     def _merge_export(
@@ -125,6 +138,8 @@ class ItemReview:
                     add(_KEPT_PRICE, row)
                 return item
             add(_NO_DIGEST, row)
+        if old.tax and self._parsed.small_rates.get(str(row)) == old.tax:
+            item = replace(item, tax=None)
         if old.track_stock and item.track_stock is False:
             add(_RESTOCKED, row, f"{old.stock} to unlimited")
         elif (item.stock or 0) > old.stock:
@@ -149,6 +164,9 @@ class ItemReview:
             add(_FREE, row)
         if old is None:
             return
+        regular = changes.get("compare_at_price", old.compare_at_price) or 0
+        if old.price < regular <= changes.get("price", 0):
+            add(_SALE_ENDED, row)
         texts = {
             name: str(value)
             for name, value in changes.items()
