@@ -60,6 +60,7 @@ _SETTINGS: Final[dict[str, tuple[Any, ...]]] = {
         [_ON_DELIVERY],
         [_CARD, _ON_DELIVERY, _TRANSFER, {"id": "outside"}],
         [{**_CARD, "minimum": 2000}, _TRANSFER],
+        [{**_CARD, "minimum": 20_000}],
     ),
 }
 
