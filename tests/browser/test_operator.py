@@ -78,7 +78,7 @@ def test_connect_now_reconnects(browsers: Browsers, shop: ShopHelper) -> None:
 
     page.route_web_socket("**/ws", serve)
     page.goto("/operator#overview")
-    connect_button = page.get_by_role("button", name="Connect now")
+    connect_button = page.get_by_role("button", name="Connect now", include_hidden=True)
     expect(connect_button).to_be_visible()
     refused.clear()
     # An automatic attempt may hide the button before a real click could reach it.

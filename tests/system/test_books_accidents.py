@@ -43,6 +43,7 @@ OTHER_SETTINGS = {
     "shipping_free_from": 2,
     "shipping_methods": [{"id": "air", "name": "Air", "price": 9, "countries": ["*"]}],
     "payment": "outside",
+    "iban": "DE02120300000000202051",
     "payment_minutes": 77,
     "payment_url": "https://pay.example/",
     "payment_methods": [{"id": "on_delivery"}],
