@@ -59,9 +59,12 @@ def _describe(
         paid = [r.amount for r in order.refunds if r.status == "done" and not r.failure]
         if any(paid):
             yield f"Tell the bank that you have already refunded {money(sum(paid))}."
+        remedy = "cancelling the order or refunding all of it"
+        if any(each.fee for each in order.refunds):
+            remedy = "refunding the rest in the dashboard, including the return fee"
         yield (
             "So far this is only an inquiry. You can also end it without a dispute fee,"
-            " by cancelling the order or refunding all of it. Partial refunds wait."
+            f" by {remedy}. Partial refunds wait."
             if dispute.inquiry
             else "Do not send the customer any money. Refunds wait for the result."
         )

@@ -52,3 +52,14 @@ def test_the_dashboard_refunds_the_fee_of_a_cancelled_order(shop, returned):
 
     assert credited(shop, order) == [700, 300]
     assert shop.get(order)["payment"]["refund"] == "done"
+
+
+def test_the_mail_about_an_inquiry_advises_no_cancellation(shop, returned):
+    """A cancellation would keep the fee, and so would not end the inquiry."""
+    order, payment = returned
+
+    bank(shop, "dispute", payment, None, "warning_needs_response")
+
+    advice = str(shop.messages(order, to_owner=True)[-1].blocks)
+    assert "cancelling" not in advice
+    assert "return fee" in advice
