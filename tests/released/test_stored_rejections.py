@@ -58,7 +58,8 @@ NEWER_CALLS = {
     "pages/rules.py": 2,
     "pricing/declines.py": 1,
     "redirects/rules.py": 2,
-    "refunds/rules.py": 8,
+    "refunds/rules.py": 10,
+    "refunds/shipping_hold.py": 1,
     "settings/rules.py": 1,
 }
 """The number of calls of ``stored_rejection`` that no log of the release can reach."""

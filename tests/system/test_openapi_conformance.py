@@ -26,7 +26,7 @@ CONFIGURATION = """
 include-operation-id = [
     "create_account", "change_account", "checkout", "quote",
     "refund_order", "put_discount", "change_settings", "find_items", "create_shard",
-    "send_test_mail", "mark_order", "import_redirects",
+    "send_test_mail", "mark_order", "import_redirects", "confirm_refund",
 ]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 
