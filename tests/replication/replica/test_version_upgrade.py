@@ -91,8 +91,8 @@ class VersionUpgraderTests(SynchronousTestCase):
         self.assertEqual(
             self.log_lines(),
             [
-                "the group is at format version 2; the upgrade to version 8 is waiting"
-                " for b (speaks version 2), c (not connected)"
+                f"the group is at format version 2; the upgrade to version {NEW}"
+                " is waiting for b (speaks version 2), c (not connected)"
             ],
         )
 
@@ -121,7 +121,9 @@ class VersionUpgraderTests(SynchronousTestCase):
         self.upgrader.tick()
 
         self.assertEqual(len(self.leader.proposed), 2)
-        self.assertEqual(self.log_lines()[-1], "the group is now at format version 8")
+        self.assertEqual(
+            self.log_lines()[-1], f"the group is now at format version {NEW}"
+        )
         self.assertEqual((self.upgrader.blockers, self.failures), ({}, []))
 
     def test_follower_does_not_propose(self) -> None:
@@ -146,6 +148,6 @@ class VersionUpgraderTests(SynchronousTestCase):
 
         reason = self.upgrader.too_old_reason(older)
         self.assertIn(
-            "version 8, but the release of b supports only version 2", str(reason)
+            f"version {NEW}, but the release of b supports only version 2", str(reason)
         )
         self.assertIsNone(self.upgrader.too_old_reason(self.connect("b", NEW)))

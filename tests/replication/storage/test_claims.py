@@ -195,12 +195,12 @@ class ClaimTests(ClaimCase):
     def test_newer_format_error_names_its_release(self) -> None:
         self.create_database()
         connection = sqlite.connect(self.path, isolation_level=None)
-        save(connection.cursor(), "format", "9")
+        save(connection.cursor(), "format", "99")
         save(connection.cursor(), "release", "7.0.0")
         connection.close()
 
         line = self.claim_error()
-        self.assertIn("has format 9, but this release", line)
+        self.assertIn("has format 99, but this release", line)
         self.assertIn("start the replica with cartnet 7.0.0", line)
 
     def test_obsolete_format_is_not_mistaken_for_damage(self) -> None:
