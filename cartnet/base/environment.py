@@ -8,7 +8,7 @@ generator or a socket directly.
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
 from typing import TYPE_CHECKING, Any, Protocol
@@ -146,6 +146,23 @@ class ServerTls(Protocol):
         """Return the options to pass to Twisted's ``startTLS`` for a connection."""
 
 
+@dataclass
+class OutsideAccess:
+    """A process's permission to contact mail servers, Stripe and other services.
+
+    A rehearsal, which is a copy of a shop for practice, never has that permission.
+    Both fields are false until the process has read whether its data is a rehearsal.
+    """
+
+    is_open: bool = True
+    is_rehearsal: bool = False
+
+    def decide(self, *, is_rehearsal: bool) -> None:
+        """Record what the data says. A rehearsal stays one until the process ends."""
+        self.is_rehearsal |= is_rehearsal
+        self.is_open = not self.is_rehearsal
+
+
 @dataclass(frozen=True)
 class Environment:
     """The injected dependencies of one process or one simulated host.
@@ -161,6 +178,7 @@ class Environment:
     :ivar in_thread: runs a CPU-intensive function outside the reactor thread.
     :ivar server_tls: the TLS settings of this process's ports, or None without TLS.
     :ivar stripe: the Stripe account that takes card payments, or None.
+    :ivar outside: whether services outside the cluster may be contacted.
     """
 
     clock: IReactorTime
@@ -174,3 +192,4 @@ class Environment:
     in_thread: Callable[..., Deferred[Any]]
     server_tls: ServerTls | None = None
     stripe: StripeApi | None = None
+    outside: OutsideAccess = field(default_factory=OutsideAccess)

@@ -179,6 +179,9 @@ _NAME: Final = Setting(_cluster_name, lambda topology: topology.cluster)
 _SECRET_BYTES: Final = Setting(
     lambda section, key: section.secret(key).encode(), mask_secret
 )
+_EXPECT_DATA: Final = Setting(Section.flag, lambda flag: "yes" if flag else None)
+"""Is printed only if set, because releases before 0.8.0 reject the key."""
+
 _ENGINE: Final = Setting(_engine, mask_url_password)
 _TLS: Final = Setting(_tls, lambda tls: tls.mode if tls else "off")
 _TOKEN: Final = Setting(_bearer_token, mask_secret)
@@ -209,6 +212,7 @@ class Configuration:
     """The parsed configuration file, with defaults filled in.
 
     :ivar data: the folder of the replicas' databases.
+    :ivar expect_data: whether the shop has been opened, and so must not start empty.
     :ivar logs: the folder of the log files.
     :ivar prefer: whether the replica with the lexically smallest address should lead.
     :ivar secret: the shared secret that authenticates cluster processes; empty if
@@ -254,6 +258,7 @@ class Configuration:
         default=None, repr=False
     )
     lossless_failover: Annotated[bool, FLAG.at("cluster")] = False
+    expect_data: Annotated[bool, _EXPECT_DATA.at("cluster")] = False
     tls: Annotated[TlsSettings | None, _TLS.at("cluster")] = None
     tls_certificate: Annotated[str | None, TEXT.at("cluster")] = None
     tls_key: Annotated[str | None, TEXT.at("cluster")] = None

@@ -32,6 +32,10 @@ class GroupRow(msgspec.Struct, frozen=True, gc=False):
         below 7.
     :ivar minimum_version: The format version that every process must support to use the
         group; 0 while processes of all releases may use it.
+    :ivar rehearsal: A random id, the same in all groups, if the data descends from
+        ``cartnet restore --rehearsal``.
+    :ivar predecessor: The inventory's id in the backup that it was last restored from.
+    :ivar restored_at: The time of that restore in Unix seconds, or 0.
     """
 
     id: int = 1
@@ -41,6 +45,9 @@ class GroupRow(msgspec.Struct, frozen=True, gc=False):
     ahead: Annotated[int, Since(3)] = 0
     first_version: Annotated[int, Since(7)] = 0
     minimum_version: Annotated[int, Since(7)] = 0
+    rehearsal: Annotated[str | None, Since(versions.V9)] = None
+    predecessor: Annotated[str | None, Since(versions.V9)] = None
+    restored_at: Annotated[int, Since(versions.V9)] = 0
 
 
 NOT_BOOTSTRAPPED: Final = CommandRejected(
@@ -93,6 +100,23 @@ def rename(tables: Tables, suffix: str) -> None:
     is therefore still recognised, and can be told that its data is outdated.
     """
     tables.put(replace(_group(tables), group_id=f"{original_id(tables)}_{suffix}"))
+
+
+def record_restore(tables: Tables, now: int) -> None:
+    """Record the group's id as its predecessor. Call this before :func:`rename`."""
+    group = _group(tables)
+    tables.put(replace(group, predecessor=group.group_id, restored_at=now))
+
+
+def rehearsal(tables: Tables) -> str | None:
+    """Return the id of the rehearsal that the group is part of, if any."""
+    return _group(tables).rehearsal
+
+
+def mark_as_rehearsal(tables: Tables, rehearsal_id: str) -> None:
+    """Make the group part of a rehearsal, and shut out releases that ignore that."""
+    tables.put(replace(_group(tables), rehearsal=rehearsal_id))
+    require_version(tables, versions.V9)
 
 
 def version(tables: Tables) -> int:

@@ -97,6 +97,7 @@ def restore(
             else:
                 remove_shard_map(shop, configuration)
             progress("resolving pending orders")
+            groups.record_restore(shop.inventory.objects, now)
             notes += after_restore(
                 shop,
                 configuration.shop.terms,
