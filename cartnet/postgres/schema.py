@@ -94,6 +94,7 @@ def shards(connection: Connection[Any]) -> set[str]:
     result = connection.execute(
         "SELECT table_schema FROM information_schema.tables"
         " WHERE table_name IN ('remembered_keys', 'cart_lines')"
+        " AND table_type <> 'VIEW'"  # See rehearsal.shut_out_older_releases.
         " GROUP BY table_schema HAVING count(*) = 2"
     )
     return {schema for (schema,) in result.fetchall()}

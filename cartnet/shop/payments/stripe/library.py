@@ -16,6 +16,7 @@ from twisted.internet.defer import Deferred, fail
 from twisted.internet.threads import deferToThreadPool
 from twisted.python.threadpool import ThreadPool
 
+from cartnet.base.environment import OutsideAccess
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import (
     StripeForbiddenError,
@@ -51,6 +52,7 @@ STRIPE_REQUESTS_QUEUED_MAX: Final = 64
 """The most requests to Stripe that one process queues. Others get ``unavailable``."""
 
 _NO_RESPONSE: Final = "Stripe does not respond."
+_REHEARSAL: Final = "This shop is a rehearsal, so it does not use Stripe."
 _PAGE_SIZE: Final = 100
 
 
@@ -58,6 +60,7 @@ class StripeLibrary:
     """A :class:`~cartnet.base.stripe_api.StripeApi` that uses HTTP.
 
     :param webhook_secret: None if the shop accepts no webhook requests.
+    :param outside: Says whether Stripe may be contacted. By default, it may.
     """
 
     def __init__(
@@ -67,7 +70,9 @@ class StripeLibrary:
         api_base: str,
         reactor: Any,
         logger: Logger,
+        outside: OutsideAccess | None = None,
     ) -> None:
+        self._outside = outside or OutsideAccess()
         stripe.enable_telemetry = False  # It would write a file in the home folder.
         self._api = stripe.StripeClient(
             secret_key,
@@ -217,6 +222,9 @@ class StripeLibrary:
         return self._request(problems.READ_EVENTS, read)
 
     def parse_event(self, body: bytes, signature: str | None) -> Event | None:
+        if self._outside.is_rehearsal:
+            # The event is for the real shop. An error makes Stripe send it again.
+            raise ApiError("unavailable", _REHEARSAL)
         try:
             event = self._verify(body, signature)
         except ApiError:
@@ -250,7 +258,10 @@ class StripeLibrary:
 
         :param permission: The permission that a restricted API key needs for it.
         """
-        if self._threads.q.qsize() >= STRIPE_REQUESTS_QUEUED_MAX:
+        if self._outside.is_rehearsal:
+            return fail(StripeRefusedError(_REHEARSAL))
+        is_busy = self._threads.q.qsize() >= STRIPE_REQUESTS_QUEUED_MAX
+        if is_busy or not self._outside.is_open:
             return fail(StripeUnavailableError(_NO_RESPONSE))
         return Deferred.fromCoroutine(self._run(permission, request))
 
