@@ -4,6 +4,7 @@ The shared steps, in reading order::
 
     pipeline.py        read, reconcile, verify, write
     working_copy.py    working copies of the groups' tables, and their checks
+    workspace.py       temporary folders that are deleted even after an interruption
     file_reader.py     reads a group's tables from replica files
     file_writer.py     writes replica files for a new cluster
     ownership.py       gives the files that root writes to the service's user
