@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import ssl
 import sys
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -14,6 +15,7 @@ import pytest
 
 from cartnet.tools.certificates import create_missing
 from tests.fake_stripe.server import FakeStripe
+from tests.replication.rpc.tls.authorities import root
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import free_ports, temporary_cluster
 from tests.system.conditions import eventually
@@ -107,6 +109,44 @@ def owner():
     owner.smtp.stop()
     owner.monitor.shutdown()
     owner.monitor.server_close()
+
+
+class Website(ThreadingHTTPServer):
+    """Stands in for the HTTPS proxy. A shop with a ping requests its ``[shop] url``."""
+
+    def __init__(self, authority):
+        class Handler(BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.send_response(self.server.status)
+                self.end_headers()
+
+            def log_message(self, *_):
+                pass
+
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.url, self.status = f"https://127.0.0.1:{self.server_port}", 200
+        self.authority = authority
+        self.use_certificate()
+
+    def use_certificate(self, name="IP:127.0.0.1", days=365):
+        names = [f"subjectAltName={name}"]
+        site = self.authority.issue("site", days=days, extensions=names)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(site.certificate, site.key)
+        self.context = context
+
+    def get_request(self):
+        connection, address = super().get_request()
+        return self.context.wrap_socket(connection, server_side=True), address
+
+
+@pytest.fixture
+def website(tmp_path, monkeypatch):
+    with Website(root(tmp_path / "ca")) as website:
+        monkeypatch.setenv("SSL_CERT_FILE", str(website.authority.certificate))
+        Thread(target=website.serve_forever, daemon=True).start()
+        yield website
+        website.shutdown()
 
 
 @pytest.fixture
@@ -409,10 +449,10 @@ def test_mails_to_three_customers_are_late(shop, owner):
         owner.expect_end("mail is not being delivered")
 
 
-def test_refused_stripe_key(shop, owner):
+def test_refused_stripe_key(shop, owner, website):
     with (
         FakeStripe() as stripe,
-        shop(f"[shop]\nurl = https://shop.test\n{stripe.ini}") as cluster,
+        shop(f"[shop]\nurl = {website.url}\n{stripe.ini}") as cluster,
     ):
         stripe.expired_keys.add(stripe.secret_key)
         start(cluster)
