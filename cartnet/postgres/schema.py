@@ -33,28 +33,38 @@ keys must sort by their bytes.
 _LOCK: Final = b"SELECT pg_advisory_xact_lock(%d)" % int.from_bytes(b"cartnetS")
 """Makes processes that start together take turns, as ``IF NOT EXISTS`` can race."""
 
+UNEXPECTEDLY_EMPTY: Final = (
+    "the database is empty, but [cluster] expect_data says that the shop once had data."
+    " Check [cluster] engine, or stop cartnet and restore a backup. To start a new"
+    " shop, remove expect_data"
+)
+
 
 class ShardMismatch(Exception):
     """The shards in the database differ from those in the configuration."""
 
 
 class LostSchema(Exception):
-    """The database has a shop, but lacks the tables of one of its groups."""
+    """The shop exists, but the database lacks the tables of one or all groups."""
 
 
-def create(topology: groups.Topology, connection: Connection[Any]) -> None:
+def create(
+    topology: groups.Topology, connection: Connection[Any], *, expect_data: bool = False
+) -> None:
     """Create the tables of all groups, or migrate them to this release's version.
 
     Every statement is idempotent, because some PostgreSQL-compatible databases do not
     roll back DDL. Processes of the previous release can keep running during a
     migration, since their queries name only the columns that they know.
 
+    :param expect_data: whether the shop is known to exist.
     :raises ShardMismatch: if the configuration and the database list different shards.
         Some customers could then not be served, or only by some processes.
     :raises LostSchema: if a group would start empty in a shop that already exists.
     """
     cursor = connection.cursor()
-    check(topology, connection)
+    if not check(topology, connection) and expect_data:
+        raise LostSchema(UNEXPECTEDLY_EMPTY)
     # Create the inventory last, so that its presence implies that all shards exist.
     for group in (topology.balancers, *topology.shards, topology.inventory):
         version = _version(connection, group)

@@ -160,6 +160,8 @@ class ReplicaFactory:
             request_timeout=timing.request_timeout,
             log_kept=timing.log_kept,
             membership=self._membership,
+            # A shard may be new in an old shop. The other groups know whether it is.
+            expect_data=configuration.expect_data and group.kind != "shard",
         )
         storage = Storage(
             self._plan.database(name),

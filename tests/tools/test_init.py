@@ -15,6 +15,7 @@ from cartnet.config.printer import to_ini
 from cartnet.ops.errors import ToolError
 from cartnet.tools.backup.ownership import keeping_owners
 from cartnet.tools.init import ini_file, service
+from cartnet.tools.init.expect_data import PLACEHOLDER
 from cartnet.tools.main import main
 
 DEPLOY = Path(__file__).parents[2] / "deploy"
@@ -186,17 +187,50 @@ def test_growing_keeps_all_other_settings(line_end):
         ini_file.for_hosts(grown, "x", ["a", "b", "c"])
 
 
-def test_a_replacement_server_never_opens_an_empty_shop(init, tmp_path, monkeypatch):
+@pytest.fixture
+def started(init, tmp_path, monkeypatch):
+    """The commands that would have run, on a server that has only a cartnet.ini."""
     started = []
     monkeypatch.setattr(service, "require_server", lambda folder: None)
     monkeypatch.setattr(service, "run_commands", lambda run, retry: started.extend(run))
     monkeypatch.setattr(service, "wait_until_running", lambda configuration: None)
+    monkeypatch.setattr(service, "wait_until_open", lambda configuration: True)
     monkeypatch.setattr(service, "hide_demo_items", lambda configuration: None)
     Path("cartnet.ini").write_text(NEW.replace("/var/lib/cartnet", f"{tmp_path}/data"))
+    return started
 
+
+def test_a_replacement_server_never_opens_an_empty_shop(init, started):
     assert "has no [backup] bucket" in init("--start", ".", status=1)
     assert started == []
     assert "starts a new shop" in init(*DOMAIN, "--start", ".")
+
+
+def test_an_open_shop_expects_data(init, started):
+    file = Path("cartnet.ini")
+    file.chmod(0o640)
+    before = load(file)
+
+    assert "now has expect_data = yes" in init(*DOMAIN, "--start", ".")
+
+    assert not before.expect_data
+    assert load(file) == replace(before, expect_data=True)
+    assert file.stat().st_mode & 0o777 == 0o640
+    assert "remove [cluster] expect_data" in init(*DOMAIN, "--start", ".", status=1)
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_open"),
+    [("", True), (f"{PLACEHOLDER}\nexpect_data = no", True), (PLACEHOLDER, False)],
+    ids=["another's file", "declined", "not open"],
+)
+def test_expect_data_is_only_advised(init, started, monkeypatch, lines, is_open):
+    monkeypatch.setattr(service, "wait_until_open", lambda configuration: is_open)
+    file = Path("cartnet.ini")
+    file.write_text(text := file.read_text().replace(PLACEHOLDER, lines))
+
+    assert "set [cluster] expect_data = yes" in init(*DOMAIN, "--start", ".")
+    assert file.read_text() == text
 
 
 def test_the_advice_after_a_failed_restore_opens_no_empty_shop(init, monkeypatch):

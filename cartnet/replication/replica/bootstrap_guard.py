@@ -50,6 +50,7 @@ class BootstrapGuard:
     """Keeps one replica from forming a new group if the group may have had data.
 
     :param has_lost_files: whether this process saw the replica's database disappear.
+    :param expect_data: whether the configuration says that the group once had data.
     :param on_lifted: called when the veto has been lifted.
     :param on_failure: called when the disk fails.
     """
@@ -66,6 +67,7 @@ class BootstrapGuard:
         on_failure: Callable[[Failure], None],
         *,
         has_lost_files: bool,
+        expect_data: bool,
     ) -> None:
         self._bootstrap = bootstrap
         self._driver = driver
@@ -76,6 +78,7 @@ class BootstrapGuard:
         self._on_lifted = on_lifted
         self._on_failure = on_failure
         self._has_lost_files = has_lost_files
+        self._expect_data = expect_data
         self._is_new = False
         self._work: Deferred[None] | None = None
 
@@ -139,7 +142,11 @@ class BootstrapGuard:
     def _find_local_evidence(self) -> str | None:
         if (trace := self._storage.traces.find()) is not None:
             return f"{trace} shows that it once had data"
-        return "its files were deleted while it ran" if self._has_lost_files else None
+        if self._has_lost_files:
+            return "its files were deleted while it ran"
+        if self._expect_data:
+            return "[cluster] expect_data says that it once had data"
+        return None
 
     async def _ask(self) -> str | None:
         """Ask the other groups for evidence that this one had data. None if it is new.

@@ -30,6 +30,7 @@ class ReplicaConfig:
     :ivar lexical: whether the member with the smallest address should lead.
     :ivar request_timeout: seconds after which a request fails with a timeout.
     :ivar log_kept: how many applied entries the log keeps for lagging followers.
+    :ivar expect_data: whether the configuration says that the group once had data.
     """
 
     cluster: str
@@ -41,6 +42,7 @@ class ReplicaConfig:
     request_timeout: float
     log_kept: int
     membership: MembershipView | None = None
+    expect_data: bool = False
 
     @property
     def address(self) -> str:

@@ -126,6 +126,7 @@ def build_components(
         sessions.on_veto_lifted,
         callbacks.on_failure,
         has_lost_files=has_lost_files,
+        expect_data=config.expect_data,
     )
     address_of = sessions.peer_set.address
     leadership = LeadershipControl(

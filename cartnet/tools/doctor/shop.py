@@ -109,6 +109,12 @@ def check_shop(configuration: Configuration) -> Iterator[Finding]:
         return
     if response.status == HTTPStatus.OK and "X-Request-Id" in response.headers:
         yield ok("shop", "It is running and ready.")
+        if not configuration.expect_data:
+            yield warning(
+                "config",
+                "If the shop's data went missing, a new shop with the demo products"
+                " would open in its place. Set [cluster] expect_data = yes.",
+            )
     elif refusal := response.decode(ErrorResponse):
         yield failed(
             "shop",

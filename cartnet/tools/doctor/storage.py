@@ -69,6 +69,7 @@ def check_database(configuration: Configuration) -> Iterator[Finding]:
         return
     try:
         from cartnet.postgres.inspection import DatabaseUnusable, inspect_database
+        from cartnet.postgres.schema import UNEXPECTEDLY_EMPTY
     except ImportError as error:
         yield failed(
             "database",
@@ -80,6 +81,9 @@ def check_database(configuration: Configuration) -> Iterator[Finding]:
         state = inspect_database(configuration.engine, configuration.topology)
     except DatabaseUnusable as error:
         yield failed("database", sentence(error))
+        return
+    if configuration.expect_data and not state.has_shop:
+        yield failed("database", sentence(UNEXPECTEDLY_EMPTY))
         return
     contents = "has the shop's tables" if state.has_shop else "is ready for a new shop"
     yield ok("database", f"PostgreSQL {state.version} is writable, and {contents}.")

@@ -17,7 +17,7 @@ from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.tools import certificates
-from cartnet.tools.init import caddyfile, ini_file, service
+from cartnet.tools.init import caddyfile, expect_data, ini_file, service
 from cartnet.tools.init.options import parse_domain
 
 if TYPE_CHECKING:
@@ -78,6 +78,8 @@ def run(parsed: argparse.Namespace, token_bytes: Callable[[int], bytes]) -> None
         _start(configuration, parsed.domain)
     else:
         _print_start(folder, configuration, parsed.domain)
+    if not (parsed.start or configuration.expect_data):
+        print(expect_data.ADVICE.format(file=file))
     # An attempt that failed to start has written the file, but not shown this advice.
     if is_new or (parsed.start and parsed.domain is not None):
         doctor = f"cd {service.FOLDER} && {service.PROGRAM} doctor"
@@ -219,8 +221,8 @@ def _reporting_errors() -> Iterator[None]:
 def _start(configuration: Configuration, domain: str | None) -> None:
     """Start the shop. If the server has no data, restore the off-site backup first.
 
-    :raises ToolError: if there is no data, no backup and no ``domain``. The operator
-        then expects an existing shop, so an empty one must not open.
+    :raises ToolError: if there is no data, no backup, and either ``expect_data`` or no
+        ``domain``. The operator then expects an existing shop, not an empty one.
     """
     has_caddy = service.CADDYFILE.exists()
     bucket = service.find_backup(configuration)
@@ -228,10 +230,13 @@ def _start(configuration: Configuration, domain: str | None) -> None:
         settings = configuration.offsite
         why = f"{configuration.source} has no [backup] bucket"
         why = why if settings is None else f"{settings.bucket} has no backup"
-        if domain is None:
+        if domain is None or configuration.expect_data:
+            step = "add --domain"
+            if configuration.expect_data:
+                step = f"remove [cluster] expect_data, and {step}"
             raise ToolError(
                 f"This server has no data, and {why}. To bring a shop back, correct"
-                " [backup] or run cartnet restore. To open an empty shop, add --domain."
+                f" [backup] or run cartnet restore. To open an empty shop, {step}."
             )
         print(f"This server has no data, and {why}, so this starts a new shop.")
     commands = service.list_commands(bucket, with_caddy=has_caddy)
@@ -243,11 +248,25 @@ def _start(configuration: Configuration, domain: str | None) -> None:
     # A new shop may have data already, from an attempt that failed halfway.
     if domain is not None and bucket is None:
         service.hide_demo_items(configuration)
+    _expect_data_once_open(configuration)
     if not has_caddy:
         print(
             "Caddy is not installed, so nothing provides HTTPS. Install it and repeat"
             " this command, or set up another proxy."
         )
+
+
+def _expect_data_once_open(configuration: Configuration) -> None:
+    file, is_open = Path(configuration.source), service.wait_until_open(configuration)
+    if not is_open:
+        status = f"cd {service.FOLDER} && {service.PROGRAM} ctl status"
+        print(f"The shop is not open yet. To see why, run: {status}")
+    if configuration.expect_data:
+        return
+    if is_open and expect_data.turn_on(file):
+        print(f"{file} now has expect_data = yes, so the shop cannot start empty.")
+    else:
+        print(expect_data.ADVICE.format(file=file))
 
 
 def _print_start(

@@ -10,6 +10,7 @@ from cartnet.config.configuration import parse
 from cartnet.config.ini_text import with_line_feeds
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import join, split
+from cartnet.tools.init.expect_data import PLACEHOLDER
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -26,6 +27,7 @@ name = shop
 data = /var/lib/cartnet
 logs = /var/log/cartnet
 secret = {secret}
+{expect_data}
 
 [balancer]
 replicas = 127.0.0.1:8005
@@ -104,6 +106,7 @@ def for_one_server(domain: str, token_bytes: Callable[[int], bytes]) -> str:
     """Return the configuration of a new shop, with new secrets."""
     return _TEMPLATE.format(
         domain=domain,
+        expect_data=PLACEHOLDER,
         secret=token_bytes(32).hex(),
         admin_password=token_bytes(16).hex(),
         operator_password=b32encode(token_bytes(15)).decode().lower(),

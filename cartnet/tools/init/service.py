@@ -9,6 +9,8 @@ import os
 import shlex
 import subprocess
 import time  # noqa: TID251 (commands use the real system)
+from contextlib import suppress
+from http import HTTPStatus
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -23,6 +25,7 @@ from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import split
 from cartnet.shop.catalogue.results import Inventory
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS, is_demo_item
+from cartnet.tools.doctor.shop import local_server
 from cartnet.tools.operator_client import run_as_operator
 
 if TYPE_CHECKING:
@@ -40,6 +43,7 @@ PROGRAM: Final = Path("/opt/cartnet/bin/cartnet")
 CADDYFILE: Final = Path("/etc/caddy/Caddyfile")
 
 _START_SECONDS_MAX: Final = 60
+_OTHER_HOSTS_SECONDS_MAX: Final = 5
 
 _PREPARE: Final = (
     "systemd-sysusers --inline 'u cartnet - - /var/lib/cartnet'",
@@ -55,7 +59,13 @@ _START_CARTNET: Final = (
 
 # The main Caddyfile may define other sites, so only this import line is added to it.
 _IMPORT: Final = "import cartnet.caddyfile"
+# Caddy's own unit does not restart it after a crash.
+_RESTART: Final = r"[Service]\nRestart=always\nRestartSec=5\n"
+_CADDY_DROP_INS: Final = "/etc/systemd/system/caddy.service.d"
 _START_CADDY: Final = (
+    f"install -d {_CADDY_DROP_INS}",
+    f"printf '{_RESTART}' >{_CADDY_DROP_INS}/cartnet.conf",
+    "systemctl daemon-reload",
     f"install -Cb -m 644 {FOLDER}/Caddyfile {CADDYFILE.parent}/cartnet.caddyfile",
     f"grep -q '{_IMPORT}' {CADDYFILE} || printf '\\n{_IMPORT}\\n' >>{CADDYFILE}",
     "systemctl reload-or-restart caddy",
@@ -159,6 +169,25 @@ def wait_until_running(configuration: Configuration) -> None:
                 "The service has not started. To see why, run: journalctl -u cartnet"
             )
         time.sleep(0.2)
+
+
+def wait_until_open(configuration: Configuration) -> bool:
+    """Wait until the shop can take orders, and return whether it can.
+
+    One host of several waits only briefly, as the others may not be installed yet.
+    """
+    server, is_alone = local_server(configuration), len(hosts_of(configuration)) == 1
+    seconds = _START_SECONDS_MAX if is_alone else _OTHER_HOSTS_SECONDS_MAX
+    deadline = time.monotonic() + seconds
+    while server is not None and time.monotonic() < deadline:
+        with suppress(OSError):
+            response = server.get("/readyz")
+            if response.status == HTTPStatus.OK:
+                return True
+            if b'"stopped"' in response.body:  # A group waits for the operator.
+                break
+        time.sleep(0.2)
+    return False
 
 
 def hide_demo_items(configuration: Configuration) -> None:
