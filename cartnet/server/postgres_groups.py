@@ -82,6 +82,8 @@ class DatabaseGroups:
         self._clock = clock = environment.clock
         self._in_thread = environment.in_thread
         self._data = configuration.data
+        expect_data = configuration.expect_data
+        self._create_tables = partial(create, topology, expect_data=expect_data)
         self._logger = logger
         self._on_fatal_error = on_fatal_error
         self._opening: Deferred[None] | None = None
@@ -220,7 +222,7 @@ class DatabaseGroups:
             try:
                 # The generated operator password is stored in this directory.
                 await self._in_thread(make_folder, self._data)
-                await prepare(partial(create, self._topology))
+                await prepare(self._create_tables)
                 break
             except Exception as error:
                 # The database may still be starting, or another process may be creating

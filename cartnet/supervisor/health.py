@@ -67,6 +67,7 @@ class ProcessHealth:
     :ivar cluster: this process's view of all replicas.
     :ivar deliveries: the webhook and mail deliveries that are failing. Only the process
         that sends webhooks and mails has any.
+    :ivar url_failure: why ``[shop] url`` fails, if this process sends the pings.
     """
 
     environment: Environment
@@ -78,6 +79,7 @@ class ProcessHealth:
     shop_section: ShopSectionCheck | None = None
     cluster: Cluster | None = None
     deliveries: tuple[DeliveryFailure, ...] = ()
+    url_failure: str | None = None
     _certificates: tuple[CertificateStatus, ...] = ()
     _read_at: float = float("-inf")
 
@@ -140,6 +142,7 @@ class ProcessHealth:
             ),
             disks=self.disks.statuses(),
             deliveries=self.deliveries,
+            url_failure=self.url_failure,
             stripe_refusals=() if stripe is None else stripe.list_key_refusals(),
         )
 

@@ -139,6 +139,7 @@ class Status(msgspec.Struct, frozen=True):
     :ivar deliveries: the failing deliveries, if this replica's process sends them.
     :ivar stripe_refusals: messages that describe how Stripe has refused this process's
         API key; None until Stripe has accepted or refused the key.
+    :ivar url_failure: why ``[shop] url`` does not answer this replica's process.
     """
 
     name: str
@@ -176,6 +177,7 @@ class Status(msgspec.Struct, frozen=True):
     disks: tuple[DiskStatus, ...] = ()
     deliveries: tuple[DeliveryFailure, ...] = ()
     stripe_refusals: tuple[str, ...] | None = ()
+    url_failure: str | None = None
 
 
 class Heartbeat(msgspec.Struct, frozen=True):

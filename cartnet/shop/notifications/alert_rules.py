@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.notifications.commands import ReplaceAlerts
-from cartnet.shop.notifications.tables import AlertRow
+from cartnet.shop.notifications.commands import RecordReachedUrl, ReplaceAlerts
+from cartnet.shop.notifications.tables import AlertRow, ReachedUrlRow
 
 
 def all_alerts(tables: Tables) -> list[AlertRow]:
@@ -23,3 +23,16 @@ def replace_alerts(
             tables.remove(alert)
     for alert in command.alerts:
         tables.put(alert)
+
+
+def was_reached(tables: Tables, url: str) -> bool:
+    if group.version(tables) < RecordReachedUrl.since:
+        return False
+    return tables.get(ReachedUrlRow, url) is not None
+
+
+def record_reached_url(
+    tables: Tables, index: int, now: int, command: RecordReachedUrl
+) -> None:
+    if not was_reached(tables, command.url):
+        tables.put(ReachedUrlRow(command.url, now))

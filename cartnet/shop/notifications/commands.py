@@ -128,6 +128,15 @@ class RemoveDocumentMail(Command, frozen=True, tag="remove_document_mail"):
     document: str
 
 
+class RecordReachedUrl(Command, frozen=True, tag="record_reached_url"):
+    """Record that the shop's URL has answered, so that a later failure is a problem."""
+
+    since = versions.V9
+    locks = (Lock.ALL_SUBSCRIBERS,)
+
+    url: str
+
+
 class ReplaceAlerts(Command, frozen=True, tag="replace_alerts"):
     """Store the current alerts, and delete all others."""
 

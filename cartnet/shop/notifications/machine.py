@@ -29,6 +29,7 @@ from cartnet.shop.notifications.commands import (
 from cartnet.shop.notifications.tables import (
     AlertRow,
     DocumentMailRow,
+    ReachedUrlRow,
     RecentMailRow,
     SubscriberRow,
     UndeliveredMailRow,
@@ -80,7 +81,19 @@ def _apply(
 
 
 INVENTORY: Final = Part(
-    (SubscriberRow, UndeliveredMailRow, RecentMailRow, DocumentMailRow, AlertRow),
-    rules=(_apply, rules.discard, alert_rules.replace_alerts),
+    (
+        SubscriberRow,
+        UndeliveredMailRow,
+        RecentMailRow,
+        DocumentMailRow,
+        AlertRow,
+        ReachedUrlRow,
+    ),
+    rules=(
+        _apply,
+        rules.discard,
+        alert_rules.replace_alerts,
+        alert_rules.record_reached_url,
+    ),
     opening_rules=(_update_subscriber,),
 )

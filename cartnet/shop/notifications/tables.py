@@ -118,6 +118,14 @@ class DocumentMailRow(msgspec.Struct, frozen=True, gc=False):
     failed: int = 0
 
 
+@stored("reached_urls", "url")
+class ReachedUrlRow(msgspec.Struct, frozen=True, gc=False):
+    """A ``[shop] url`` that has once answered the shop itself (since version 9)."""
+
+    url: str
+    reached_at: int
+
+
 @stored("alerts", "kind", "subject")
 class AlertRow(msgspec.Struct, frozen=True, gc=False):
     """A problem that has lasted long enough to alert the owner (since version 8).

@@ -7,4 +7,5 @@ Read in this order::
     ini_file.py   the text of cartnet.ini, for one server or several hosts
     caddyfile.py  the text of the Caddyfile
     service.py    the commands that install and start the service
+    expect_data.py  sets expect_data once the shop is open
 """
