@@ -9,6 +9,7 @@ from __future__ import annotations
 import gc
 import re
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, NoReturn
@@ -161,7 +162,9 @@ class Options(usage.Options):
             )
         configuration = load(None if self["config"] is None else Path(self["config"]))
         find = partial(find_local_hosts, wait=_wait_for_names)
-        self.plan = make_plan(self._cli_options(), configuration, find, _fetch_shards)
+        options = self._cli_options()
+        configuration = _read_mark(configuration, options)
+        self.plan = make_plan(options, configuration, find, _fetch_shards)
 
     def _cli_options(self) -> CliOptions:
         peers = self["peers"]
@@ -194,6 +197,15 @@ class Options(usage.Options):
         if not re.fullmatch("[0-9]{1,5}", self["port"]):
             raise usage.UsageError(f"--port {self['port']!r}: expected a port number")
         return int(self["port"])
+
+
+def _read_mark(configuration: Configuration, options: CliOptions) -> Configuration:
+    """Find out whether the data is a rehearsal, before anyone is contacted."""
+    # Imported here because twistd loads this module even to list its plugins.
+    from cartnet.ops.rehearsal import with_rehearsal
+
+    data = options.data or configuration.data
+    return with_rehearsal(replace(configuration, data=data), options.db)
 
 
 def _wait_for_names(hosts: Sequence[str]) -> None:

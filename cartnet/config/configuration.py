@@ -8,6 +8,7 @@ error.
 
 from __future__ import annotations
 
+import hmac
 import os
 import re
 from dataclasses import dataclass, field, replace
@@ -240,6 +241,8 @@ class Configuration:
     :ivar backups: the settings for scheduled backups, or None.
     :ivar offsite: the settings for off-site backups, or None.
     :ivar listen: the replicas' bind addresses, or None to bind the advertised ones.
+    :ivar rehearsal: the id of the rehearsal in the data folder. It is no setting; see
+        :mod:`cartnet.ops.rehearsal`.
     :ivar source: the file's name, for messages.
     :ivar warnings: one line for each setting that is valid but probably a mistake.
     """
@@ -293,15 +296,22 @@ class Configuration:
     stripe: StripeConfig | None = None
     backups: Backups | None = None
     offsite: Offsite | None = None
+    rehearsal: str | None = None
     source: str = FILE_NAME
     warnings: tuple[str, ...] = field(default=(), compare=False)
 
     @property
     def secrets(self) -> tuple[bytes, ...]:
-        """The accepted secrets. This process authenticates with the first."""
-        if self.other_secret is None:
-            return (self.secret,)
-        return self.secret, self.other_secret
+        """The accepted secrets. This process authenticates with the first.
+
+        A rehearsal derives secrets of its own. Its processes and the real shop's
+        therefore refuse each other, even if they have the same configuration.
+        """
+        given = [each for each in (self.secret, self.other_secret) if each is not None]
+        if self.rehearsal is None:
+            return tuple(given)
+        label = f"rehearsal {self.rehearsal}".encode()
+        return tuple(hmac.digest(each, label, "sha256") for each in given)
 
     @property
     def subscriber_names(self) -> tuple[str, ...]:

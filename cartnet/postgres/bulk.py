@@ -16,6 +16,7 @@ from cartnet.base.limits import DATABASE_CONNECT_SECONDS_MAX
 from cartnet.postgres import backlog, backlog_queries, schema
 from cartnet.postgres.older_releases import DECLARE_VERSION
 from cartnet.postgres.pictures import BulkPictures
+from cartnet.postgres.rehearsal import shut_out_older_releases
 from cartnet.postgres.server_state import SELECT_STATE, ServerState
 from cartnet.replication.cluster.topology import INVENTORY
 
@@ -83,6 +84,10 @@ class BulkDatabase:
     def create(self, topology: Topology) -> None:
         """Create the tables of all groups."""
         schema.create(topology, self._connection)
+
+    def mark_as_rehearsal(self) -> None:
+        """Keep the releases that know no rehearsals from starting on the database."""
+        shut_out_older_releases(self._connection)
 
     def is_in_use(self) -> bool:
         """Return whether another cartnet process is connected to this database."""

@@ -42,6 +42,7 @@ class ConnectionPool:
     :ivar not_ready_reason: why the database does not accept writes, or None if it does.
         The heartbeat keeps it up to date.
     :ivar stopped: whether the pool has been closed for good.
+    :ivar on_connect: a job that runs on each new connection before any other.
     """
 
     def __init__(
@@ -64,6 +65,7 @@ class ConnectionPool:
                 slots.acquire()  # Block all jobs until `prepare` has run.
         self._idle: list[DatabaseConnection] = []
         self._lent: set[DatabaseConnection] = set()
+        self.on_connect: Job[None] | None = None
         self.reachable = False
         self.not_ready_reason: str | None = None
 
@@ -177,6 +179,8 @@ class ConnectionPool:
             await connection.detect_pooler()
             if not connection.pooled:
                 await connection.execute([(configure(local=False), ())])
+            if self.on_connect is not None:
+                await self.on_connect(connection)
         except Exception:
             connection.close()
             raise

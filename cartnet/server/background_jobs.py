@@ -1,7 +1,8 @@
 """Background jobs: invoices, withdrawals, notifications, payments, backups, alerts.
 
 Except for password reset mails, the jobs run only in the process that leads the
-inventory group.
+inventory group. In a rehearsal, the jobs that only serve the outside do not start, and
+the other jobs' mails are discarded.
 """
 
 from __future__ import annotations
@@ -25,17 +26,33 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Environment
+    from cartnet.base.environment import Environment, OutsideAccess
     from cartnet.config.configuration import Configuration
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
     from cartnet.shop.accounts.handlers import MailLink
     from cartnet.shop.api.leader_tasks import LeaderTask
+    from cartnet.shop.notifications.mail_layout import MailMessage
     from cartnet.shop.pictures.store import PictureStore
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.shop.shards.follower import ShardMap
     from cartnet.shop.withdrawals.job import SendMail
     from cartnet.supervisor.health import ProcessHealth
+
+
+class _OutsideJobs:
+    """Leader tasks that start only if the process may reach the outside."""
+
+    def __init__(self, outside: OutsideAccess, *tasks: LeaderTask) -> None:
+        self._outside = outside
+        self._tasks = TaskGroup(*tasks)
+
+    def on_elected(self) -> None:
+        if self._outside.is_open:
+            self._tasks.on_elected()
+
+    def on_step_down(self) -> None:
+        self._tasks.on_step_down()
 
 
 def make_reset_mailer(
@@ -101,21 +118,20 @@ def make_leader_jobs(
         on_fatal_error,
         shard_map,
     )
-    if notifications is not None:
-        jobs.append(notifications)
+    senders = [] if notifications is None else [notifications]
     if environment.stripe is not None:
-        jobs.append(
+        senders.append(
             _make_stripe_job(configuration, environment, clients, logger, shard_map)
         )
     if health is not None:
-        jobs += health.leader_tasks()
+        senders += health.leader_tasks()
         if configuration.subscriber_names or configuration.alerts.ping:
-            jobs.append(
+            senders.append(
                 _make_alert_job(
                     configuration, settings, reactor, environment, store, health, logger
                 )
             )
-    return TaskGroup(*jobs)
+    return TaskGroup(*jobs, _OutsideJobs(environment.outside, *senders))
 
 
 def _make_alert_job(
@@ -157,7 +173,13 @@ def _make_mail_sender(
     from cartnet.shop.notifications.mail import Mailer
 
     logos = LogoCache(pictures, environment, logger)
-    return Mailer(configuration.mail, reactor, environment.clock, logos).send
+    mailer = Mailer(configuration.mail, reactor, environment.clock, logos)
+
+    async def send(message: MailMessage, message_id: str) -> None:
+        if environment.outside.is_open:
+            await mailer.send(message, message_id)
+
+    return send
 
 
 def _make_stripe_job(

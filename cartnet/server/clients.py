@@ -18,7 +18,7 @@ from cartnet.shop.assembly.definitions import CALL_TABLE
 if TYPE_CHECKING:
     from twisted.logger import Logger
 
-    from cartnet.base.environment import Environment
+    from cartnet.base.environment import Environment, OutsideAccess
     from cartnet.base.stripe_api import StripeApi
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group, Topology
@@ -140,14 +140,17 @@ def with_stripe(
     """
     if configuration.stripe is None:
         return environment
-    stripe = open_stripe(configuration, reactor, logger)
+    stripe = open_stripe(configuration, reactor, logger, environment.outside)
     if not stripe.livemode:
         warn(logger, STRIPE_TEST_MODE)
     return replace(environment, stripe=stripe)
 
 
 def open_stripe(
-    configuration: Configuration, reactor: Any, logger: Logger
+    configuration: Configuration,
+    reactor: Any,
+    logger: Logger,
+    outside: OutsideAccess | None = None,
 ) -> StripeApi:
     """Return a client for the account in ``[stripe]``, without contacting Stripe.
 
@@ -168,5 +171,10 @@ def open_stripe(
             "in cartnet's source directory"
         ) from None
     return StripeLibrary(
-        stripe.secret_key, stripe.webhook_secret, stripe.api_base, reactor, logger
+        stripe.secret_key,
+        stripe.webhook_secret,
+        stripe.api_base,
+        reactor,
+        logger,
+        outside,
     )

@@ -11,13 +11,15 @@ from twisted.internet.task import LoopingCall, deferLater
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import DATABASE_RETRY_SECONDS
-from cartnet.base.logs.terminal import print_error
+from cartnet.base.logs.terminal import print_error, warn
+from cartnet.ops.rehearsal import NOTICE
 from cartnet.postgres.change_notifier import ChangeNotifier
 from cartnet.postgres.gateway.local_client import LocalClient
 from cartnet.postgres.heartbeat import DatabaseHeartbeat
 from cartnet.postgres.leader_election import LeaderElection
 from cartnet.postgres.pictures import DatabasePictureStore
 from cartnet.postgres.pool import ConnectionPool
+from cartnet.postgres.rehearsal import MarkWatcher
 from cartnet.postgres.schema import LostSchema, ShardMismatch, create
 from cartnet.postgres.search_index import DatabaseIndex
 from cartnet.postgres.store import DatabaseStore
@@ -91,6 +93,8 @@ class DatabaseGroups:
         self._pool = pool = ConnectionPool(
             reactor, self._in_thread, configuration.engine
         )
+        self._outside = environment.outside
+        self._mark = MarkWatcher(pool, self._outside, self._on_database_replaced)
         self.pictures = DatabasePictureStore(pool, environment)
         self._notifier = ChangeNotifier(pool, clock, self._on_remote_change, logger)
         lossless = configuration.lossless_failover
@@ -167,7 +171,12 @@ class DatabaseGroups:
             pool, clock, jobs.on_elected, jobs.on_step_down, logger
         )
 
+    def _on_database_replaced(self, failure: Failure) -> None:
+        self._on_fatal_error(failure)
+        self._election.stop()
+
     async def _clean_up(self) -> None:
+        await self._mark.check()
         for store in self._stores.values():
             if store.group.kind != "balancer":
                 with suppress(ApiError):
@@ -217,7 +226,7 @@ class DatabaseGroups:
         return opened
 
     async def _open(self) -> None:
-        last_error, prepare = "", self._pool.prepare
+        last_error, prepare = "", self._mark.prepare
         while True:
             try:
                 # The generated operator password is stored in this directory.
@@ -241,6 +250,8 @@ class DatabaseGroups:
                     )
                 await deferLater(self._clock, 10 * DATABASE_RETRY_SECONDS)
         self._pool.not_ready_reason = None
+        if self._outside.is_rehearsal:
+            warn(self._logger, NOTICE)
         for calls in self._calls.values():
             calls.on_elected()
         self._was_reachable = True

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
@@ -19,9 +20,11 @@ from typing import TYPE_CHECKING, Any, Final
 from twisted.internet.defer import succeed
 from twisted.logger import Logger
 
+from cartnet.base.environment import OutsideAccess
 from cartnet.base.logs.loggers import LoggedService, Logs
 from cartnet.base.logs.terminal import warn
 from cartnet.base.translations import install_translations
+from cartnet.ops import rehearsal
 from cartnet.replication.client.discovery import Discovery, log_membership_changes
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
@@ -56,7 +59,7 @@ if TYPE_CHECKING:
     from cartnet.postgres.gateway.local_client import LocalClient
     from cartnet.server.postgres_groups import DatabaseGroups
     from cartnet.shop.pictures.store import PictureStore
-    from cartnet.supervisor.interfaces import Supervisor
+    from cartnet.supervisor.interfaces import HostedReplica, Supervisor
     from cartnet.web.console import Console
 
 SWITCH_INTERVAL_SECONDS: Final = 0.0005
@@ -78,6 +81,7 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
     for problem in install_translations(configuration.shop.translations):
         warn(logger, f"translations: {problem}")
     system = system_environment(reactor, plan.interfaces, plan.bind_addresses)
+    system = replace(system, outside=_make_outside_access(plan, logger))
     plain_environment = with_stripe(configuration, system, reactor, logger)
     membership = MembershipView(configuration.topology)
     environment = with_tls(
@@ -123,7 +127,7 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
             environment.clock,
             configuration.topology,
             plan.replicas,
-            replicas.assemble,
+            partial(_assemble_replica, plan, replicas),
             read_log,
             logger,
             on_empty=lambda reason: process.on_last_replica_died(reason),
@@ -202,6 +206,32 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
     service = LoggedService(logs.process, process)
     expiry_warnings(plan, environment, logger).setServiceParent(service)
     return service
+
+
+def _make_outside_access(plan: ProcessPlan, logger: Logger) -> OutsideAccess:
+    """Return the permission to reach the outside. PostgreSQL's groups give it later."""
+    configuration, outside = plan.configuration, OutsideAccess(is_open=False)
+    if configuration.engine is None:
+        outside.decide(is_rehearsal=configuration.rehearsal is not None)
+        with suppress(OSError):  # The replicas report a folder that is not writable.
+            rehearsal.write_marker(configuration.data, configuration.rehearsal)
+    if outside.is_rehearsal:
+        warn(logger, rehearsal.NOTICE)
+    return outside
+
+
+def _assemble_replica(
+    plan: ProcessPlan, replicas: ReplicaFactory, name: str
+) -> HostedReplica:
+    """Create a replica, unless its file was replaced by another copy of the shop."""
+    if plan.configuration.engine is None:
+        marks, _ = rehearsal.read_marks([plan.database(name)])
+        if marks.keys() - {plan.configuration.rehearsal}:
+            raise StartError(
+                f"{plan.database(name)} and this process belong to different copies of"
+                " the shop, and one is a rehearsal. Move the file away."
+            )
+    return replicas.assemble(name)
 
 
 def _make_process_health(

@@ -130,11 +130,12 @@ class ProcessHealth:
         if status.state != "alive":
             return status
         stripe = self.environment.stripe
+        uploads = None if self.environment.outside.is_rehearsal else self.uploads
         return replace(
             status,
             not_ready=status.not_ready or self.not_ready(),
             backups=None if self.schedule is None else self.schedule.status(),
-            offsite=None if self.uploads is None else self.uploads.status(),
+            offsite=None if uploads is None else uploads.status(),
             certificates=tuple(
                 each
                 for each in self.certificates()

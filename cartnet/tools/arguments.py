@@ -51,6 +51,7 @@ The configuration may have other addresses, other numbers of replicas and more s
 than the backup. If it has other addresses, it must list every shard in the backup. Copy
 the files to their replicas' hosts before you start any replica. First stop all replicas
 of the former cluster, including removed ones, or use another [cluster] name or secret.
+With --rehearsal, the real shop can keep running.
 
 FILE may be the address of the off-site backup, such as s3://NAME/PREFIX. The keys to
 access and decrypt that backup come from [backup] in the configuration.
@@ -215,6 +216,12 @@ def make_parser() -> argparse.ArgumentParser:
         metavar="TIME",
         help="when restoring from a bucket, restore the shop as it was at TIME."
         " Include a time zone, as in 2026-12-31T17:59+01:00",
+    )
+    tool.add_argument(
+        "--rehearsal",
+        action="store_true",
+        help="make a copy for practice, which uses no mail, Stripe, webhooks, pings,"
+        " uploads or scheduled backups, and can never become the real shop",
     )
     tool.set_defaults(run=subcommands.run_restore, misused=tool.error)
 

@@ -82,10 +82,11 @@ def run_check(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def _check_live(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.ops.rehearsal import with_rehearsal
     from cartnet.verification.live import command
 
     return command.run(
-        configuration,
+        with_rehearsal(configuration),
         operator_password(parsed.password_file, configuration),
         live_options.options(parsed),
         parsed.report,
@@ -127,9 +128,14 @@ def run_copy(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def run_backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.ops.rehearsal import with_rehearsal
+
+    configuration = with_rehearsal(configuration)
     if parsed.upload:
         from cartnet.tools.backup import upload
+        from cartnet.tools.rehearsal import refuse_in_rehearsal
 
+        refuse_in_rehearsal(configuration, "upload backups")
         upload.run(configuration)
         return 0
     if parsed.file is None and parsed.list and configuration.offsite is not None:
@@ -208,6 +214,7 @@ def _verify_backup(backup: str, configuration: Configuration) -> int:
 
 
 def run_restore(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.ops.rehearsal import NOTICE
     from cartnet.shop.search.sqlite_index import is_index
     from cartnet.tools.audit import audited
     from cartnet.tools.backup import live_shop, restore
@@ -225,7 +232,7 @@ def run_restore(parsed: argparse.Namespace, configuration: Configuration) -> int
     ):
         # If the folder has replica files, the restore fails with a clearer error.
         databases = configuration.data.glob("*.db")
-        if parsed.data is None and all(map(is_index, databases)):
+        if not (parsed.rehearsal or parsed.data) and all(map(is_index, databases)):
             live_shop.refuse_if_running(configuration, path)
         restored = restore.restore(
             configuration,
@@ -233,8 +240,10 @@ def run_restore(parsed: argparse.Namespace, configuration: Configuration) -> int
             _progress,
             os.urandom,  # noqa: TID251 (commands use the real system)
             int(time.time()),
+            as_rehearsal=parsed.rehearsal,
         )
-        if live_shop.is_running(configuration, path):
+        is_real = NOTICE not in restored.splitlines()
+        if is_real and live_shop.is_running(configuration, path):
             notes.append(live_shop.WARNING)
     print(f"restored: {restored}", *notes, sep="\n")
     return 0
@@ -262,6 +271,7 @@ def _backup_file(
 
 
 def run_recover(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.ops.rehearsal import with_rehearsal
     from cartnet.tools.audit import audited
     from cartnet.tools.backup import recover
 
@@ -272,6 +282,7 @@ def run_recover(parsed: argparse.Namespace, configuration: Configuration) -> int
         sys.stdout.flush()
         return bool(sys.stdin.readline().strip() == parsed.group)
 
+    configuration = with_rehearsal(configuration)
     now_ms = int(1000 * time.time())
     with (
         keeping_owners(configuration.data, configuration.logs),
@@ -320,8 +331,11 @@ def run_import_catalog(parsed: argparse.Namespace, configuration: Configuration)
 def run_copy_pictures(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.server import command_reactor
     from cartnet.tools.copy_pictures import command, options
+    from cartnet.tools.rehearsal import refuse_in_rehearsal
     from cartnet.tools.sample import console_url
 
+    if parsed.url is None:
+        refuse_in_rehearsal(configuration, "download pictures")
     job = partial(
         command.run,
         url=parsed.url or console_url(configuration),

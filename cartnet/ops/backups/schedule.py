@@ -91,6 +91,8 @@ class BackupSchedule:
 
     def start(self, inventory: Client) -> None:
         """Start the periodic checks. ``inventory`` is used to look up the shop's id."""
+        if self._environment.outside.is_rehearsal:
+            return
         self._running = Deferred.fromCoroutine(self._run(inventory))
         self._running.addErrback(self._on_stopped)
 

@@ -49,6 +49,9 @@ class MailChecker:
     async def check(self, to: str, by: str) -> MailCheck:
         """Send the standard test mail to ``to``. It names ``by`` as the requester."""
         environment = self._environment
+        if not environment.outside.is_open:
+            advice = "A rehearsal sends no email. Send the test from the real shop."
+            return MailCheck(to, "failed", "this shop is a rehearsal", advice)
         blocks = [
             f"This is a test, which {isolate_bidi(break_links(by))} asked for. Your"
             " shop can send email.",

@@ -67,6 +67,8 @@ class ResetMailer:
         self, address: str, username: str, link: str, *, has_bought: bool = False
     ) -> None:
         """Queue a reset mail, or drop it if too many are waiting or were sent."""
+        if not self._environment.outside.is_open:
+            return
         try:
             # Anyone can use up a mailbox's limit by registering with its address.
             # Accounts that have bought something are therefore exempt.

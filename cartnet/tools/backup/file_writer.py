@@ -15,6 +15,8 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
 from cartnet.ops.errors import ToolError
+from cartnet.ops.rehearsal import write_marker
+from cartnet.replication.objects import group as groups
 from cartnet.replication.objects import layout
 from cartnet.replication.raft.messages import HardState
 from cartnet.replication.storage import (
@@ -90,12 +92,13 @@ def file_destination(
     data = configuration.data
 
     def write(shop: ShopCopy) -> None:
+        rehearsal = groups.rehearsal(shop.inventory.objects)
         shop.close()  # This commits the working files.
         epoch = _new_epoch(data, source_epoch, now, token_bytes)
         for group in shop.topology.groups:
             progress(f"copying {group.name} for its replicas")
             _copy_for_replicas(_working_file(shop, group), group, epoch, token_bytes)
-        _install_files(shop, data)
+        _install_files(shop, data, rehearsal)
 
     with (
         writing_to(data),
@@ -250,7 +253,7 @@ def _copy_for_replicas(
     path.unlink()
 
 
-def _install_files(shop: ShopCopy, data: Path) -> None:
+def _install_files(shop: ShopCopy, data: Path, rehearsal: str | None) -> None:
     """Move all replicas' files into the data folder, undoing the moves if one fails."""
     files = [data / f"{name}.db" for name in shop.topology.names]
     with ExitStack() as undo:
@@ -260,5 +263,7 @@ def _install_files(shop: ShopCopy, data: Path) -> None:
         for file in files:
             # A former cluster's join marker does not apply to the new file.
             join_marker.marker_path(file).unlink(missing_ok=True)
+        undo.callback(write_marker, data, None)
+        write_marker(data, rehearsal)
         sync_folder(data)
         undo.pop_all()

@@ -27,7 +27,7 @@ CONNECTIONS_MAX: Final = 32
 RUNNING: Final = "a shop is running at the configured addresses"
 WARNING: Final = f"""Warning: {RUNNING}. Starting a replica on
 these files replaces that shop with the backup. Stop all its hosts first. To rehearse a
-restore, use other addresses and another secret."""
+restore, use --rehearsal."""
 
 
 def is_running(configuration: Configuration, backup: Path) -> bool:
@@ -63,7 +63,7 @@ def refuse_if_running(configuration: Configuration, backup: Path) -> None:
             f"{RUNNING}, and starting a restored replica would replace that "
             "shop's data with the backup. A host that has lost its disk needs "
             "no backup: start it empty. To go back to the backup, stop all "
-            "hosts first"
+            "hosts first. To practise a restore, use --rehearsal"
         )
 
 

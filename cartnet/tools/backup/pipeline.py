@@ -16,6 +16,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
+from cartnet.ops.rehearsal import NOTICE
+from cartnet.replication.objects import group as groups
 from cartnet.tools.backup.working_copy import ShopCopy
 
 if TYPE_CHECKING:
@@ -52,7 +54,20 @@ def transfer_shop(
         read(shop)
         shop.require_complete()
         notes = reconcile(shop) or []
+        notes += _spread_rehearsal_mark(shop)
         shop.require_stock_conserved()
         summary = shop.summary()
         destination.write(shop)
     return "\n".join([summary, *notes])
+
+
+def _spread_rehearsal_mark(shop: ShopCopy) -> list[str]:
+    """If any group is part of a rehearsal, mark all, including the added shards."""
+    copies = (shop.inventory, *shop.groups.values())
+    mark = next(filter(None, (groups.rehearsal(each.objects) for each in copies)), None)
+    if mark is None:
+        return []
+    for copy in shop.groups.values():
+        groups.mark_as_rehearsal(copy.objects, mark)
+    shop.flush()
+    return [NOTICE]

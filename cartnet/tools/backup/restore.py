@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
 from cartnet.config.listeners import check_address_conflicts
+from cartnet.ops import rehearsal
 from cartnet.ops.backups.archive import open_backup
 from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.errors import ToolError
@@ -44,6 +45,18 @@ if TYPE_CHECKING:
     from cartnet.ops.output import Progress
     from cartnet.replication.cluster.topology import Group
     from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
+
+REAL_SHOP_NOTE: Final = """
+Once started, this copy acts as the real shop: it mails customers and makes refunds. To
+practise a restore, use --rehearsal instead."""
+
+STILL_REHEARSAL_NOTE: Final = """
+Warning: the backup was made from a rehearsal. To get the real shop back, restore one of
+the real shop's backups."""
+
+REHEARSAL_HOSTS_NOTE: Final = """
+On several hosts, also copy the file `rehearsal` to each data folder. A host with an
+empty data folder would join the real shop."""
 
 LOGGED_OUT_NOTE: Final = """
 Everybody is logged out. Guests cannot log in, so they see their orders only through the
@@ -77,11 +90,14 @@ def restore(
     now: int,
     *,
     with_pictures: bool = True,
+    as_rehearsal: bool = False,
 ) -> str:
     """Restore a backup, and return a report for the operator.
 
     :param token_bytes: the source of random bytes for the files' ids.
     :param now: the current time in Unix seconds.
+    :param as_rehearsal: whether to make a copy that cannot reach the outside. The
+        backup of such a copy always gives another one.
     :raises ToolError: if a shop already exists, a shard has no addresses, or a
         write fails. No restored data is left behind.
     """
@@ -105,6 +121,9 @@ def restore(
                 made_at=contents.made_at,
                 feed_name=token_bytes(8).hex(),
             )
+            if as_rehearsal:
+                mark = token_bytes(rehearsal.ID_BYTES).hex()
+                groups.mark_as_rehearsal(shop.inventory.objects, mark)
             missing = describe_missing_from_backup(contents, shop.inventory)
             return [*notes, f"Warning: {missing}"] if missing else notes
 
@@ -114,6 +133,12 @@ def restore(
             configuration, progress, token_bytes, now, contents.epoch, pictures
         ) as destination:
             report = transfer_shop(configuration.topology, read, reconcile, destination)
+    if rehearsal.NOTICE not in report.splitlines():
+        report += REAL_SHOP_NOTE
+    elif not as_rehearsal:
+        report += STILL_REHEARSAL_NOTE
+    elif configuration.engine is None:
+        report += REHEARSAL_HOSTS_NOTE
     if backup.lost_pictures:
         report += f"\nWarning: {backup.describe_lost_pictures()}."
     report += LOGGED_OUT_NOTE

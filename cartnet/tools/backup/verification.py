@@ -12,6 +12,7 @@ from cartnet.ops.backups.archive import open_backup
 from cartnet.ops.backups.format import MISSING_PICTURES
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
+from cartnet.ops.rehearsal import NOTICE
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
 from cartnet.tools.backup.restore import restore
 
@@ -56,6 +57,8 @@ def verify(
     for note in notes:
         if note.startswith(f"Warning: {MISSING_PICTURES}"):
             warn(note.removeprefix("Warning: "))
+    if NOTICE in notes:
+        warn("This is the backup of a rehearsal. It cannot bring back the real shop.")
     made_at = datetime.fromtimestamp(contents.made_at, UTC)
     return [
         f"{name or path} can be restored: {summary},"

@@ -6,21 +6,27 @@ import os
 import re
 import sys
 from collections import Counter
-from functools import partial
-from typing import TYPE_CHECKING, Any, NoReturn
+from functools import cache, partial
+from threading import Lock
+from typing import TYPE_CHECKING, Any, Final, NoReturn
 from urllib.parse import unquote
 
 from cartnet.config.sections import SECRET_PLACEHOLDER
 from cartnet.ops.output import count
+from cartnet.ops.rehearsal import NOTICE
 from cartnet.server.command_reactor import run_reactor
 from cartnet.tools.doctor import address, bucket, services, shop, storage
-from cartnet.tools.doctor.findings import Finding, Level, ok, warning
+from cartnet.tools.doctor.findings import Finding, Level, ok, skipped, warning
 from cartnet.tools.doctor.runner import Check, run_checks
+from cartnet.tools.rehearsal import is_rehearsal
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from cartnet.config.configuration import Configuration
+
+_LOCAL_CHECKS: Final = ("config", "shop", "disk", "data", "database")
+"""The checks that contact nothing outside the shop."""
 
 
 def run(
@@ -35,7 +41,7 @@ def run(
 
     async def main(reactor: Any) -> NoReturn:
         checks = _list_checks(configuration, reactor, mail_to, no_mail=no_mail)
-        await run_checks(reactor, checks, report)
+        await run_checks(reactor, _guard(checks, configuration), report)
         failures, warnings = levels[Level.FAILED], levels[Level.WARNING]
         print(f"{count(failures, 'failure')}, {count(warnings, 'warning')}")
         sys.stdout.flush()
@@ -70,6 +76,35 @@ def _list_checks(
         ),
         Check("alerts", partial(services.check_alerts, configuration)),
     ]
+
+
+def _guard(checks: list[Check], configuration: Configuration) -> list[Check]:
+    """Let the checks of outside services run only if the shop is not a rehearsal."""
+    lock, read = Lock(), cache(partial(is_rehearsal, configuration))
+
+    def read_once() -> bool | None:
+        with lock:
+            return read()
+
+    def announce() -> Iterator[Finding]:
+        if mark := read_once():
+            yield warning("rehearsal", NOTICE)
+        elif mark is None:
+            yield warning(
+                "rehearsal",
+                "The shop's data cannot be read, so it may be a rehearsal. Run the"
+                " doctor again when this user can read it.",
+            )
+
+    def run_if_real(check: Check) -> Iterator[Finding]:
+        if check.subject in _LOCAL_CHECKS or (mark := read_once()) is False:
+            yield from check.run()
+        else:
+            verb = "is" if mark else "may be"
+            yield skipped(check.subject, f"This shop {verb} a rehearsal.")
+
+    guarded = [each._replace(run=partial(run_if_real, each)) for each in checks]
+    return [*guarded, Check("rehearsal", announce, "Check the shop's storage.")]
 
 
 def _check_configuration(configuration: Configuration) -> Iterator[Finding]:

@@ -200,7 +200,7 @@ class ConsoleSite(WrappingFactory):
         self._api = HttpApp(
             calls,
             self.monitors,
-            StaticFiles(folder, settings),
+            StaticFiles(folder, settings, environment.outside),
             environment,
             logger,
             settings,

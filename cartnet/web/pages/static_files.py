@@ -16,6 +16,7 @@ from html import escape
 from pathlib import Path
 from typing import Final
 
+from cartnet.base.environment import OutsideAccess
 from cartnet.base.translations import (
     catalogue_files,
     catalogue_for,
@@ -43,6 +44,10 @@ TYPES: Final = {
     ".xml": "application/xml; charset=utf-8",
 }
 
+_REHEARSAL_BANNER: Final = (
+    b'<aside class="notice warn banner" id="rehearsal">This is a rehearsal, not the'
+    b" real shop. It sends no emails and takes no payments.</aside>\n"
+)
 _TITLE: Final = re.compile(rb"<title>.*</title>")
 _CATALOGUE: Final = re.compile(r"locales/([A-Za-z0-9-]{2,35})\.js")
 _ACCENT: Final = re.compile(r"accents/([0-9a-f]{6})\.css")
@@ -106,10 +111,17 @@ class StaticFiles:
 
     :ivar templates: the folder that holds the templates, which are never served.
     :ivar version: the hash of all assets.
+    :ivar outside: says whether the pages need a rehearsal's banner.
     """
 
-    def __init__(self, folder: Path, settings: SettingsCache | None = None) -> None:
+    def __init__(
+        self,
+        folder: Path,
+        settings: SettingsCache | None = None,
+        outside: OutsideAccess | None = None,
+    ) -> None:
         """:param settings: supplies the shop's name and currency for the pages."""
+        self.outside = outside or OutsideAccess()
         self.templates = folder / "templates"
         found = {
             path.relative_to(folder).as_posix(): path.read_bytes()
@@ -152,7 +164,11 @@ class StaticFiles:
 
     def page(self, name: str) -> StaticFile | None:
         """Return a page, such as ``operator.html``."""
-        return self._pages.get(name)
+        page = self._pages.get(name)
+        if page is None or not self.outside.is_rehearsal:
+            return page
+        body = page.body.replace(b"<header ", _REHEARSAL_BANNER + b"<header ", 1)
+        return StaticFile.rendered(body)
 
     def asset(self, version: str, name: str) -> StaticFile | None:
         """Return an asset such as ``css/base.css``, if ``version`` is current."""

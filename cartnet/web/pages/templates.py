@@ -99,6 +99,7 @@ class Templates:
         environment.policies["json.dumps_kwargs"] = {"separators": (",", ":")}
         environment.globals |= {**CONSTANTS, "static": f"{STATIC}{files.version}"}
         environment.globals["is_demo"] = is_demo
+        environment.globals["outside"] = files.outside
         environment.filters |= {
             "content_text": content_text,
             "integer": i18n.format_number,

@@ -9,6 +9,11 @@ import { linkButton } from "./components.js";
 import { isExpired, isReturned } from "./order_labels.js";
 import { isMovedToCart } from "./unpaid_order.js";
 
+/** Return whether this is a rehearsal, whose payment links would take real money. */
+function isRehearsal() {
+  return document.querySelector("body > #rehearsal") !== null;
+}
+
 function panel(id, className, iconName, headline, text, ...actions) {
   return h(
     "section",
@@ -108,7 +113,7 @@ function actionPanel(order) {
     "clock",
     interpolate(gettext("%(total)s to pay"), { total: formatMoney(order.total, order) }),
     [h("p", {}, interpolate(request, { deadline })), h("p", { class: "muted" }, delay)],
-    url && linkButton(url, label, "primary"),
+    url && !isRehearsal() && linkButton(url, label, "primary"),
   );
 }
 
@@ -159,7 +164,7 @@ function cardInstructions(order, cardPayment) {
 function otherInstructions(order, settings) {
   const method = order.payment_method ?? { id: "outside" };
   const isOutside = method.id === "outside";
-  const link = isOutside ? settings.paymentLink(order) : null;
+  const link = isOutside && !isRehearsal() ? settings.paymentLink(order) : null;
   const text = method.instructions ?? (isOutside ? settings.payment_text : null);
   const { reference, request } = paymentReference(order);
   return [

@@ -1,0 +1,135 @@
+"""Finds out whether a data folder holds a rehearsal, before any replica runs.
+
+``cartnet restore --rehearsal`` marks every group with one random id. The id is also
+kept in a file beside the databases. That file decides if no database does, as on a host
+that runs only a web server, or whose databases are damaged.
+"""
+
+from __future__ import annotations
+
+import importlib
+import os
+import re
+from contextlib import closing
+from dataclasses import replace
+from typing import TYPE_CHECKING, Final
+
+from cartnet.config.sections import ConfigurationError
+from cartnet.replication.cluster.topology import SHARD_NAME
+from cartnet.replication.storage import owner
+from cartnet.replication.storage.database import choose_library
+from cartnet.replication.storage.journal import Damaged
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from pathlib import Path
+
+    from cartnet.config.configuration import Configuration
+
+MARKER: Final = "rehearsal"
+ID_BYTES: Final = 8
+
+NOTICE: Final = (
+    "This shop is a rehearsal: it uses no mail, Stripe, webhooks, pings, uploads or"
+    " scheduled backups."
+)
+
+_ID: Final = re.compile(f"[0-9a-f]{{{2 * ID_BYTES}}}")
+
+
+def with_rehearsal(
+    configuration: Configuration, database: Path | None = None
+) -> Configuration:
+    """Return the configuration with the id of the rehearsal in its data folder, if any.
+
+    A configuration for PostgreSQL is returned as it is.
+
+    :param database: a replica's file that may be outside the data folder.
+    :raises ConfigurationError: if a rehearsal's files are mixed with other files.
+    """
+    if configuration.engine is not None:
+        return configuration
+    files = [*_list_databases(configuration.data), *filter(None, [database])]
+    marks, _ = read_marks(files)
+    if len(marks) > 1:
+        rehearsal = marks.pop(next(filter(None, marks)))
+        raise ConfigurationError(
+            f"{rehearsal} belongs to a rehearsal, but {marks.popitem()[1]} belongs to"
+            " another copy of the shop. Give each copy a data folder of its own."
+        )
+    found = next(iter(marks)) if marks else _read_marker(configuration.data)
+    return replace(configuration, rehearsal=found)
+
+
+def is_unreadable(data: Path) -> bool:
+    """Return whether a folder may hold a shop whose mark cannot be read."""
+    try:
+        os.listdir(data)
+    except OSError as error:
+        return not isinstance(error, FileNotFoundError | NotADirectoryError)
+    marks, has_failed = read_marks(_list_databases(data))
+    return has_failed and not marks
+
+
+def read_marks(files: Iterable[Path]) -> tuple[dict[str | None, Path], bool]:
+    """Return a file for each rehearsal id, and whether any file was unreadable.
+
+    The id None stands for the real shop. A shard without an id is left out, because it
+    may have been added to a rehearsal.
+    """
+    dbapi = importlib.import_module(choose_library()[0])
+    marks: dict[str | None, Path] = {}
+    has_failed = False
+    for path in filter(os.path.isfile, files):
+        # An immutable connection takes no lock, and works on a full disk. It ignores
+        # the write-ahead log, but a restore writes the mark into the main file.
+        uri = f"{path.absolute().as_uri()}?mode=ro&immutable=1"
+        try:
+            with closing(dbapi.connect(uri, uri=True)) as connection:
+                cursor = connection.cursor()
+                if not cursor.execute("PRAGMA table_info(machine)").fetchall():
+                    continue  # It is a search index, or still empty.
+                values = cursor.execute("SELECT * FROM machine").fetchone() or ()
+                names = (column[0] for column in cursor.description)
+                row = dict(zip(names, values, strict=False))
+                if _ID.fullmatch(mark := str(row.get("rehearsal"))):
+                    marks[mark] = path
+                elif row.get("rehearsal") is not None:
+                    has_failed = True
+                elif row.get("group_id") and not SHARD_NAME.fullmatch(
+                    owner.read(cursor)["group"]
+                ):
+                    marks[None] = path
+        except (dbapi.Error, Damaged, UnicodeDecodeError):
+            has_failed = True  # The replica reports this, and sets the file aside.
+    return marks, has_failed
+
+
+def write_marker(data: Path, rehearsal: str | None) -> None:
+    """Keep a rehearsal's id in the data folder, or delete it for the real shop.
+
+    :raises OSError: if the file cannot be changed.
+    """
+    if _read_marker(data) == rehearsal:
+        return
+    if rehearsal is None:
+        (data / MARKER).unlink(missing_ok=True)
+    else:
+        (data / MARKER).write_text(f"{rehearsal}\n")
+
+
+def _read_marker(data: Path) -> str | None:
+    if not os.path.isfile(data / MARKER):
+        return None
+    try:
+        text = (data / MARKER).read_text("ascii", "replace").strip()
+    except OSError:
+        text = ""
+    return text or "unknown"  # A damaged file still marks a rehearsal.
+
+
+def _list_databases(data: Path) -> list[Path]:
+    try:
+        return sorted(data.glob("*.db"))
+    except OSError:
+        return []
