@@ -133,12 +133,6 @@ def restore(
             configuration, progress, token_bytes, now, contents.epoch, pictures
         ) as destination:
             report = transfer_shop(configuration.topology, read, reconcile, destination)
-    if rehearsal.NOTICE not in report.splitlines():
-        report += REAL_SHOP_NOTE
-    elif not as_rehearsal:
-        report += STILL_REHEARSAL_NOTE
-    elif configuration.engine is None:
-        report += REHEARSAL_HOSTS_NOTE
     if backup.lost_pictures:
         report += f"\nWarning: {backup.describe_lost_pictures()}."
     report += LOGGED_OUT_NOTE
@@ -148,6 +142,12 @@ def restore(
         report += OLD_ACCESS_NOTE
         if configuration.operator_password is None:
             report += PASSWORD_FILE_NOTE
+    if rehearsal.NOTICE not in report.splitlines():
+        report += REAL_SHOP_NOTE
+    elif not as_rehearsal:
+        report += STILL_REHEARSAL_NOTE
+    elif configuration.engine is None:
+        report += REHEARSAL_HOSTS_NOTE
     if now < contents.made_at - CLOCK_TOLERANCE_SECONDS:
         report += CLOCK_BEHIND_NOTE
     return report

@@ -41,7 +41,7 @@ def run(
 
     async def main(reactor: Any) -> NoReturn:
         checks = _list_checks(configuration, reactor, mail_to, no_mail=no_mail)
-        await run_checks(reactor, _guard(checks, configuration), report)
+        await run_checks(reactor, guard_checks(checks, configuration), report)
         failures, warnings = levels[Level.FAILED], levels[Level.WARNING]
         print(f"{count(failures, 'failure')}, {count(warnings, 'warning')}")
         sys.stdout.flush()
@@ -78,7 +78,7 @@ def _list_checks(
     ]
 
 
-def _guard(checks: list[Check], configuration: Configuration) -> list[Check]:
+def guard_checks(checks: list[Check], configuration: Configuration) -> list[Check]:
     """Let the checks of outside services run only if the shop is not a rehearsal."""
     lock, read = Lock(), cache(partial(is_rehearsal, configuration))
 
