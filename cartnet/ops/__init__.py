@@ -8,6 +8,7 @@ Read in this order::
     errors.py           the error that ends a command with a message
     output.py           helpers for the lines that commands print
     replica_files.py    finds the replicas' files
+    rehearsal.py        reads whether those files are a rehearsal
     admin/              the admin line
     backups/            backup files, scheduled backups and off-site backups
 """

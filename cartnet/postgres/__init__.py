@@ -14,6 +14,7 @@ Read in this order::
     locks.py            locks the rows that a command may change, in a fixed order
     restores.py         skips ids that a restored database may have handed out before
     older_releases.py   makes the database reject the writes of older releases
+    rehearsal.py        reads whether the database holds a rehearsal
     heartbeat.py        a regular write, which shows whether the database is ready
     command_runner.py   applies a command inside its transaction
     store.py            the Store of one group, with retries and timeouts

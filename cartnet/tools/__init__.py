@@ -21,6 +21,7 @@ Read in this order::
     operator_client.py     calls the shop as its operator, with retries
     line_client.py         connects the operator client to a balancer
     http_client.py         connects the operator client to a web server
+    rehearsal.py           keeps commands from reaching the outside for a rehearsal
     audit.py               writes a command to the audit log
     copy_pictures/         cartnet copy-pictures
     doctor/                cartnet doctor
