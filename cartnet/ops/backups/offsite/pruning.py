@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from cartnet.ops.backups.offsite import layout
+from cartnet.ops.backups.offsite.bucket import BucketError
 from cartnet.ops.backups.offsite.encryption import UnreadableObject
 
 if TYPE_CHECKING:
@@ -25,6 +26,7 @@ def prune(reader: BucketReader, current: str, days: int) -> None:
 
     :param current: the path of the current chain, as ``SHOP/CHAIN``. That chain must be
         complete.
+    :raises BucketError: if a chain cannot be deleted, after trying the others.
     """
     bucket = reader.bucket
     base = {each.name: each.stored_at for each in bucket.objects(f"{current}/base")}
@@ -32,6 +34,7 @@ def prune(reader: BucketReader, current: str, days: int) -> None:
         return
     shop, _, newest = current.partition("/")
     saved = _group_ids(reader, current)
+    failure = None
     for name in reversed(bucket.folders(shop)):
         if not layout.CHAIN.fullmatch(name) or name >= newest:
             continue
@@ -42,8 +45,15 @@ def prune(reader: BucketReader, current: str, days: int) -> None:
         if objects and all(now - each.stored_at > days * 86_400 for each in objects):
             # Delete the table of contents first, so that a partly deleted chain is not
             # mistaken for a complete one.
-            bucket.delete([layout.contents_name(f"{shop}/{name}")])
-            bucket.delete([each.name for each in objects])
+            names = {each.name for each in objects}
+            contents = names & {layout.contents_name(f"{shop}/{name}")}
+            try:
+                for batch in filter(None, (contents, names - contents)):
+                    bucket.delete(sorted(batch))
+            except BucketError as error:
+                failure = error
+    if failure is not None:
+        raise failure
 
 
 def _group_ids(reader: BucketReader, chain: str) -> set[str]:

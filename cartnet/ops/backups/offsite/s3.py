@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import html
 import os
 import re
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from datetime import timedelta
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from obstore.exceptions import BaseError
 from obstore.store import S3Store
 
 from cartnet.base.escapes import one_line
+from cartnet.config.sections import SECRET_PLACEHOLDER
 from cartnet.ops.backups.offsite.bucket import BucketError, StoredObject
 
 if TYPE_CHECKING:
@@ -25,9 +29,13 @@ BUCKET_REQUEST_SECONDS_MAX: Final = 120
 _CONNECT_SECONDS_MAX: Final = 5
 _RETRIES: Final = 3
 _RETRY_SECONDS_MAX: Final = 10
-_REASON_CHARACTERS_MAX: Final = 300
+_DELETES_AT_ONCE: Final = 16
 
-_CODE: Final = re.compile(r"<Code>(\w+)</Code>")
+_LIBRARY_ERRORS: Final = (BaseError, OSError, ValueError)
+
+_CODE: Final = re.compile(r"<Code>([\w.-]{1,80})</Code>")
+_MESSAGE: Final = re.compile(r"<Message>([^<]+)</Message>")
+_CERTIFICATE: Final = re.compile(r"InvalidCertificate\(\s*(?:Other\w*\(\s*)*(\w+)")
 
 _CHECK_KEYS: Final = "Check [backup] access_key and secret_key."
 _CHECK_REGION: Final = "Check [backup] region and endpoint."
@@ -54,9 +62,11 @@ class S3Bucket:
         for variable in [name for name in os.environ if name.startswith("AWS_")]:
             del os.environ[variable]
         self.url, self._endpoint = settings.bucket, settings.endpoint.rstrip("/")
+        self._keys = settings.secret_key, settings.access_key
         name, _, prefix = settings.bucket.removeprefix("s3://").partition("/")
         with self._translating_errors():
-            self._store = S3Store(
+            open_store = partial(
+                S3Store,
                 name,
                 prefix=prefix or None,
                 endpoint=self._endpoint,
@@ -73,20 +83,34 @@ class S3Bucket:
                     "retry_timeout": timedelta(seconds=_RETRY_SECONDS_MAX),
                 },
             )
+            self._store = open_store(checksum_algorithm="SHA256")
+            # This one uses only the features that every provider has.
+            self._basic_store = open_store(disable_bulk_delete=True)
+        self._upload_stores = self._store, self._basic_store
 
     def put(self, name: str, data: bytes) -> None:
-        with self._translating_errors():
-            # Providers have different rules for multipart uploads.
-            self._store.put(name, data, use_multipart=False)
+        """Store an object with or without a checksum, whichever the bucket accepts.
 
-    def get(self, name: str) -> bytes | None:
+        AWS's Object Lock requires one. Other providers refuse it, each in its own way.
+        """
+        usual, other = self._upload_stores
         with self._translating_errors():
             try:
-                return bytes(self._store.get(name).bytes())
-            except FileNotFoundError as error:
-                if "NoSuchBucket" in str(error):
+                # Providers have different rules for multipart uploads.
+                usual.put(name, data, use_multipart=False)
+            except _LIBRARY_ERRORS as first:
+                if _has_timed_out(first):
                     raise
-                return None
+                try:
+                    other.put(name, data, use_multipart=False)
+                except _LIBRARY_ERRORS as second:
+                    raise (second if "checksum" in str(first) else first) from None
+                self._upload_stores = other, usual
+
+    def get(self, name: str) -> bytes | None:
+        with self._translating_errors(), _ignoring_missing_object():
+            return bytes(self._store.get(name).bytes())
+        return None
 
     def objects(self, folder: str) -> list[StoredObject]:
         with self._translating_errors():
@@ -103,23 +127,64 @@ class S3Bucket:
 
     def delete(self, names: Sequence[str]) -> None:
         with self._translating_errors():
-            self._store.delete(names)
+            try:
+                self._store.delete(names)
+            except _LIBRARY_ERRORS as error:
+                if _has_timed_out(error):
+                    raise
+                # Some providers have no bulk delete, and Garage's fails if one of the
+                # objects does not exist.
+                with ThreadPoolExecutor(_DELETES_AT_ONCE) as pool:
+                    list(pool.map(self._delete_one, names))
+
+    def _delete_one(self, name: str) -> None:
+        with _ignoring_missing_object():
+            self._basic_store.delete(name)
 
     @contextmanager
     def _translating_errors(self) -> Iterator[None]:
         try:
             yield
-        except (BaseError, OSError, ValueError) as error:
+        except _LIBRARY_ERRORS as error:
             raise BucketError(self._describe(str(error))) from None
 
     def _describe(self, error: str) -> str:
         """Turn the library's report, which has many lines, into a message."""
         if code := _CODE.search(error):
             advice = _ADVICE.get(code[1], "Your provider's manual explains this code.")
-            return f"{self._endpoint} answers {code[1]} for {self.url}. {advice}"
+            text = f"{self._endpoint} answers {code[1]} for {self.url}. {advice}"
+            if message := _MESSAGE.search(error):
+                quoted = self._quote(html.unescape(message[1]))
+                text += f' The provider says: "{quoted}".'
+            return text
+        if fault := _CERTIFICATE.search(error):
+            return (
+                f"The certificate of {self._endpoint} is not trusted ({fault[1]})."
+                " Check [backup] endpoint, and the certificate's names and dates. If"
+                " you run your own authority, add it to this machine's trusted ones."
+            )
         causes = re.findall(r'(?:message|error): "([^"]+)"', error)
         reason = causes[-1] if causes else error.partition("\n")[0].rpartition(" - ")[2]
         return (
             f"{self.url} cannot be reached at {self._endpoint}:"
-            f" {one_line(reason)[:_REASON_CHARACTERS_MAX]}. Check [backup] endpoint."
+            f" {self._quote(reason)}. Check [backup] endpoint."
         )
+
+    def _quote(self, text: str) -> str:
+        """Make a server's text fit for logs and mails: one short line, without keys."""
+        for key in self._keys:
+            text = re.sub(rf"(?<!\w){re.escape(key)}(?!\w)", SECRET_PLACEHOLDER, text)
+        return one_line(text).rstrip(".")
+
+
+def _has_timed_out(error: Exception) -> bool:
+    return "TimedOut" in str(error)
+
+
+@contextmanager
+def _ignoring_missing_object() -> Iterator[None]:
+    try:
+        yield
+    except FileNotFoundError as error:
+        if "NoSuchBucket" in str(error):
+            raise

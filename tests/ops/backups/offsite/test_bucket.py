@@ -1,4 +1,4 @@
-"""A folder and a real S3 server behave alike."""
+"""A folder and real S3 servers behave alike."""
 
 from __future__ import annotations
 
@@ -8,18 +8,26 @@ import pytest
 
 from cartnet.config.configuration import parse
 from cartnet.ops.backups.offsite.bucket import BucketError, FolderBucket, open_bucket
+from tests.system.garage import needs_garage, running_garage
 from tests.system.minio import needs_minio, running_minio
 
 
 @pytest.fixture(
-    params=["folder", pytest.param("minio", marks=[needs_minio, pytest.mark.full])]
+    params=[
+        "folder",
+        pytest.param("minio", marks=[needs_minio, pytest.mark.full]),
+        pytest.param("garage", marks=[needs_garage, pytest.mark.full]),
+    ]
 )
 def bucket(request, tmp_path):
     if request.param == "folder":
         yield FolderBucket(tmp_path)
-        return
-    with running_minio(tmp_path / "minio") as server:
-        yield open_bucket(parse(server.settings(), "x.ini").offsite)
+    elif request.param == "garage":
+        with running_garage(tmp_path / "garage") as settings:
+            yield open_bucket(parse(settings, "x.ini").offsite)
+    else:
+        with running_minio(tmp_path / "minio") as server:
+            yield open_bucket(parse(server.settings(), "x.ini").offsite)
 
 
 def test_objects_are_stored_listed_and_deleted(bucket):
