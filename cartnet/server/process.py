@@ -19,10 +19,11 @@ from typing_extensions import override
 import cartnet
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import CONSOLE_DRAIN_SECONDS_MAX
-from cartnet.base.logs.terminal import exit_with_error, print_error, print_line
+from cartnet.base.logs.terminal import exit_with_error, print_error, print_line, warn
 from cartnet.base.timeouts import observe
 from cartnet.config.configuration import reload_configuration
 from cartnet.config.sections import ConfigurationError
+from cartnet.ops.backups.offsite.last_upload import upload_last_changes
 from cartnet.ops.backups.upgrade_copy import copy_before_upgrade
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
@@ -31,7 +32,7 @@ from cartnet.replication.storage.owner import StartError
 from cartnet.shop.assembly.rate_limits import unknown_calls
 from cartnet.supervisor.child_processes import ChildProcessSupervisor
 from cartnet.supervisor.in_process import InProcessSupervisor
-from cartnet.supervisor.lifeline import report_started
+from cartnet.supervisor.lifeline import SUPERVISED, report_started
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -87,6 +88,14 @@ class Process(Service):
         self._plan = plan
         self._background = background
         self._reactor = reactor
+        self._environment = environment
+        # A supervised child leaves the last upload to its parent.
+        self._needs_last_upload = bool(
+            plan.configuration.offsite
+            and plan.configuration.engine is None
+            and plan.replicas
+            and SUPERVISED not in os.environ
+        )
         self._clock = environment.clock
         self._supervisor = supervisor
         self._cluster = cluster
@@ -423,6 +432,7 @@ class Process(Service):
 
     def _exit(self, exit_status: int = 0) -> None:
         if exit_status:
+            self._needs_last_upload = False
             # twistd offers no way to choose the exit status.
             self._reactor.addSystemEventTrigger(
                 "after", "shutdown", os._exit, exit_status
@@ -446,6 +456,9 @@ class Process(Service):
             waited = observe(console).addTimeout(CONSOLE_DRAIN_SECONDS_MAX, self._clock)
             waited.addErrback(lambda failure: failure.trap(DeferredTimeoutError))
             await waited
+        if self._needs_last_upload and self._environment.outside.is_open:
+            with self._logger.failuresHandled("the last upload failed"):
+                await self._upload_last_changes()
         await self._supervisor.stop()
         if console is not None:
             await console
@@ -457,6 +470,16 @@ class Process(Service):
             f"; data is in {self._plan.configuration.data}/" if local_replicas else ""
         )
         print_line(f"stopped{where}")
+
+    async def _upload_last_changes(self) -> None:
+        if reason := await upload_last_changes(self._cluster, self._environment):
+            warn(
+                self._logger,
+                f"The last changes could not be uploaded to the bucket. {reason} Keep"
+                " the data folder, because the off-site backup may lack them.",
+            )
+        else:
+            self._logger.info("off-site backup: the last changes are uploaded")
 
     def _on_console_stop_failed(self, failure: Failure) -> None:
         self._logger.failure("the console did not shut down cleanly", failure)

@@ -321,6 +321,25 @@ class Cluster:
         """Remove a replica from its group. See :meth:`MembershipAdmin.remove`."""
         return await self._membership_admin.remove(name)
 
+    # --- Before this process stops ---------------------------------------------------
+
+    async def drain(self, name: str) -> bool:
+        """Have a replica reject new clients, and return whether it has served the rest.
+
+        :raises ApiError: if the replica does not respond.
+        """
+        reply = await self._supervise(name, "drain", name, STATUS_SECONDS_MAX)
+        return msgspec.json.decode(reply, type=dict[str, bool])["drained"]
+
+    async def request_upload(self, leader: str) -> float:
+        """Have the inventory's leader upload the latest changes to the bucket at once.
+
+        :return: the time of the request, by that leader's wall clock.
+        :raises ApiError: if it does not respond, or runs an older release.
+        """
+        reply = await self._supervise(leader, "upload", leader, STATUS_SECONDS_MAX)
+        return msgspec.json.decode(reply, type=dict[str, float])["time"]
+
     # --- Fault injection and leadership transfer -------------------------------------
 
     async def inject(self, fault: Fault, name: str) -> None:

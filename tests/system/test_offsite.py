@@ -124,14 +124,13 @@ def test_a_lost_server_comes_back_from_the_bucket(tmp_path, minio):
         assert download(new, picture) == small(1)
         assert sorted(each.name for each in (new.folder / "db").glob("cartnet-*")) == []
 
-        refused = new.tool("restore", "--data", "third", BUCKET)
+        again = new.tool("restore", "--data", "third", BUCKET)
         listed = new.tool("backup", "--list").stdout.splitlines()
         verified = new.tool("backup", "--verify", BUCKET)
         new.stop()
-    assert "several shops" in refused.stderr
     assert len(listed) == 2
     assert verified.stdout.startswith(listed[1].split()[0]), verified
-    assert all(line in refused.stderr for line in listed)
+    assert f"{listed[1].split()[0]} has no later write" in again.stdout
 
 
 @needs_minio

@@ -89,9 +89,13 @@ class Coverage:
     """Records which shards a backup's rows refer to, while it is written or read.
 
     :ivar shard_map: the rows of the shard map, by name.
+    :ivar predecessor: the id of the shop that this one was restored from, if known.
+    :ivar restored_at: the time of that restore in Unix seconds, or 0.
     """
 
     def __init__(self) -> None:
+        self.predecessor: str | None = None
+        self.restored_at = 0
         self.shard_map: dict[str, ShardRow] = {}
         self._in_use: set[str] = set()
         self._order_shard_ids: set[str] = set()
@@ -109,6 +113,9 @@ class Coverage:
             self.shard_map |= {row[0]: ShardRow(*row) for row in rows}
         elif table == "machine" and rows:
             self._current_id = column(table, "group_id", rows)[0]
+            if predecessor := column(table, "predecessor", rows)[0]:
+                self.predecessor = predecessor
+                self.restored_at = column(table, "restored_at", rows)[0]
 
     def end_group(self, name: str) -> None:
         """Record that the rows since the last call belonged to the group ``name``."""

@@ -59,6 +59,7 @@ class OffsiteStatus(msgspec.Struct, frozen=True):
     :ivar failure: why an upload is failing, or None.
     :ivar warnings: messages about what the backup lacks, and about other chains in the
         bucket.
+    :ivar rounds: the number of uploads of changes that ``chain`` has.
     """
 
     bucket: str
@@ -68,6 +69,7 @@ class OffsiteStatus(msgspec.Struct, frozen=True):
     chain: str | None = None
     failure: str | None = None
     warnings: tuple[str, ...] = ()
+    rounds: int = 0
 
 
 class CertificateStatus(msgspec.Struct, frozen=True):

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
+import time  # noqa: TID251 (commands use the real system)
 from collections import deque
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
-from pathlib import Path
-from tempfile import TemporaryDirectory, gettempdir
+from tempfile import gettempdir
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from cartnet.config.backups import BUCKET_URL
@@ -16,16 +16,22 @@ from cartnet.ops.backups.archive import BackupWriter, archive_in
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import open_bucket, require_settings
 from cartnet.ops.backups.offsite.encryption import Cipher
-from cartnet.ops.backups.offsite.listing import BucketReader, format_time
+from cartnet.ops.backups.offsite.listing import BucketReader, SeveralShops, format_time
 from cartnet.ops.backups.offsite.replay import Replay
 from cartnet.ops.errors import ToolError
+from cartnet.ops.output import count
+from cartnet.server.command_reactor import run_reactor
 from cartnet.tools.backup.file_writer import writing_to
+from cartnet.tools.backup.own_shop import find_own_shop
+from cartnet.tools.backup.workspace import workspace
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
     from concurrent.futures import Future
+    from pathlib import Path
 
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.backups.offsite.listing import StoredChain
     from cartnet.ops.backups.offsite.replay import Outcome
     from cartnet.ops.output import Progress
 
@@ -47,20 +53,22 @@ class Download:
     A chain is a full backup and the changes that were uploaded after it.
 
     :ivar address: the chain's address.
+    :ivar until_notes: lines about the effect of ``until``.
     """
 
     file: Path
     address: str
     until: int | None
     outcome: Outcome
+    until_notes: list[str]
 
     def notes(self) -> list[str]:
         """Return lines for the report of a restore."""
-        time = format_time(self.outcome.time)
         limit = "" if self.until is None else f" up to {format_time(self.until)}"
         return [
-            f"The shop is as it was at {time}.",
+            f"The shop is as it was at {format_time(self.outcome.time)}.",
             f"{self.address} has no later write{limit}.",
+            *self.until_notes,
             *(f"Warning: {each}" for each in self.outcome.warnings()),
         ]
 
@@ -77,7 +85,7 @@ def download(
     address: str,
     until: int | None,
     progress: Progress,
-    workspace: Path | None = None,
+    parent: Path | None = None,
     *,
     latest_shop: bool = False,
 ) -> Iterator[Download]:
@@ -85,30 +93,100 @@ def download(
 
     The file exists until the ``with`` block ends.
 
-    :param workspace: the folder for temporary files, if not the system's.
-    :param latest_shop: if there are several shops, take the one that uploaded last.
+    :param parent: the folder for temporary files, if not the system's.
+    :param latest_shop: if the address names no shop, take the one that is running on
+        this server, or else the one that uploaded last.
     """
     reader, path = _open(configuration, address)
+    notes = []
+    if until is not None and until > (now := int(time.time())):
+        notes.append(
+            f"Warning: --until is in the future (it is now {format_time(now)}), so"
+            " nothing was undone. Check the date and the time zone."
+        )
     progress("listing the backups")
-    if latest_shop and not path and (chains := reader.chains()):
-        path = max(chains, key=lambda each: each.written_at).shop
-    chain = reader.choose(path, until)
-    with writing_to(workspace or gettempdir()):
-        if workspace is not None:
-            workspace.mkdir(mode=0o700, parents=True, exist_ok=True)
-        temporary = TemporaryDirectory(prefix="cartnet-download-", dir=workspace)
-    with temporary as folder:
-        file = Path(folder, "shop.backup")
+    with ExitStack() as stack:
+        with writing_to(parent or gettempdir()):
+            if parent is not None:
+                parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+            folder = stack.enter_context(workspace("cartnet-download-", parent))
+        chains = _ChainDownloader(reader, folder, progress)
+        if latest_shop and not path:
+            chain = _choose_to_verify(configuration, reader)
+        else:
+            chain = chains.choose(path, until)
+        file = folder / "shop.backup"
+        outcome = chains.save(chain, until, file)
+        yield Download(file, f"{reader.bucket.url}/{chain.path}", until, outcome, notes)
+
+
+def _choose_to_verify(
+    configuration: Configuration, reader: BucketReader
+) -> StoredChain:
+    """Return the running shop's newest chain, or else the latest uploader's."""
+    assert configuration.offsite is not None
+    is_own_bucket = reader.bucket.url == configuration.offsite.bucket
+    if is_own_bucket and (own := find_own_shop(configuration, run_reactor)):
+        chain = reader.choose(own.id)
+        return replace(chain, rounds=max(chain.rounds, own.rounds.get(chain.path, 0)))
+    latest = max(reader.chains(), key=lambda each: each.written_at, default=None)
+    return reader.choose(latest.shop if latest else "")
+
+
+@dataclass(frozen=True)
+class _ChainDownloader:
+    """Replays a bucket's chains in a temporary folder."""
+
+    reader: BucketReader
+    folder: Path
+    progress: Progress
+
+    def choose(self, path: str, until: int | None) -> StoredChain:
+        """Choose a chain, or raise ToolError with the facts that the user needs."""
+        try:
+            return self.reader.choose(path, until)
+        except SeveralShops as error:
+            lines, seen = [str(error)], set()
+            for chain in error.chains:
+                lines += self.reader.describe([chain])
+                if chain.contents is not None and chain.shop not in seen:
+                    seen.add(chain.shop)
+                    lines[-1] += f", {self._summarise(chain)}"
+            raise ToolError("\n".join(lines)) from None
+
+    def _summarise(self, chain: StoredChain) -> str:
+        orders = "unreadable"
+        with suppress(ToolError), self._replay(chain, None) as replay:
+            total = sum(each.count_orders() for each in replay.groups.values())
+            orders = count(total, "order")
+        return f"{orders}, last write at {format_time(chain.last_time)}"
+
+    def save(
+        self,
+        chain: StoredChain,
+        until: int | None,
+        file: Path,
+        *,
+        pictures: bool = True,
+    ) -> Outcome:
+        """Write a chain's state at ``until`` to a backup file."""
+        with self._replay(chain, until) as replay:
+            if not pictures:
+                replay.outcome.pictures.clear()
+            with file.open("wb") as opened, archive_in(opened) as archive:
+                replay.write_to(BackupWriter(archive, credentials=True))
+        return replay.outcome
+
+    @contextmanager
+    def _replay(self, chain: StoredChain, until: int | None) -> Iterator[Replay]:
         with (
-            writing_to(folder),
-            TemporaryDirectory(dir=folder) as scratch,
-            Replay(reader, chain, Path(scratch), progress, _prefetch) as replay,
+            writing_to(self.folder),
+            workspace("replay-", self.folder) as scratch,
+            Replay(self.reader, chain, scratch, self.progress, _prefetch) as replay,
         ):
             replay.load_base()
             replay.apply_rounds(until)
-            with file.open("wb") as opened, archive_in(opened) as archive:
-                replay.write_to(BackupWriter(archive, credentials=True))
-        yield Download(file, f"{reader.bucket.url}/{chain.path}", until, replay.outcome)
+            yield replay
 
 
 def _open(configuration: Configuration, address: str) -> tuple[BucketReader, str]:

@@ -23,6 +23,7 @@ from cartnet.shop.assembly.machines import TABLES
 from cartnet.tools.backup.backup import connect, copy_database_groups
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
     from contextlib import AbstractContextManager
 
     from cartnet.config.configuration import Configuration
@@ -40,16 +41,18 @@ def run(configuration: Configuration) -> None:
         raise ToolError(f"{configuration.source} has no [backup] bucket any more.")
     require_settings(configuration.offsite)
     bucket = open_bucket(configuration.offsite)
-    threading.Thread(target=_exit_with_parent, daemon=True).start()
-    # An interrupt is not an error. Ctrl-C and systemd also signal the server, which is
-    # then about to end this process anyway.
+    # Leave the process group, so that Ctrl-C reaches only the server. It needs this
+    # process for its last upload.
+    with suppress(PermissionError):
+        os.setpgid(0, 0)
+    # An interrupt is not an error. The server starts this process again if necessary.
     with suppress(LeaderChanged, KeyboardInterrupt):
         command_reactor.run_reactor(partial(_upload, configuration, bucket))
 
 
-def _exit_with_parent() -> None:
+def _follow_parent(on_request: Callable[[], None]) -> None:
     while os.read(sys.stdin.fileno(), 4096):
-        pass
+        on_request()
     # Exit without cleaning up, because a request to the bucket may hang. The backup
     # stays valid wherever its upload is cut off.
     os._exit(0)
@@ -64,7 +67,10 @@ async def _upload(configuration: Configuration, bucket: Bucket, reactor: Any) ->
         else:
             source = DatabaseSource(configuration.engine, configuration)
             environment = system_environment(reactor)
-        await Uploader(source, bucket, configuration, environment, _print).run()
+        uploader = Uploader(source, bucket, configuration, environment, _print)
+        on_request = partial(reactor.callFromThread, uploader.upload_now)
+        threading.Thread(target=_follow_parent, args=[on_request], daemon=True).start()
+        await uploader.run()
 
 
 def _print(progress: UploadProgress) -> None:
@@ -90,6 +96,9 @@ class DatabaseSource:
         return open_shop(self._url, self._configuration.topology)
 
     async def shop_id(self) -> str:
+        return self.read_shop_id()
+
+    def read_shop_id(self) -> str:
         name = self._configuration.topology.inventory.name
         with (
             self._open() as database,

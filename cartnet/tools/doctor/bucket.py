@@ -6,7 +6,7 @@ import os
 import time  # noqa: TID251 (commands use the real system)
 from contextlib import suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import (
@@ -17,7 +17,9 @@ from cartnet.ops.backups.offsite.bucket import (
 from cartnet.ops.backups.offsite.encryption import Cipher, UnreadableObject
 from cartnet.ops.backups.offsite.listing import BucketReader, format_time
 from cartnet.ops.errors import ToolError
+from cartnet.tools.backup.own_shop import OwnShop, find_own_shop
 from cartnet.tools.doctor.findings import Finding, Level, failed, ok, warning
+from cartnet.tools.doctor.runner import in_reactor
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -29,7 +31,13 @@ PROBES: Final = "doctor"
 """The bucket's folder for test objects. Its name can never be a shop's id."""
 
 
-def check_bucket(configuration: Configuration) -> Iterator[Finding]:
+def check_bucket(
+    configuration: Configuration, reactor: Any = None
+) -> Iterator[Finding]:
+    """Test the bucket, and the newest backup in it.
+
+    :param reactor: if given, a running shop is asked which backups are its own.
+    """
     settings = configuration.offsite
     if settings is None:
         yield warning(
@@ -53,8 +61,13 @@ def check_bucket(configuration: Configuration) -> Iterator[Finding]:
         )
     assert settings.encryption_key is not None
     reader = BucketReader(bucket, Cipher(settings.encryption_key))
+    own = None
+    if reactor is not None:
+        own = find_own_shop(
+            configuration, lambda ask: in_reactor(reactor, ask(reactor))
+        )
     try:
-        yield _check_newest(reader, settings.hours)
+        yield _check_newest(reader, settings.hours, own)
     except BucketError as error:
         if probed.level is Level.OK:
             yield failed("backup", str(error))
@@ -104,21 +117,30 @@ def _shares_disk(bucket: Bucket, data: Path) -> bool:
     return False
 
 
-def _check_newest(reader: BucketReader, hours: int) -> Finding:
-    """Decrypt the newest complete backup's description and last uploaded changes."""
-    newest = sorted(_newest_chains(reader.bucket))
+def _check_newest(reader: BucketReader, hours: int, own: OwnShop | None) -> Finding:
+    """Check that the newest complete backup has all its objects, and decrypt two."""
+    shops = reader.shops()
+    newest = sorted(_newest_chains(reader, [own.id] if own else shops))
     chains = reader.chains(newest[-1][1]) if newest else []
     if chains and chains[0].problem:
         return failed(
             "backup", f"The newest backup cannot be read. {chains[0].problem}"
         )
     if not chains or chains[0].contents is None:
+        whose = " of this shop" if own and shops else ""
         return warning(
             "backup",
-            "The bucket has no backup yet. The shop uploads one when it starts.",
+            f"The bucket has no backup{whose} yet. The shop uploads one when it"
+            " starts.",
         )
-    chain, made_at = chains[0], chains[0].contents.time
+    chain, contents = chains[0], chains[0].contents
+    # Only the shop can tell that the last rounds are missing, since they leave no gap.
+    rounds = max(chain.rounds, own.rounds.get(chain.path, 0) if own else 0)
+    listed = {each.name for each in reader.bucket.objects(chain.path)}
     try:
+        for name in layout.chain_names(chain.path, contents.parts, rounds):
+            if name not in listed:
+                reader.read(name)  # It raises, unless the listing lags behind.
         if chain.rounds:
             reader.read_round(chain.path, chain.rounds)
     except UnreadableObject as error:
@@ -131,23 +153,25 @@ def _check_newest(reader: BucketReader, hours: int) -> Finding:
         "The key decrypts the newest backup, whose last change is from"
         f" {format_time(chain.last_time)}."
     )
-    if time.time() - made_at > 2 * hours * 3600:
+    if time.time() - contents.time > 2 * hours * 3600:
         advice = "The next backup is overdue. Start the shop, or look at its log."
         return warning("backup", f"{text} {advice}")
-    if len(newest) > 1:
-        text += f" The bucket has {len(newest)} shops: see cartnet backup --list."
+    if len(shops) > 1:
+        text += f" The bucket has {len(shops)} shops: see cartnet backup --list."
     return ok("backup", text)
 
 
-def _newest_chains(bucket: Bucket) -> Iterator[tuple[float, str]]:
+def _newest_chains(
+    reader: BucketReader, shops: list[str]
+) -> Iterator[tuple[float, str]]:
     """Yield the time and path of each shop's newest complete backup chain.
 
     This does not need the encryption key.
     """
-    for shop in filter(layout.SHOP.fullmatch, bucket.folders("")):
-        for name in filter(layout.CHAIN.fullmatch, reversed(bucket.folders(shop))):
-            path = f"{shop}/{name}"
-            stored = {one.name: one.stored_at for one in bucket.objects(f"{path}/base")}
+    for shop in shops:
+        for path in reversed(reader.chain_paths(shop)):
+            base = reader.bucket.objects(f"{path}/base")
+            stored = {each.name: each.stored_at for each in base}
             if (at := stored.get(layout.contents_name(path))) is not None:
                 yield at, path
                 break

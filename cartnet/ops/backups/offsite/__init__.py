@@ -18,8 +18,10 @@ Read in this order::
     chain.py       writes one chain
     uploader.py    starts chains, and keeps the newest one going
     pruning.py     deletes old chains
+    other_shops.py warns of other shops in the bucket that may be the real one
     progress.py    what the uploader reports
     child.py       runs the uploader in a child process
+    last_upload.py has a stopping process wait for its last changes to be uploaded
     listing.py     lists a bucket's chains, and chooses the one to restore
     replay.py      turns a chain into an ordinary backup
 """

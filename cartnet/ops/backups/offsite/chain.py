@@ -20,7 +20,7 @@ from cartnet.ops.backups.archive import BackupWriter, archive_in, mentioned_pict
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import BucketError
 from cartnet.ops.backups.offsite.encryption import SALT_BYTES
-from cartnet.ops.backups.offsite.layout import BaseContents
+from cartnet.ops.backups.offsite.layout import BaseContents, Origin
 from cartnet.ops.backups.offsite.log_reader import ChainBroken
 from cartnet.ops.errors import ToolError
 
@@ -102,6 +102,7 @@ class Chain:
     :ivar path: the chain's folder in the bucket, in the form ``SHOP/CHAIN``.
     :ivar uploaded_at: the chain has every write that was acknowledged before this Unix
         time.
+    :ivar rounds: the number of rounds that have been uploaded.
     :ivar warnings: messages about data that is missing from the full backup.
     """
 
@@ -122,14 +123,17 @@ class Chain:
         self._environment = environment
         self._logs = source.log_reader()
         self._holding: Deferred[None] | None = None
-        self._parts = self._rounds = self._time = 0
+        self._parts = self.rounds = self._time = 0
         self._is_complete = False
         self._group_ids: dict[str, str] = {}
         self._pictures: set[str] = set()
         self._stored_pictures: set[str] = set()
 
-    async def begin(self) -> None:
-        """Upload the full backup (the base) and the pictures."""
+    async def begin(self, *, is_first: bool) -> None:
+        """Upload the full backup (the base) and the pictures.
+
+        :param is_first: whether the shop has no other chain in the bucket.
+        """
         if self._logs is not None:
             self._holding = Deferred.fromCoroutine(self._logs.keep_holding_logs())
             self._holding.addErrback(lambda failure: failure.trap(CancelledError))
@@ -137,7 +141,9 @@ class Chain:
             # Copy into a temporary file first. A replica serves only one copy at a
             # time, so a slow bucket must not keep it busy.
             with SpooledTemporaryFile(BASE_PART_BYTES) as file:
-                await self._copy_into(file)
+                origin = await self._copy_into(file)
+                if is_first:
+                    await self._record_origin(origin)
                 file.seek(0)
                 while part := file.read(BASE_PART_BYTES):
                     self._parts += 1
@@ -168,7 +174,7 @@ class Chain:
         cluster = self._configuration.topology.cluster
         pictures = tuple(sorted(self._pictures))
         contents = BaseContents(
-            cluster, self._parts, self._rounds, pictures, self._time, self._group_ids
+            cluster, self._parts, self.rounds, pictures, self._time, self._group_ids
         )
         name = layout.contents_name(self.path)
         await self._bucket.put(name, msgspec.json.encode(contents))
@@ -187,17 +193,16 @@ class Chain:
             await self._logs.read_round(self._upload_round, even_no_ops=even_no_ops)
             self.uploaded_at = started_at
 
-    def has_whole_base(self, names: Iterable[str]) -> bool:
-        """Return whether ``names`` includes every object of this chain's base."""
-        parts = (layout.part_name(self.path, 1 + each) for each in range(self._parts))
-        return {layout.contents_name(self.path), *parts} <= set(names)
+    def object_names(self) -> list[str]:
+        """Return the names of the objects that this complete chain has uploaded."""
+        return layout.chain_names(self.path, self._parts, self.rounds)
 
     def close(self) -> None:
         """Stop making the replicas keep log entries for this chain."""
         if self._holding is not None:
             self._holding.cancel()
 
-    async def _copy_into(self, file: IO[bytes]) -> None:
+    async def _copy_into(self, file: IO[bytes]) -> Origin:
         self.uploaded_at = self._environment.wall()
         with archive_in(file) as archive:
             # Include the login sessions, because replaying later log entries needs
@@ -210,6 +215,12 @@ class Chain:
             contents = writer.finish(self._configuration.topology.cluster, self._time)
         if self._logs is not None:
             self._logs.start_after(contents.groups, writer.coverage.shard_map.values())
+        return Origin(writer.coverage.predecessor, writer.coverage.restored_at)
+
+    async def _record_origin(self, origin: Origin) -> None:
+        name = layout.origin_name(self.path.partition("/")[0])
+        if await self._bucket.request(self._bucket.bucket.get, name) is None:
+            await self._bucket.put(name, msgspec.json.encode(origin))
 
     async def _upload_round(self, new: Round) -> None:
         commands = new.groups[self._configuration.topology.inventory.name].commands
@@ -218,9 +229,9 @@ class Chain:
         except ApiError as error:
             raise ChainBroken(f"A picture cannot be read: {error.message}.") from None
         new = replace(new, pictures=pictures, follows_contents=self._is_complete)
-        name = layout.round_name(self.path, self._rounds + 1)
+        name = layout.round_name(self.path, self.rounds + 1)
         await self._bucket.put(name, msgspec.json.encode(new))
-        self._rounds += 1
+        self.rounds += 1
         self._time = new.time or self._time
 
     async def _add_pictures(self, names: Iterable[str]) -> tuple[str, ...]:

@@ -1,7 +1,8 @@
 """Runs the uploader in a child process, while this process leads the inventory group.
 
 A slow bucket or a fault in the S3 library therefore cannot delay the server. The child
-prints its progress as lines of JSON, and ends when its standard input is closed.
+prints its progress as lines of JSON. It uploads at once when it reads a line from its
+standard input, and ends when that is closed.
 """
 
 from __future__ import annotations
@@ -108,6 +109,11 @@ class UploaderProcess:
             return None
         return replace(self._initial, failure=_NOT_UPLOADED)
 
+    def upload_now(self) -> None:
+        """Have the child, if there is one, start its next upload without waiting."""
+        if self._child is not None and self._child.transport is not None:
+            self._child.transport.write(b"\n")
+
     def start_for(self, leader: _LeaderTask) -> None:
         self.stop_for(self._leader)
         self._leader, self._backoff = leader, self._new_backoff()
@@ -145,6 +151,7 @@ class UploaderProcess:
             chain=progress.chain or old.chain,
             failure=progress.failure,
             warnings=progress.warnings,
+            rounds=progress.rounds if progress.chain else old.rounds,
         )
         log = self._logger
         if new.chain != old.chain:

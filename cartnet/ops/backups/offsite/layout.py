@@ -6,6 +6,7 @@ A backup *chain* is a full backup (the *base*), followed by batches of new log e
     SHOP/CHAIN/base/00000001   the parts of the base, which includes login sessions
     SHOP/CHAIN/base/contents   its table of contents, written after the first round
     SHOP/CHAIN/00000001        the rounds
+    SHOP/origin/record         the shop that this one was restored from, if any
     pictures/HMAC-OF-NAME      the pictures of all shops and chains
 
 SHOP is the inventory's group id, which changes with a restore. CHAIN is a sequence
@@ -27,6 +28,19 @@ CHAIN: Final = re.compile(r"[0-9]{8}-[0-9a-f]{8}")
 PICTURES: Final = "pictures"
 
 _NUMBER: Final = re.compile(r"[0-9]{8}")
+
+
+class Origin(msgspec.Struct, frozen=True):
+    """A shop's first object, which is never pruned. Release 0.7.0 wrote none.
+
+    It has its own folder, because only a listing tells when an object was stored.
+
+    :ivar predecessor: the id of the shop that this one was restored from, or null.
+    :ivar restored_at: the time of that restore in Unix seconds, rounded down.
+    """
+
+    predecessor: str | None = None
+    restored_at: int = 0
 
 
 class BaseContents(msgspec.Struct, frozen=True):
@@ -94,6 +108,15 @@ def next_chain(existing: Iterable[str], suffix: bytes) -> str:
     return f"{max(numbers, default=0) + 1:08}-{suffix[:4].hex()}"
 
 
+def original_id(shop: str) -> str:
+    """Return the part of a shop's id that restores do not change."""
+    return shop.partition("_")[0]
+
+
+def origin_name(shop: str) -> str:
+    return f"{shop}/origin/record"
+
+
 def contents_name(chain: str) -> str:
     """Return the object name of a base's table of contents.
 
@@ -108,6 +131,15 @@ def part_name(chain: str, number: int) -> str:
 
 def round_name(chain: str, number: int) -> str:
     return f"{chain}/{number:08}"
+
+
+def chain_names(chain: str, parts: int, rounds: int) -> list[str]:
+    """Return the names of all objects of a complete chain."""
+    return [
+        *(part_name(chain, 1 + each) for each in range(parts)),
+        contents_name(chain),
+        *(round_name(chain, 1 + each) for each in range(rounds)),
+    ]
 
 
 def last_round_number(chain: str, names: Iterable[str]) -> int:

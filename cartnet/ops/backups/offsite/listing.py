@@ -14,7 +14,7 @@ import msgspec
 
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.encryption import UnreadableObject, WrongKey
-from cartnet.ops.backups.offsite.layout import BaseContents, Round
+from cartnet.ops.backups.offsite.layout import BaseContents, Origin, Round
 from cartnet.ops.errors import ToolError
 
 if TYPE_CHECKING:
@@ -87,6 +87,22 @@ class StoredChain:
         )
 
 
+class SeveralShops(ToolError):
+    """The user has to choose between the shops in a bucket.
+
+    :ivar chains: their chains, the most recently written first.
+    """
+
+    def __init__(self, chains: Iterable[StoredChain]) -> None:
+        super().__init__(
+            "The bucket has backups of several shops, and none has clearly replaced the"
+            " others. A shop gets a new id when it is restored, or starts empty. Run"
+            " cartnet restore with one of these addresses. The most recently updated"
+            " backup comes first:"
+        )
+        self.chains = sorted(chains, key=lambda each: -each.written_at)
+
+
 class BucketReader:
     """Reads the objects of a bucket. Its methods block, and raise ``ToolError``."""
 
@@ -108,20 +124,31 @@ class BucketReader:
 
     # --- Listing ---------------------------------------------------------------------
 
+    def shops(self) -> list[str]:
+        return list(filter(layout.SHOP.fullmatch, self.bucket.folders("")))
+
+    def chain_paths(self, shop: str) -> list[str]:
+        """Return the paths of a shop's chains, oldest first."""
+        names = filter(layout.CHAIN.fullmatch, self.bucket.folders(shop))
+        return [f"{shop}/{name}" for name in names]
+
+    def began_at(self, shop: str) -> float | None:
+        """Return when a shop first uploaded, by the bucket's clock, if it is known."""
+        name = layout.origin_name(shop)
+        listed = self.bucket.objects(name.rpartition("/")[0])
+        return next((each.stored_at for each in listed if each.name == name), None)
+
     def chains(self, path: str = "") -> list[StoredChain]:
         """Return the chains by shop, oldest first.
 
         :param path: empty for all shops, or a ``SHOP``, or a ``SHOP/CHAIN``.
         """
         shop, _, chain = path.partition("/")
-        shops = (
-            [shop] if shop else filter(layout.SHOP.fullmatch, self.bucket.folders(""))
-        )
         return [
-            self._inspect(f"{each}/{name}")
-            for each in shops
-            for name in self.bucket.folders(each)
-            if layout.CHAIN.fullmatch(name) and chain in ("", name)
+            self._inspect(found)
+            for each in ([shop] if shop else self.shops())
+            for found in self.chain_paths(each)
+            if not chain or found == path
         ]
 
     def _inspect(self, path: str) -> StoredChain:
@@ -161,13 +188,15 @@ class BucketReader:
     def choose(self, path: str = "", until: int | None = None) -> StoredChain:
         """Return the newest complete backup chain.
 
-        With ``until``, chains that begin after that time are skipped.
+        With ``until``, chains that begin after that time are skipped. So are shops that
+        a restored shop has replaced.
 
         :param path: as for :meth:`chains`.
         :raises ToolError: if there is no such chain, or if the user has to choose
             between several.
         """
-        chains = [each for each in self.chains(path) if each.contents or each.problem]
+        listed = self.chains(path)
+        chains = [each for each in listed if each.contents or each.problem]
         if not chains:
             where = f"{self.bucket.url}/{path}".rstrip("/")
             raise ToolError(
@@ -178,13 +207,11 @@ class BucketReader:
         if until is not None:
             shops = {each.shop for each in chains if each.may_begin_by(until)}
             chains = [each for each in chains if each.shop in shops] or chains
-        if len({each.shop for each in chains}) > 1:
-            raise self._refusal(
-                "The bucket has backups of several shops. A shop gets a new id when it"
-                " is restored, or starts empty. Run cartnet restore with one of these"
-                " addresses. The most recently updated backup comes first:",
-                sorted(chains, key=lambda each: -each.written_at),
-            )
+        if len(shops := {each.shop for each in chains}) > 1:
+            shops -= {self._find_replaced(each, listed) for each in shops}
+            if len(shops) != 1:
+                raise SeveralShops(chains)
+            chains = [each for each in chains if each.shop in shops]
         for position, chain in reversed(list(enumerate(chains))):
             if chain.contents is None:
                 others = chains[:position]
@@ -202,6 +229,23 @@ class BucketReader:
         raise self._refusal(
             "No backup goes back to that time. These backups exist:", chains
         )
+
+    def _find_replaced(self, shop: str, chains: Sequence[StoredChain]) -> str | None:
+        """Return a shop's predecessor, unless that has uploaded since the restore."""
+        try:
+            origin = self._decode(layout.origin_name(shop), Origin)
+        except UnreadableObject:
+            return None
+        began_at = self.began_at(shop) or 0.0
+        # The hosts' clocks reveal uploads between the restore and the first start. A
+        # chain's time is rounded up, and a restore's down.
+        has_continued = any(
+            each.written_at > began_at
+            or (each.contents and each.last_time > origin.restored_at + 1)
+            for each in chains
+            if each.shop == origin.predecessor
+        )
+        return None if has_continued else origin.predecessor
 
     def _refusal(self, message: str, chains: Sequence[StoredChain]) -> ToolError:
         return ToolError("\n".join([message, *self.describe(chains)]))

@@ -12,3 +12,4 @@ class UploadProgress(msgspec.Struct, frozen=True):
     chain: str | None
     failure: str | None
     warnings: tuple[str, ...]
+    rounds: int = 0

@@ -92,6 +92,12 @@ class ReplayedGroup:
         self._tables.flush()
         return digest.current_digest(self._cursor, self._tables)
 
+    def count_orders(self) -> int:
+        if self._part.kind != "shard":
+            return 0
+        self._tables.flush()
+        return int(self._cursor.execute("SELECT COUNT(*) FROM orders").fetchone()[0])
+
     def write_to(self, writer: BackupWriter) -> None:
         """Write the group to a backup, which checks all rows against the digest."""
         expected, kind = self.digest(), self._part.kind

@@ -10,6 +10,7 @@ every write that the earlier ones have.
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import Deferred, DeferredLock, FirstError, gatherResults
@@ -22,6 +23,7 @@ from cartnet.ops.backups.offsite.chain import Chain, RetryingBucket
 from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.listing import BucketReader
 from cartnet.ops.backups.offsite.log_reader import ChainBroken
+from cartnet.ops.backups.offsite.other_shops import find_warning
 from cartnet.ops.backups.offsite.progress import UploadProgress
 from cartnet.ops.backups.offsite.pruning import prune
 from cartnet.ops.errors import ToolError
@@ -38,7 +40,10 @@ CHAIN_RETRY_SECONDS_MAX: Final = 300.0
 """The longest pause before a new full backup is uploaded after repeated failures."""
 
 CHAIN_CHECK_SECONDS: Final = 900.0
-"""The interval at which the uploader checks that its backup is still in the bucket."""
+"""The longest interval between checks that the backup is still in the bucket."""
+
+_FIRST_CHECK_SECONDS: Final = 4.0
+"""The interval doubles from this, because most mistakes are made around a start."""
 
 _POLL_SECONDS: Final = 1.0
 
@@ -67,6 +72,8 @@ class Uploader:
             environment,
             lambda reason: self._set_failure("bucket", reason),
         )
+        self._reader = BucketReader(bucket, self._bucket.cipher)
+        self._pauses: list[Deferred[None]] = []
         self._configuration = configuration
         self._environment = environment
         self._clock = environment.clock
@@ -93,6 +100,24 @@ class Uploader:
             if self._chain is not None:
                 self._chain.close()
 
+    def upload_now(self) -> None:
+        """End any pause before the next round, or the next attempt at a new chain."""
+        for each in list(self._pauses):
+            if not each.called:
+                each.callback(None)
+
+    async def _pause(self, seconds: float) -> None:
+        """Wait for some seconds, or until :meth:`upload_now` is called."""
+        ended: Deferred[None] = Deferred()
+        timer = self._clock.callLater(seconds, ended.callback, None)
+        self._pauses.append(ended)
+        try:
+            await ended
+        finally:
+            self._pauses.remove(ended)
+            if timer.active():
+                timer.cancel()
+
     # --- Chains ----------------------------------------------------------------------
 
     async def _add_chains(self) -> None:
@@ -110,7 +135,7 @@ class Uploader:
                 await self._watch(chain, started_at + 3600 * self._settings.hours)
                 if self._clock.seconds() - completed_at > CHAIN_RETRY_SECONDS_MAX:
                     backoff = self._new_backoff()
-            await pause(self._clock, backoff.next())
+            await self._pause(backoff.next())
 
     def _new_backoff(self) -> Backoff:
         random = self._environment.random
@@ -128,9 +153,9 @@ class Uploader:
             self._environment,
         )
         try:
-            await chain.begin()
+            await chain.begin(is_first=not any(map(layout.CHAIN.fullmatch, existing)))
             while not await self._switch_to(chain):
-                await pause(self._clock, self._settings.seconds)
+                await self._pause(self._settings.seconds)
         except BaseException:
             chain.close()
             raise
@@ -171,31 +196,42 @@ class Uploader:
                 return
 
     async def _prune(self, chain: Chain) -> None:
-        reader = BucketReader(self._bucket.bucket, self._bucket.cipher)
         days = self._settings.days
         self._warnings["pruning"] = None
         try:
-            await self._environment.in_thread(prune, reader, chain.path, days)
+            await self._environment.in_thread(prune, self._reader, chain.path, days)
         except BucketError as error:
             self._warnings["pruning"] = f"Old backups cannot be deleted. {error}"
         self._report_progress()
 
     async def _watch(self, chain: Chain, due_at: float) -> None:
         """Wait until a new chain is needed, or until the uptime reaches ``due_at``."""
-        checked_at = self._clock.seconds()
-        while not self._is_broken and self._environment.uptime.seconds() < due_at:
+        uptime = self._environment.uptime
+        began_at = check_at = uptime.seconds()
+        while not self._is_broken and (now := uptime.seconds()) < due_at:
+            if now >= check_at:
+                await self._check_bucket(chain, now - began_at)
+                interval = max(now - began_at, _FIRST_CHECK_SECONDS)
+                check_at = uptime.seconds() + min(interval, CHAIN_CHECK_SECONDS)
             await pause(self._clock, _POLL_SECONDS)
-            if self._clock.seconds() - checked_at >= CHAIN_CHECK_SECONDS:
-                await self._check_bucket(chain)
-                checked_at = self._clock.seconds()
 
-    async def _check_bucket(self, chain: Chain) -> None:
-        """Notice if somebody has deleted the chain, or has started a later one."""
+    async def _check_bucket(self, chain: Chain, age: float) -> None:
+        """Notice if the chain has lost an object, or if somebody else is uploading.
+
+        :param age: the seconds since the chain was completed.
+        """
         request, bucket = self._bucket.request, self._bucket.bucket
-        base = await request(bucket.objects, f"{chain.path}/base")
-        if not chain.has_whole_base(each.name for each in base):
-            self._break(chain, "Somebody has deleted objects from the bucket.")
+        expected = chain.object_names()  # More rounds may be added during the listing.
+        listed = await request(bucket.objects, chain.path)
+        stored = {each.name: each.stored_at for each in listed}
+        for name in expected:
+            # Some providers' listings lag behind.
+            if name not in stored and await request(bucket.get, name) is None:
+                self._break(chain, f"The object {name} has vanished from the bucket.")
+                return
         shop, _, own = chain.path.partition("/")
+        if completed_at := stored.get(layout.contents_name(chain.path)):
+            await self._check_other_shops(shop, completed_at + age)
         names = filter(layout.CHAIN.fullmatch, await request(bucket.folders, shop))
         newest = max(names, default=own)
         # A killed or deposed uploader may leave an unfinished chain with a later name.
@@ -210,6 +246,13 @@ class Uploader:
             )
         self._report_progress()
 
+    async def _check_other_shops(self, shop: str, now: float) -> None:
+        # Do not retry: another shop's objects must never hold up this shop's backup.
+        with suppress(BucketError):
+            self._warnings["shops"] = await self._environment.in_thread(
+                find_warning, self._reader, shop, self._configuration, now
+            )
+
     # --- Rounds ----------------------------------------------------------------------
 
     async def _add_rounds(self) -> None:
@@ -218,7 +261,7 @@ class Uploader:
             async with self._one_round:
                 if self._chain is not None and not self._is_broken:
                     await self._add_round(self._chain)
-            await pause(self._clock, max(0.0, due_at - self._clock.seconds()))
+            await self._pause(max(0.0, due_at - self._clock.seconds()))
 
     async def _add_round(self, chain: Chain) -> None:
         try:
@@ -228,7 +271,8 @@ class Uploader:
         except ChainBroken as error:
             self._break(chain, str(error))
         else:
-            self._set_failure("round", None)
+            if not self._is_broken:
+                self._set_failure("round", None)
 
     def _break(self, chain: Chain, reason: str) -> None:
         self._is_broken = True
@@ -251,6 +295,7 @@ class Uploader:
                 chain.path if chain else None,
                 next(filter(None, failures), None),
                 tuple(filter(None, warnings)),
+                chain.rounds if chain else 0,
             )
         )
 

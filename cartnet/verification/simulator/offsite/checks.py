@@ -125,14 +125,14 @@ class BucketChecker:
             self._archived.put(name, earlier)
         else:
             self._archived.put(name, data)
-            if not name.startswith(f"{layout.PICTURES}/"):
+            if not _is_shared(name):
                 self._record(name, self._cipher.decrypt(name, data))
         if self._complete:
             self._check_choice()
 
     def _check_repetition(self, name: str, earlier: bytes, data: bytes) -> None:
-        # Two chains may both upload a picture, each with a salt of its own.
-        if name.startswith(f"{layout.PICTURES}/"):
+        # Two chains may both upload such an object, each with a salt of its own.
+        if _is_shared(name):
             earlier, data = (self._cipher.decrypt(name, one) for one in (earlier, data))
         self.tally.require(
             "U4 no object is overwritten with different contents", earlier == data, name
@@ -228,6 +228,12 @@ class BucketChecker:
                 ", which was in ",
                 other,
             )
+
+
+def _is_shared(name: str) -> bool:
+    """Return whether an object is a picture or a shop's origin, and so in no chain."""
+    folder = name.partition("/")[0]
+    return folder == layout.PICTURES or name == layout.origin_name(folder)
 
 
 def _chain_of(name: str) -> str:

@@ -8,14 +8,15 @@ import msgspec
 import pytest
 
 from cartnet.ops.backups.offsite import layout
-from cartnet.ops.backups.offsite.bucket import FolderBucket
+from cartnet.ops.backups.offsite.bucket import BucketError, FolderBucket
 from cartnet.ops.backups.offsite.encryption import Cipher
-from cartnet.ops.backups.offsite.layout import BaseContents, Round, Segment
-from cartnet.ops.backups.offsite.listing import BucketReader
+from cartnet.ops.backups.offsite.layout import BaseContents, Origin, Round, Segment
+from cartnet.ops.backups.offsite.listing import BucketReader, SeveralShops
 from cartnet.ops.backups.offsite.pruning import prune
 from cartnet.ops.errors import ToolError
 
 SHOP, OTHER_SHOP = "a" * 16, f"{'a' * 16}_{'b' * 16}"
+THIRD_SHOP = f"{SHOP}_{'c' * 16}"
 CIPHER = Cipher(bytes(32))
 DAY = 86_400
 
@@ -26,23 +27,28 @@ class Chains:
         self.bucket = FolderBucket(folder)
         self.reader = BucketReader(self.bucket, CIPHER)
 
+    def put(self, name, value, time, cipher=CIPHER):
+        data = msgspec.json.encode(value)
+        self.bucket.put(name, cipher.encrypt(name, data, bytes(32), compress=True))
+        os.utime(self.folder / name, (time, time))
+
+    def begin(self, shop, time, predecessor=None, **options):
+        """Write a shop's first chain. Any restore was 50 seconds before ``time``."""
+        self.put(layout.origin_name(shop), Origin(predecessor, time - 50), time)
+        return self.add((time, 1), shop=shop, **options)
+
     def add(self, *rounds, shop=SHOP, complete=True, cipher=CIPHER, shard="a"):
         """Write a chain. Each round is given as its time and its last log index."""
         path = f"{shop}/{layout.next_chain(self.bucket.folders(shop), os.urandom(4))}"
 
-        def put(name, value, time):
-            data = msgspec.json.encode(value)
-            self.bucket.put(name, cipher.encrypt(name, data, bytes(32), compress=True))
-            os.utime(self.folder / name, (time, time))
-
         for number, (time, index) in enumerate(rounds, 1):
             segments = {"s1": Segment(index, [], {})}
             new = Round(segments, time, follows_contents=complete and number > 1)
-            put(layout.round_name(path, number), new, time)
+            self.put(layout.round_name(path, number), new, time, cipher)
         if complete:
             time = rounds[0][0]
             contents = BaseContents("x", 0, 1, (), time, {"s1": shard})
-            put(layout.contents_name(path), contents, time)
+            self.put(layout.contents_name(path), contents, time, cipher)
         return path
 
     def refusal(self, *arguments):
@@ -69,13 +75,43 @@ def test_the_newest_complete_chain_that_begins_in_time_is_chosen(chains):
 def test_several_shops_are_listed(chains):
     ours, other = chains.add((100, 1)), chains.add((200, 1), shop=OTHER_SHOP)
 
-    lines = chains.refusal().splitlines()
+    with pytest.raises(SeveralShops) as caught:
+        chains.reader.choose()
 
-    assert "several shops" in lines[0]
-    addresses = [line.split()[0] for line in lines[1:]]
-    assert addresses == [f"{chains.bucket.url}/{each}" for each in (other, ours)]
+    assert [each.path for each in caught.value.chains] == [other, ours]
     assert chains.reader.choose(SHOP).path == chains.reader.choose("", 199).path == ours
     assert "several shops" in chains.refusal("", 200)
+
+
+def test_the_last_successor_is_chosen(chains):
+    first, second = chains.add((100, 1), (151, 2)), chains.begin(OTHER_SHOP, 200, SHOP)
+    chains.begin(THIRD_SHOP, 300, OTHER_SHOP, complete=False)
+    assert chains.reader.choose().path == second
+
+    third = chains.add((310, 1), shop=THIRD_SHOP)
+
+    chosen = [chains.reader.choose("", until).path for until in (None, 299, 199)]
+    assert chosen == [third, second, first]
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda chains: chains.add((201, 2), complete=False),
+        lambda chains: chains.add((170, 2)),
+        lambda chains: chains.begin(THIRD_SHOP, 300, SHOP),
+        lambda chains: chains.begin("e" * 16, 300),
+        lambda chains: chains.bucket.put(layout.origin_name(OTHER_SHOP), b"damaged"),
+    ],
+    ids=["returned", "sold after the restore", "fork", "empty shop", "damaged record"],
+)
+def test_a_doubtful_successor_is_not_chosen(chains, change):
+    chains.add((100, 1))
+    chains.begin(OTHER_SHOP, 200, SHOP)
+
+    change(chains)
+
+    assert "several shops" in chains.refusal()
 
 
 @pytest.mark.parametrize(
@@ -125,6 +161,24 @@ def test_only_this_shops_old_chains_are_pruned(chains):
 
     assert [each.path for each in chains.reader.chains()] == kept
     assert chains.bucket.get("pictures/old") == b""
+
+
+def test_a_chain_that_cannot_be_deleted_does_not_keep_older_ones(chains, monkeypatch):
+    chains.begin(SHOP, 0, complete=False)
+    locked, current = chains.add((1, 1)), chains.add((99 * DAY, 2))
+
+    def delete(names):
+        assert all(map(chains.bucket.get, names))
+        if names[0].startswith(locked):
+            raise BucketError("It is locked.")
+        FolderBucket.delete(chains.bucket, names)
+
+    monkeypatch.setattr(chains.bucket, "delete", delete)
+    with pytest.raises(BucketError, match="locked"):
+        prune(chains.reader, current, 7)
+
+    assert chains.reader.chain_paths(SHOP) == [locked, current]
+    assert chains.reader.began_at(SHOP) == 0
 
 
 def test_nothing_is_pruned_if_the_current_chain_is_gone(chains):

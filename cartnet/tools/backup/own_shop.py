@@ -1,0 +1,73 @@
+"""Asks this server's shop which of the bucket's backups are its own."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import gather
+from cartnet.ops.errors import ToolError
+from cartnet.replication.replica.status import Status
+from cartnet.shop.api.responses import ShopId
+from cartnet.tools.backup.backup import connect
+from cartnet.tools.backup.live_shop import is_inventory_running
+from cartnet.tools.backup.upload import DatabaseSource
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Coroutine
+
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.client.group import GroupClient
+
+    Question = Callable[[Any], Coroutine[Any, Any, "OwnShop | None"]]
+
+_ANSWER_SECONDS_MAX: Final = 3.0
+
+
+class OwnShop(NamedTuple):
+    """A running shop's id, and the number of rounds in the chain that it is writing.
+
+    :ivar rounds: that number by the chain's path; empty if it is not known.
+    """
+
+    id: str
+    rounds: dict[str, int]
+
+
+def find_own_shop(
+    configuration: Configuration, run: Callable[[Question], OwnShop | None]
+) -> OwnShop | None:
+    """Return the configured shop, or None if it does not answer. This blocks.
+
+    :param run: calls a coroutine function with a reactor, and waits for the result.
+    """
+    with suppress(ApiError, ToolError, ImportError):
+        if (url := configuration.engine) is not None:
+            return OwnShop(DatabaseSource(url, configuration).read_shop_id(), {})
+        if is_inventory_running(configuration):
+            return run(lambda reactor: _ask_replicas(configuration, reactor))
+    return None
+
+
+async def _ask_replicas(configuration: Configuration, reactor: Any) -> OwnShop | None:
+    with connect(configuration, reactor) as shop:
+        client = shop.inventory
+        deadline = shop.environment.clock.seconds() + _ANSWER_SECONDS_MAX
+        reply = await client.call("get_shop_id", resend=True, deadline=deadline)
+        found = await gather(_ask_rounds(client, name) for name in client.group.names)
+    shop_id = msgspec.json.decode(reply, type=ShopId).id
+    return OwnShop(shop_id, dict(filter(None, found))) if shop_id else None
+
+
+async def _ask_rounds(client: GroupClient, member: str) -> tuple[str, int] | None:
+    with suppress(ApiError):
+        reply = await client.call_member(
+            member, "supervise", {"command": "status"}, timeout=_ANSWER_SECONDS_MAX
+        )
+        offsite = msgspec.json.decode(reply, type=Status).offsite
+        if offsite is not None and offsite.chain is not None:
+            return offsite.chain, offsite.rounds
+    return None
