@@ -213,3 +213,12 @@ def test_real_and_older_processes_refuse_the_data(cluster, request, engine):
     cluster.start("old", "--data=copy")
     refusal = "waiting for the database" if engine else "0.8.0"
     eventually(lambda: refusal in (folder / "old.err").read_text(), "a refusal")
+
+
+@pytest.mark.parametrize("engine", ["replicas"], indirect=True)
+def test_the_mark_survives_copies_between_the_engines(cluster, server):
+    url = server.database(cluster.folder.name)
+    succeed(cluster, "restore", "--rehearsal", "--data=drill", BACKUP)
+    assert NOTICE in succeed(cluster, "copy", "--data=drill", "--to", url)
+    assert NOTICE in succeed(cluster, "copy", "--data=back", "--from", url)
+    assert (cluster.folder / "back" / MARKER).exists()

@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
-from pathlib import Path
-from tempfile import TemporaryDirectory, gettempdir
+from tempfile import gettempdir
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.limits import CLOCK_SKEW_SECONDS_MIN
@@ -22,6 +21,7 @@ from cartnet.shop.orders.tables import InventoryCountersRow
 from cartnet.tools.backup.file_writer import add_empty_group, writing_to
 from cartnet.tools.backup.pipeline import Destination
 from cartnet.tools.backup.working_copy import tables_of
+from cartnet.tools.backup.workspace import workspace
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -88,10 +88,8 @@ def database_destination(
     # Check now, to fail before the slow steps. The write checks again.
     with _connect(url, writes=True) as database:
         _require_no_shop(database, topology)
-    with writing_to(gettempdir()), TemporaryDirectory(prefix=prefix) as folder:
-        yield Destination(
-            Path(folder), lambda shop: _write(shop, url, progress, pictures)
-        )
+    with writing_to(gettempdir()), workspace(prefix) as folder:
+        yield Destination(folder, lambda shop: _write(shop, url, progress, pictures))
 
 
 def _write(

@@ -10,7 +10,6 @@ import os
 import shutil
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
@@ -37,6 +36,7 @@ from cartnet.shop.shards.missing_shards import shards_with_files
 from cartnet.tools.backup.picture_sources import replica_folders
 from cartnet.tools.backup.pipeline import Destination
 from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
+from cartnet.tools.backup.workspace import workspace
 from cartnet.verification.offline.files import PARTS
 
 if TYPE_CHECKING:
@@ -104,9 +104,9 @@ def file_destination(
         writing_to(data),
         _reserve_replica_files(configuration),
         _write_pictures(configuration, pictures, progress),
-        TemporaryDirectory(prefix=prefix, dir=data) as folder,
+        workspace(prefix, data) as folder,
     ):
-        yield Destination(Path(folder), write)
+        yield Destination(folder, write)
 
 
 @contextmanager

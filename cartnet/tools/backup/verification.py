@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
 from cartnet.config.configuration import Configuration
@@ -15,6 +14,7 @@ from cartnet.ops.output import count
 from cartnet.ops.rehearsal import NOTICE
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
 from cartnet.tools.backup.restore import restore
+from cartnet.tools.backup.workspace import workspace
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -50,8 +50,8 @@ def verify(
             raise ToolError(backup.describe_lost_pictures())
     for warning in coverage.check():
         warn(warning)
-    with TemporaryDirectory(prefix="cartnet-verify-") as folder:
-        trial = Configuration(_topology(contents), data=Path(folder))
+    with workspace("cartnet-verify-") as folder:
+        trial = Configuration(_topology(contents), data=folder)
         report = restore(trial, path, progress, token_bytes, now, with_pictures=False)
     summary, *notes = report.splitlines()
     for note in notes:
