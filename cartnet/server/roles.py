@@ -133,6 +133,7 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
             on_empty=lambda reason: process.on_last_replica_died(reason),
             chaos=configuration.chaos,
             add_health=health.add_to_status,
+            upload_now=health.upload_now,
         )
 
     def clients(name: str) -> Mapping[str, GroupClient | LocalClient]:

@@ -53,6 +53,8 @@ class OffsiteBackup(Protocol):
 
     def status(self) -> OffsiteStatus | None: ...
 
+    def upload_now(self) -> None: ...
+
 
 @dataclass
 class ProcessHealth:
@@ -90,6 +92,13 @@ class ProcessHealth:
     def leader_tasks(self) -> list[LeaderTask]:
         """Return the backup tasks to run while this process leads the inventory."""
         return [each.leader_task() for each in (self.schedule, self.uploads) if each]
+
+    def upload_now(self) -> float:
+        """Start the next off-site upload at once, and return the wall clock's time."""
+        now = self.environment.wall()
+        if self.uploads is not None:
+            self.uploads.upload_now()
+        return now
 
     def shop_differences(self) -> FileDifferences | None:
         """Return how other processes' ``[shop]`` sections differ from this one's.

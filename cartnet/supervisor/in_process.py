@@ -94,6 +94,7 @@ class InProcessSupervisor:
         *,
         chaos: bool = False,
         add_health: Callable[[Status], Status] = lambda status: status,
+        upload_now: Callable[[], float] | None = None,
     ) -> None:
         """Host the replicas ``names``, without starting them yet.
 
@@ -101,6 +102,7 @@ class InProcessSupervisor:
             or fails (with the reason). A process that has no other open port exits
             then.
         :param add_health: adds process-wide health to a replica's status.
+        :param upload_now: starts the next off-site upload, and returns the wall time.
         """
         self.names = tuple(names)
         self._clock = clock
@@ -110,6 +112,8 @@ class InProcessSupervisor:
         self._logger = logger
         self._on_empty = on_empty
         self._add_health = add_health
+        self._upload_now = upload_now
+        self._drained: dict[str, Deferred[None]] = {}
         self.chaos = chaos
         self._stopping = False
         self._slots = {name: _ReplicaSlot(None, succeed(None)) for name in names}
@@ -321,6 +325,13 @@ class InProcessSupervisor:
                 return self.status(replica)
             case "log":
                 return {"lines": await self.log_lines(replica, lines)}
+            case "drain":
+                # Do not wait, because this request is itself one of those in flight.
+                if replica not in self._drained:
+                    self._drained[replica] = self._running_replica(replica).drain()
+                return {"drained": self._drained[replica].called}
+            case "upload" if self._upload_now is not None:
+                return {"time": self._upload_now()}
             case "start" if via == replica:
                 self._run_after_reply(lambda: self.start(replica))
             case "start":

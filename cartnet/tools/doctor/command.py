@@ -71,7 +71,7 @@ def _list_checks(
         Check("stripe", partial(services.check_stripe, configuration, reactor)),
         Check(
             "bucket",
-            partial(bucket.check_bucket, configuration),
+            partial(bucket.check_bucket, configuration, reactor),
             "Check [backup] endpoint, and that a firewall lets this machine reach it.",
         ),
         Check("alerts", partial(services.check_alerts, configuration)),
