@@ -37,7 +37,7 @@ EXPECTED_OUTPUT = re.compile(
     r"cartnet \d\S*, cluster test:"
     r" (\d+ replicas?|its console, no replica) here\n"
     r"(shop     nc \S+ \d+\n)?"
-    r"admin    .+\n"
+    r"(admin    .+\n)?"  # A process can be killed between any two lines.
     r"(console  https?://127\.0\.0\.1:\d+/\n)?"
     r"(operator password in db/operator-password\n)?"
     r"(serving after \d+\.\d s: [a-z0-9 ]+ leads?\n)?"
