@@ -132,6 +132,19 @@ def connected(count: int) -> Iterator[SharedNetwork]:
             cable.end()
 
 
+@contextlib.contextmanager
+def isolated() -> Iterator[Machine]:
+    """Provide a machine whose network namespace has only loopback."""
+    reserve_ports()
+    machine = Machine("127.0.0.1")
+    try:
+        machine.call(_leave_network)
+        machine.ip("link set lo up")
+        yield machine
+    finally:
+        machine.shut_down()
+
+
 def _leave_network() -> None:
     """Move the calling thread into a new, empty network namespace."""
     if ctypes.CDLL(None, use_errno=True).unshare(NEW_NETWORK):

@@ -3,6 +3,7 @@
 ::
 
     servers.py      a server, and the commands that the page prints
+    containers.py   a server with the real systemd, which is slower to set up
     internet.py     the servers' network, with DNS, a certificate authority and a bucket
     workstation.py  the owner's machine, with ssh and scp
     shop.py         configures a server's shop, and buys from it

@@ -22,7 +22,7 @@ from tests.system.deployment.servers import (
     booted,
     can_make_servers,
 )
-from tests.system.machines import Machine, connected
+from tests.system.machines import Machine, connected, isolated
 from tests.system.minio import Minio, running_minio
 
 DOMAIN = "shop.example"
@@ -45,7 +45,7 @@ class Internet:
         self._stack = stack
         self._numbers = itertools.count()
         self._pebble_authority = root(folder / "pebble")
-        self._authority = folder / "issuer.pem"
+        self.authority = folder / "issuer.pem"
 
     def start(self) -> None:
         here = self.outside.address
@@ -61,7 +61,7 @@ class Internet:
         record = json.dumps({"host": "acme.example", "addresses": [here]})
         self._retry("--data", record, "http://127.0.0.1:8055/add-a")
         settings = {
-            "listenAddress": f"{here}:443",
+            "listenAddress": f"{here}:14000",
             "managementListenAddress": f"{here}:15000",
             "certificate": str(own.certificate),
             "privateKey": str(own.key),
@@ -71,7 +71,7 @@ class Internet:
         file = self._folder / "pebble.json"
         file.write_text(json.dumps({"pebble": settings}))
         self._spawn("pebble", "-config", str(file), "-dnsserver", f"{here}:53")
-        self._authority.write_bytes(self._retry("-k", f"https://{here}:15000/roots/0"))
+        self.authority.write_bytes(self._retry("-k", f"https://{here}:15000/roots/0"))
 
     def _spawn(self, *command: str) -> None:
         quick = {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0"}
@@ -99,14 +99,14 @@ class Internet:
     def curl_options(self, server: Server) -> list[str]:
         """Return options that reach the domain at a server, and verify its chain."""
         address = server.machine.address
-        return ["--cacert", str(self._authority), "--connect-to", f"::{address}:"]
+        return ["--cacert", str(self.authority), "--connect-to", f"::{address}:"]
 
     def get(self, server: Server, url: str, *options: str) -> bytes:
         """Request a URL through a server's Caddy, as soon as that has a certificate."""
         try:
             return self._retry(*self.curl_options(server), *options, url)
         except AssertionError as error:
-            error.add_note(server.path("/run/caddy.journal").read_text()[-6000:])
+            error.add_note(server.journal("caddy")[-6000:])
             raise
 
     def bucket(self) -> Minio:
@@ -115,24 +115,26 @@ class Internet:
 
     def server(self, number: int = 0, *, caddy: bool = True) -> Server:
         """Boot a bare server on a machine, and install cartnet as the manual says."""
-        folder = self._folder / f"server{next(self._numbers)}"
-        server = self._stack.enter_context(booted(self._machines[number], folder))
-        resolver = server.path("/etc/resolv.conf")
-        resolver.unlink(missing_ok=True)
-        resolver.write_text(f"nameserver {self.outside.address}\n")
+        server = self.boot(booted, number)
         (install,) = blocks("Installing", page=GUIDE)
-        if caddy:
-            shutil.copy(
-                self._pebble_authority.certificate, server.path("/etc/acme.pem")
-            )
-            server.path("/etc/acme.pem").chmod(0o644)
-            debians = server.path("/etc/caddy/Caddyfile")
-            options = "acme_ca https://acme.example/dir\nacme_ca_root /etc/acme.pem"
-            debians.write_text(f"{{\n{options}\n}}\n{debians.read_text()}")
-        else:
+        if not caddy:
             server.run("rm -r /etc/caddy")
             _apt_get, install = install.split("\n", 1)
         server.run(install)
+        return server
+
+    def boot(self, start, number: int = 0) -> Server:
+        """Boot a server with ``start``, and point it to the DNS and the authority."""
+        folder = self._folder / f"server{next(self._numbers)}"
+        server = self._stack.enter_context(start(self._machines[number], folder))
+        resolver = server.path("/etc/resolv.conf")
+        resolver.unlink(missing_ok=True)
+        resolver.write_text(f"nameserver {self.outside.address}\n")
+        shutil.copy(self._pebble_authority.certificate, server.path("/etc/acme.pem"))
+        server.path("/etc/acme.pem").chmod(0o644)
+        debians = server.path("/etc/caddy/Caddyfile")
+        options = "acme_ca https://acme.example:14000/dir\nacme_ca_root /etc/acme.pem"
+        debians.write_text(f"{{\n{options}\n}}\n{debians.read_text()}")
         return server
 
 
@@ -142,5 +144,14 @@ def internet_of(folder: Path, count: int) -> Iterator[Internet]:
     with connected(count + 1) as cable, contextlib.ExitStack() as stack:
         assert cable.real, "the manual's ports need networks of their own: install ip"
         internet = Internet(folder, list(cable.machines), stack)
+        internet.start()
+        yield internet
+
+
+@contextlib.contextmanager
+def internet_on_loopback(folder: Path) -> Iterator[Internet]:
+    """Provide one server's network, in which the services share its loopback."""
+    with isolated() as machine, contextlib.ExitStack() as stack:
+        internet = Internet(folder, [machine, machine], stack)
         internet.start()
         yield internet

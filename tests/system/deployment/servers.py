@@ -103,12 +103,17 @@ class Server:
         assert succeeded, f"{commands}\n{output}"
         return output
 
+    def journal(self, unit: str = "cartnet") -> str:
+        """Return what a service has printed since it last started."""
+        name = "journal" if unit == "cartnet" else f"{unit}.journal"
+        return self.path(f"/run/{name}").read_text()
+
     def wait_until_serving(self) -> None:
         """Wait until the service's journal says that the shop is open."""
 
         def serves() -> bool:
             active, _ = self.attempt("systemctl is-active cartnet")
-            journal = self.path("/run/journal").read_text()
+            journal = self.journal()
             assert active, journal
             return "serving" in journal
 
@@ -149,7 +154,7 @@ def booted(machine: Machine, root: Path) -> Iterator[Server]:
             print(f"mkdir -m 700 {CHECKOUT}; echo up", file=shell.stdin, flush=True)
             assert shell.stdout.readline() == "up\n", "the server did not boot"
             server = Server(machine, shell, root)
-            _check_out(server.path(CHECKOUT))
+            check_out(server.path(CHECKOUT))
             try:
                 yield server
             except Exception as error:
@@ -159,7 +164,8 @@ def booted(machine: Machine, root: Path) -> Iterator[Server]:
             shell.kill()
 
 
-def _check_out(target: Path) -> None:
+def check_out(target: Path) -> None:
+    """Copy the files of a release into a folder."""
     caches = shutil.ignore_patterns("__pycache__", "dropin.cache")
     for name in RELEASED:
         if (TOP / name).is_dir():

@@ -1,0 +1,152 @@
+"""The operator's guide works on Debian with the real systemd, pip and Caddy."""
+
+from __future__ import annotations
+
+import fcntl
+import re
+import shutil
+from datetime import UTC, datetime
+
+import pytest
+
+import cartnet
+from tests import released
+from tests.system.conditions import eventually
+from tests.system.deployment import shop
+from tests.system.deployment.containers import DEBIAN, booted_debian, needs_debian
+from tests.system.deployment.internet import ORIGIN, internet_on_loopback, needs_servers
+from tests.system.deployment.servers import GUIDE, blocks
+from tests.system.minio import BUCKET, needs_minio
+from tests.system.test_problems import Owner
+
+pytestmark = [needs_servers, needs_minio, needs_debian]
+
+
+@pytest.fixture
+def internet(tmp_path):
+    # Two containers at once would share their control groups.
+    with (DEBIAN / "etc" / "debian_version").open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        with internet_on_loopback(tmp_path) as internet:
+            yield internet
+
+
+@pytest.fixture
+def owner(internet):
+    owner = internet.outside.call(Owner)
+    yield owner
+    owner.smtp.stop()
+    owner.monitor.shutdown()
+    owner.monitor.server_close()
+
+
+def guide(heading, number=0):
+    return blocks(heading, page=GUIDE)[number].replace("s3://NAME/shop", BUCKET)
+
+
+def new_server(internet):
+    """Boot Debian, and make it trust the test's certificate authority."""
+    server = internet.boot(booted_debian)
+    trusted = server.path("/usr/local/share/ca-certificates/test.crt")
+    shutil.copyfile(internet.authority, trusted)
+    server.run("chmod -R a+rX /usr/local/share/ca-certificates; update-ca-certificates")
+    return server
+
+
+def sell(server):
+    """Place some orders, and return their ids."""
+    with shop.Guests(server) as guests:
+        guests.wait_for_order()
+    return set(guests.orders)
+
+
+def kill_and_wait_for_restart(server, unit):
+    pid = server.unit_property(unit, "MainPID")
+    server.run(f"kill -9 {pid}")
+    eventually(
+        lambda: server.unit_property(unit, "MainPID") not in ("0", pid),
+        f"systemd restarts {unit}",
+        pause=0.5,
+    )
+
+
+def test_opening_moving_and_restoring(internet, owner):
+    old = new_server(internet)
+    old.run(guide("Installing") + guide("Opening the shop"))
+    picture = shop.add_lamp(internet, old)
+    assert shop.read_keys(old.path(shop.INI)).getboolean("cluster", "expect_data")
+    assert old.unit_property("cartnet", "UnitFileState") == "enabled"
+    for unit in ("caddy", "cartnet"):
+        kill_and_wait_for_restart(old, unit)
+        internet.get(old, f"{ORIGIN}/readyz")
+
+    shop.turn_on_bucket(internet, old)
+    shop.set_keys(old.path(shop.INI), owner.ini)
+    old.run(guide("Changing the configuration"))
+    assert owner.smtp.received
+    shop.wait_until_uploaded(old)
+    assert "can be restored" in old.run(guide("Testing the backup"))
+    owner.wait_for_ping()
+
+    # A planned move loses not even the last order.
+    ini = old.path(shop.INI).read_text()
+    orders = sell(old)
+    old.run("systemctl stop cartnet")
+    assert old.unit_property("cartnet", "Result") == "success"
+    old.destroy()
+    new = new_server(internet)
+    new.run(guide("Installing"))
+    new.run("mkdir /etc/cartnet /var/lib/cartnet; mount -t tmpfs disk /var/lib/cartnet")
+    new.path(shop.INI).write_text(ini)
+    new.run(guide("Replacing a lost server"))
+    assert internet.get(new, picture) == shop.PICTURE
+    assert shop.all_orders(new) == orders
+
+    # The bucket now has two shops, and the data folder is a mount point.
+    orders |= sell(new)
+    shop.wait_until_uploaded(new)
+    moment = datetime.now(UTC).isoformat()
+    dropped = sell(new)
+    new.run(guide("Restoring on the same server"))
+    new.run("systemctl start cartnet")
+    eventually(lambda: "expect_data" in new.journal(), "the empty start", pause=0.5)
+    assert not new.attempt("curl -f http://127.0.0.1:8080/readyz")[0]
+    new.run("rm -r /var/lib/cartnet.old")
+    new.run(guide("Restoring on the same server"))
+    restore = guide("Restoring on the same server", 1)
+    output = new.run(re.sub(r"--until \S+", f"--until {moment}", restore))
+    assert all(order in output for order in dropped), output
+    new.run("systemctl start cartnet")
+    internet.get(new, f"{ORIGIN}/readyz")
+    assert shop.all_orders(new) == orders
+
+
+def test_upgrading_and_going_back(internet):
+    server = new_server(internet)
+    released.extract(released.LATEST, server.path("/root/old"))
+    # The release's archive lacks the files that package it.
+    server.run("cp -r deploy pyproject.toml setup.py /root/old")
+    install = guide("Installing")
+    server.run("cd /root/old\n" + install.replace(cartnet.__version__, released.LATEST))
+    server.run(guide("Opening the shop"))
+    shop.add_lamp(internet, server)
+    orders = sell(server)
+
+    _apt_get, install = install.split("\n", 1)
+    server.run(install + guide("Upgrading"))
+    server.wait_until_serving()
+    assert f"before-{cartnet.__version__}" in server.journal()
+    assert sell(server) | orders == shop.all_orders(server)
+    assert "expect_data" in server.run(f"{shop.CARTNET} doctor")
+
+    server.run(guide("Going back"))
+    server.wait_until_serving()
+    assert f"cartnet {released.LATEST}," in server.journal()
+    assert shop.all_orders(server) == orders
+
+    # The script is now outdated: it would drop the orders since.
+    orders |= sell(server)
+    assert not server.attempt(guide("Going back"))[0]
+    server.run("systemctl start cartnet")
+    server.wait_until_serving()
+    assert shop.all_orders(server) == orders
