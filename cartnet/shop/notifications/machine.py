@@ -8,6 +8,7 @@ from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines import owner_notices
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.notifications import (
     alert_rules,
@@ -88,12 +89,14 @@ INVENTORY: Final = Part(
         DocumentMailRow,
         AlertRow,
         ReachedUrlRow,
+        owner_notices.OwnerNoticeRow,
     ),
     rules=(
         _apply,
         rules.discard,
         alert_rules.replace_alerts,
         alert_rules.record_reached_url,
+        owner_notices.remove,
     ),
     opening_rules=(_update_subscriber,),
 )
