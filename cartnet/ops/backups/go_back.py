@@ -7,6 +7,7 @@ the upgrade.
 
 from __future__ import annotations
 
+from contextlib import suppress
 from pathlib import Path
 from shlex import quote
 from sysconfig import get_path
@@ -18,9 +19,21 @@ from cartnet.base.resources import resource
 from cartnet.config.demo_defaults import FILE_NAME
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from cartnet.config.configuration import Configuration
 
 SCRIPT_NAME: Final = "go-back.sh"
+
+_NEW_KEYS: Final = ("expect_data", "unpaid_per_client")
+"""The configuration keys that the previous release rejects."""
+
+_REFUSAL: Final = b"""\
+#!/bin/sh
+echo "This script is outdated, because the shop has been upgraded again since. Use the \
+go-back.sh of the latest upgrade, or restore a backup." >&2
+exit 1
+"""
 
 _SCRIPT: Final = """\
 #!/bin/sh
@@ -39,11 +52,23 @@ fail() {{
     echo "$1" >&2
     exit 1
 }}
+[ -d "$copy" ] || fail "This script is outdated, because $copy no longer exists."
 [ -O "$copy" ] || fail "$copy belongs to another user. Run this script as that user."
 installed=$("$cartnet" --version)
 [ "$installed" != "cartnet {newer}" ] ||
     fail "$cartnet is still $installed. Install cartnet {older} there, or add \
 the path of that release's cartnet command: sh $0 FOLDER/bin/cartnet"
+[ "$installed" = "cartnet {older}" ] ||
+    fail "This script returns to cartnet {older}, but $cartnet is $installed. \
+Install cartnet {older}, or use the go-back.sh of the latest upgrade."
+# Each database contains an id, which an upgrade keeps and a restore replaces.
+set -- "$data"/*.db
+[ ! -e "$1" ] || grep -qsF {file_ids} "$@" "$data"/*.db-wal "$data"/*.db.set-aside-* ||
+    fail "This script is outdated, because the shop has been restored or has gone \
+back since the upgrade. To return to an earlier state, restore a backup."
+keys=$(grep -Eios '^[[:space:]]*({new_keys})' {source} | xargs)
+[ -z "$keys" ] ||
+    fail "cartnet {older} rejects some keys. Remove these from "{source}": $keys"
 for lock in "$data"/*.db.lock; do
     ! command -v flock >/dev/null || [ ! -e "$lock" ] || flock -n "$lock" true ||
         fail "cartnet is still running. Stop it first."
@@ -73,7 +98,12 @@ echo "The files of cartnet {newer} are in $aside. You can now start $installed."
 
 
 def prepare(
-    configuration: Configuration, draft: Path, copy: Path, release: str, version: int
+    configuration: Configuration,
+    draft: Path,
+    copy: Path,
+    release: str,
+    version: int,
+    file_ids: Iterable[str],
 ) -> str:
     """Write ``go-back.sh``, and return a phrase that says how to undo the upgrade.
 
@@ -82,6 +112,7 @@ def prepare(
     :param draft: the folder to write to, which will be renamed to ``copy``.
     :param release: the release that wrote the copied files.
     :param version: their format version.
+    :param file_ids: the ids in the copied databases.
     """
     if version < versions.V6:  # Such a release may have no restore command.
         return f"start it with --data {quote(str(copy))}"
@@ -95,7 +126,22 @@ def prepare(
         copy=quote(str(copy)),
         working_folder=quote(str(Path.cwd())),
         config="" if is_packaged else f" --config {quote(configuration.source)}",
+        source=quote(configuration.source),
+        new_keys="|".join(_NEW_KEYS),
+        file_ids=" ".join(f"-e {quote(each)}" for each in file_ids),
         password=configuration.operator_password_file.name,
     )
     (draft / SCRIPT_NAME).write_text(script, "utf-8", "surrogateescape")
     return f"run: sh {quote(str(copy / SCRIPT_NAME))}"
+
+
+def disable_outdated(data: Path, current: Path | None) -> None:
+    """Make the scripts of earlier upgrades refuse, as they would go back too far.
+
+    :param current: the copy of the present upgrade, if it has one.
+    """
+    for script in data.glob(f"before-*/{SCRIPT_NAME}"):
+        with suppress(OSError):  # Such a script is no reason to keep the shop closed.
+            text = script.read_bytes()
+            if script.parent != current and not text.startswith(_REFUSAL):
+                script.write_bytes(_REFUSAL + text)

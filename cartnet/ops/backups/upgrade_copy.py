@@ -3,8 +3,8 @@
 A replica marks its database with the newest format version when it opens it, and older
 releases refuse the file from then on. The copy is therefore made only while *no*
 database in the folder is marked. While the copy is being made, a lock makes every other
-starting process wait. The copy gets its final name only once it is complete, and is
-never changed or deleted.
+starting process wait. The copy gets its final name only once it is complete, and its
+data is never changed or deleted.
 
 The copy consists of the older release's own files, and is not a backup file. Copying
 files is much faster than making a backup, and no release has to write the formats of
@@ -85,6 +85,7 @@ def copy_before_upgrade(plan: ProcessPlan, announce: Callable[[str], None]) -> N
             with suppress(ToolError):
                 if _older_databases(data):
                     announce(f"no copy is kept, because {data / SKIP_NAME} exists")
+                    go_back.disable_outdated(data, None)
         elif _older_databases(data):
             with _locked(data):
                 shutil.rmtree(draft, ignore_errors=True)
@@ -132,6 +133,7 @@ def _copy_once(
         if _older_databases(copy) == databases:
             # The start that made this copy may have ended before it synced the folder.
             sync_folder(data)
+            go_back.disable_outdated(data, copy)
             return
     newest = max(databases.values(), key=lambda state: state.version)
     # Release 0.1.0 did not record its version in the database.
@@ -142,7 +144,8 @@ def _copy_once(
     for name in sorted(databases, key=lambda name: _copy_order(databases[name])):
         _copy_replica(data / name, draft / name)
     _copy_shared_files(configuration, draft)
-    advice = go_back.prepare(configuration, draft, copy, release, newest.version)
+    ids = [state.meta["file_id"] for state in databases.values()]
+    advice = go_back.prepare(configuration, draft, copy, release, newest.version, ids)
     for path in (*draft.iterdir(), draft):
         sync_folder(path)  # This works on files too.
     _require_space(data, 0)
@@ -152,6 +155,7 @@ def _copy_once(
     announce(f"delete {copy} once you are happy with cartnet {__version__}")
     draft.rename(copy)
     sync_folder(data)
+    go_back.disable_outdated(data, copy)
 
 
 # --- Inspecting the databases --------------------------------------------------------

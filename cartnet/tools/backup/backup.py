@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from contextlib import closing, contextmanager
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import Deferred, DeferredList
@@ -44,6 +43,7 @@ from cartnet.tools.backup.picture_references import describe_missing_from_backup
 from cartnet.tools.backup.picture_sources import read_pictures, replica_folders
 from cartnet.tools.backup.restore import load_group
 from cartnet.tools.backup.working_copy import ShopCopy, TableStore, tables_of
+from cartnet.tools.backup.workspace import workspace
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -113,8 +113,8 @@ def _warn_of_missing_pictures(path: Path, topology: Topology, warn: Progress) ->
     with (
         open_backup(path) as backup,
         writing_to("the temporary folder"),
-        TemporaryDirectory(prefix="cartnet-backup-") as folder,
-        ShopCopy(topology, Path(folder)) as shop,
+        workspace("cartnet-backup-") as folder,
+        ShopCopy(topology, folder) as shop,
     ):
         inventory = load_group(backup, shop, topology.inventory)
         if warning := describe_missing_from_backup(backup.contents, inventory):
@@ -242,8 +242,8 @@ def _copy_files(
     files, times = find_replica_files(configuration), set()
     for group in groups_in_copy_order(configuration.topology, shards):
         with (
-            TemporaryDirectory(prefix="cartnet-backup-") as folder,
-            open_group(configuration, group, files, Path(folder), progress) as copy,
+            workspace("cartnet-backup-") as folder,
+            open_group(configuration, group, files, folder, progress) as copy,
         ):
             _write(copy, group, writer)
             writer.epoch = max(writer.epoch, owner.epoch(owner.read(copy.cursor)))

@@ -5,7 +5,6 @@ from __future__ import annotations
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
 from cartnet.base.escapes import one_line
@@ -18,6 +17,7 @@ from cartnet.replication.storage.recovery import (
     latest_configuration,
 )
 from cartnet.shop.assembly.machines import machine_for
+from cartnet.tools.backup.workspace import workspace
 from cartnet.verification.offline import digests, raft_logs
 from cartnet.verification.offline.files import copy_database, open_copies
 from cartnet.verification.report import CheckReport
@@ -115,8 +115,8 @@ def _inspect(
     """Check a copy of the file, and try a recovery on that copy."""
     report = CheckReport()
     findings = report["files"]
-    with TemporaryDirectory(prefix="cartnet-recover-") as folder:
-        copy = Path(folder) / surviving.live_path.name
+    with workspace("cartnet-recover-") as folder:
+        copy = folder / surviving.live_path.name
         copy_database(surviving.path, copy)
         with open_copies(configuration, {surviving.replica: copy}, findings) as (
             files,

@@ -6,6 +6,7 @@ import errno
 import os
 import shutil
 import sqlite3
+import subprocess
 from contextlib import closing
 from itertools import count
 from pathlib import Path
@@ -125,13 +126,14 @@ def test_later_attempts_replace_no_copy(server):
     """The older release has run again: on the same files, and then on empty ones."""
     server.start()
     first = contents(server.copy)
+    del first["go-back.sh"]
 
     server.save("s1r0", starts=2)
     assert f"{COPY_NAME}-2/go-back.sh" in server.start()[1]
     server.create()
     assert f"{COPY_NAME}-3/go-back.sh" in server.start()[1]
 
-    assert contents(server.copy) == first
+    assert contents(server.copy).items() > first.items()
     assert server.start() == []
 
 
@@ -211,3 +213,45 @@ def test_too_little_space(server, monkeypatch):
         f"no copy is kept, because {server.data / SKIP_NAME} exists"
     ]
     assert server.copies() == [SKIP_NAME]
+
+
+def go_back(copy, installed="0.6.0"):
+    """Return the script's complaint. The installed command cannot make a backup."""
+    command = copy.parents[1] / "cartnet"
+    command.write_text(f'#!/bin/sh\n[ $1 = --version ] && echo "cartnet {installed}"')
+    command.chmod(0o700)
+    script = ["sh", copy / "go-back.sh", command]
+    done = subprocess.run(script, capture_output=True, text=True, check=False)
+    assert done.returncode == 1
+    return done.stderr
+
+
+def test_script_refuses_another_release_and_other_data(server):
+    server.start()
+    assert go_back(server.copy) == ""
+    assert "returns to cartnet 0.6.0, but" in go_back(server.copy, "9.0.0")
+
+    server.create()
+
+    assert "has been restored or has gone back" in go_back(server.copy)
+
+
+@pytest.mark.parametrize("skips_copy", [False, True])
+def test_upgrade_disables_the_scripts_of_earlier_ones(server, skips_copy):
+    earlier = server.data / "before-0.7.0"
+    earlier.mkdir()
+    (earlier / "go-back.sh").write_text("#!/bin/sh\necho going back\n")
+    if skips_copy:
+        (server.data / SKIP_NAME).touch()
+
+    server.start()
+
+    assert "This script is outdated" in go_back(earlier)
+
+
+def test_script_names_the_keys_to_remove(server, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    server.start()
+    (tmp_path / "cartnet.ini").write_text("expect_data = yes\n# unpaid_per_client = 1")
+
+    assert go_back(server.copy).endswith("Remove these from cartnet.ini: expect_data\n")
