@@ -23,6 +23,7 @@ from tests.system.conditions import eventually
 from tests.system.https import NGINX, SINGLE, nginx
 from tests.system.minio import ENCRYPTION_KEY, SECRET_KEY, needs_minio, running_minio
 from tests.system.test_full_disk import mount_namespace_command
+from tests.system.test_lost_groups import expect_data
 
 needs_nginx = pytest.mark.skipif(NGINX is None, reason="nginx is not installed")
 
@@ -204,6 +205,28 @@ def test_database(server, tmp_path):
         f'ALTER DATABASE "{tmp_path.name}" SET default_transaction_read_only = on'
     )
     assert "read-only" in check(url)
+
+
+def test_an_empty_database_where_data_is_expected(server, tmp_path):
+    """The shop waits, the doctor says why, and a restore is still possible."""
+    with temporary_cluster(tmp_path / "old", SINGLE) as old:
+        old.start("all")
+        old.wait_for_output("all", "serving")
+        assert old.tool("backup", "../shop.backup").returncode == 0
+    url = server.database(tmp_path.name)
+    cluster = ProcessCluster(tmp_path, SINGLE, engine=url)
+    expect_data(cluster)
+    try:
+        cluster.start("all")
+        eventually(lambda: "expect_data says" in cluster.logs(), "the refusal")
+        found = words(cluster.tool("doctor").stdout)
+        assert "FAILED database The database is empty, but" in found
+
+        assert cluster.tool("restore", "shop.backup").returncode == 0
+
+        cluster.wait_for_output("all", "serving")
+    finally:
+        cluster.kill_all()
 
 
 class Site:

@@ -56,6 +56,48 @@ def test_deleted_file(cluster: ProcessCluster) -> None:
     eventually(lambda: not [*cluster.folder.glob("db/*.start-empty")], "it is deleted")
 
 
+def expect_data(cluster: ProcessCluster) -> None:
+    ini = cluster.folder / "cartnet.ini"
+    ini.write_text(ini.read_text().replace("[cluster]", "[cluster]\nexpect_data = yes"))
+
+
+def test_empty_folder_where_data_is_expected(cluster: ProcessCluster) -> None:
+    wait_for_stock(cluster)
+    assert "Set [cluster] expect_data = yes" in cluster.tool("doctor").stdout
+    cluster.stop()
+    expect_data(cluster)
+    shutil.rmtree(cluster.folder / "db")
+    cluster.start("all", "--role", "all")
+
+    cluster.wait_for_output("all", "create the file db/it.start-empty")
+    for name in ("it0", "lb0"):
+        wait_until_stopped(cluster, name, "[cluster] expect_data says")
+    assert "have stopped and need repair" in cluster.tool("doctor").stdout
+    for group in ("it", "lb"):
+        (cluster.folder / "db" / f"{group}.start-empty").touch()
+    assert wait_for_stock(cluster) != 42
+
+
+def test_empty_replicas_join_where_data_is_expected(tmp_path: Path) -> None:
+    with temporary_cluster(tmp_path / "shop", {"lb": 3, "s1": 1, "it": 3}) as cluster:
+        cluster.start_all()
+        eventually(lambda: cluster.admin_command("stock A 42") == "A  42\n", "42")
+        for group in ("it", "lb"):
+            cluster.wait_until_caught_up(group)
+        cluster.stop()
+        expect_data(cluster)
+        for path in cluster.folder.glob("db/??2.*"):
+            path.rename(tmp_path / path.name)
+        cluster.start_all()
+
+        for group in ("it", "lb"):
+            cluster.wait_until_caught_up(group)
+        assert wait_for_stock(cluster) == 42
+        added = cluster.admin_command(f"add-shard s2 127.0.0.1:{free_ports(1)[0]}")
+        assert "error" not in added
+        eventually(lambda: cluster.admin_command("shards").count("open") == 2, added)
+
+
 def test_damaged_file_without_a_marker(cluster: ProcessCluster) -> None:
     """The group stays down until a backup is restored."""
     assert cluster.tool("backup", "shop.backup").returncode == 0

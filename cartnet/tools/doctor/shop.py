@@ -111,7 +111,7 @@ def check_shop(configuration: Configuration) -> Iterator[Finding]:
         yield ok("shop", "It is running and ready.")
         if not configuration.expect_data:
             yield warning(
-                "config",
+                "database" if configuration.engine else "disk",
                 "If the shop's data went missing, a new shop with the demo products"
                 " would open in its place. Set [cluster] expect_data = yes.",
             )
