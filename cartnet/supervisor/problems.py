@@ -20,7 +20,7 @@ from cartnet.supervisor.maintenance import merge_backups, merge_offsite
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
-    from cartnet.replication.replica.status import CertificateStatus, Status
+    from cartnet.replication.replica.status import CertificateStatus, DiskStatus, Status
     from cartnet.supervisor.shard_admin import ShardSummary
 
 DISK_RECOVERED_FACTOR: Final = 1.25
@@ -46,6 +46,11 @@ KINDS: Final = {
         "a part of the shop is down",
         "Start the group's replicas, and check the network between them. If it has "
         "stopped, see docs/repair.md.",
+    ),
+    "address": Kind(
+        "customers cannot reach the shop",
+        "Check that the web server, such as Caddy, is running. Then run cartnet "
+        "doctor to test the domain and its certificate.",
     ),
     "replica": Kind(
         "a replica is not working", "Check the host, and read the replica's log."
@@ -155,7 +160,9 @@ def find_problems(
     _check_backups(findings, statuses, now)
     _check_offsite(findings, statuses, now)
     for status in statuses:
-        _check_disks(findings, status)
+        if status.url_failure:
+            findings.add("address", "", status.url_failure)
+        check_disks(findings, status.disks, status.address, status.name)
         _check_certificates(findings, status, now)
         _check_deliveries(findings, status)
     _check_stripe(findings, statuses)
@@ -228,14 +235,20 @@ def _check_offsite(findings: Findings, statuses: Sequence[Status], now: float) -
         findings.add("offsite_warning", "", text)
 
 
-def _check_disks(findings: Findings, status: Status) -> None:
-    for disk in status.disks:
-        host = split(status.address)[0] if status.address else "the web server"
+def check_disks(
+    findings: Findings,
+    disks: Iterable[DiskStatus],
+    address: str,
+    reporter: str | None = None,
+) -> None:
+    """Add the problems of the disks on the host of ``address``."""
+    for disk in disks:
+        host = split(address)[0] if address else "the web server"
         subject = f"{host}:{disk.folder}"
         space = DiskSpace(disk.free_bytes, disk.total_bytes)
         if space.is_low:
             text = f"The disk of {disk.folder} on {host} has only {space.describe()}."
-            findings.add("disk", subject, text, status.name)
+            findings.add("disk", subject, text, reporter)
         elif space.free_bytes < DISK_RECOVERED_FACTOR * space.free_bytes_min:
             findings.undecided.add(("disk", subject))
 

@@ -19,8 +19,10 @@ from cartnet.shop.notifications.alert_rules import all_alerts
 from cartnet.shop.notifications.commands import RecordMailFailure, UpdateSubscriber
 from cartnet.shop.notifications.errors import Undelivered
 from cartnet.shop.settings.cache import SettingsCache
+from cartnet.supervisor.alerts.disk_watchdog import DiskWatchdog
 from cartnet.supervisor.alerts.job import ALERT_MAIL, CHECK_SECONDS, AlertJob
 from cartnet.supervisor.alerts.mail import AlertMailer
+from cartnet.supervisor.alerts.shop_url import ShopUrlCheck
 from tests.shop.memory import MemoryGroup, counting_bytes, memory_seams
 
 BEGUN, ENDED = "Problem: a replica is not working", "Resolved: a replica is not working"
@@ -29,7 +31,8 @@ BEGUN, ENDED = "Problem: a replica is not working", "Resolved: a replica is not 
 class Shop:
     """An inventory in memory, a scripted cluster, and the mails and pings sent."""
 
-    def __init__(self, version=versions.NEWEST):
+    def __init__(self, version=versions.NEWEST, url=None):
+        self.url, self.url_failure, self.requests = url, None, []
         self.clock = Clock()
         self.group = MemoryGroup("it", "inventory", self.clock, 3, version=version)
         self.dead, self.free_percent = set(), 50
@@ -40,9 +43,16 @@ class Shop:
             topology=SimpleNamespace(names=("s1r0", "s1r1", "s1r2")),
             shards=SimpleNamespace(known=tuple),
         )
-        self.health = health = SimpleNamespace(cluster=cluster, deliveries=())
+        self.health = health = SimpleNamespace(
+            cluster=cluster, deliveries=(), url_failure=None
+        )
         health.own_status = lambda: Status(
-            "console", "", "", "alive", deliveries=health.deliveries
+            "console",
+            "",
+            "",
+            "alive",
+            deliveries=health.deliveries,
+            url_failure=health.url_failure,
         )
         self.job = None
         self.elect("it0")
@@ -54,6 +64,8 @@ class Shop:
         self.group.elect(name)
         self.store = self.group.members[name]
         mailer = AlertMailer(self, "me@shop.test", SettingsCache(ShopConfig()))
+        logger = Logger(observer=self.log.append)
+        check = ShopUrlCheck(self.url, self.request, self.store, self.clock, 3, logger)
         self.job = AlertJob(
             self.health,
             self.store,
@@ -61,7 +73,8 @@ class Shop:
             self.ping,
             memory_seams(self.clock, counting_bytes()),
             3.0,
-            Logger(observer=self.log.append),
+            logger,
+            check.run if self.url else None,
         )
         self.job.on_elected()
 
@@ -81,6 +94,10 @@ class Shop:
         if self.mail_outcome == "hangs":
             await Deferred()
         self.mails.append(message)
+
+    async def request(self):
+        self.requests.append(self.clock.seconds())
+        return self.url_failure
 
     async def ping(self):
         self.pings.append(self.clock.seconds())
@@ -260,3 +277,69 @@ def test_late_mails(shop, name, orders, age, failed, is_problem):
     shop.run(1 / 6)
 
     assert [each.name for each in shop.health.deliveries] == [name] * is_problem
+
+
+UNREACHABLE, DISK = "customers cannot reach the shop", "a disk is filling up"
+
+
+def test_url_is_a_problem_once_it_has_worked_under_any_leader():
+    shop = Shop(url="https://127.0.0.1:1")
+    shop.url_failure = "connection refused"
+    assert shop.run(5) == ([], 5)
+    shop.url_failure, entries = None, len(shop.group.entries)
+    assert shop.run(3) == ([], 3)
+    assert len(shop.group.entries) == entries + 1
+
+    shop.url_failure = "connection refused"
+    shop.elect("it1")
+    assert shop.run(5) == ([f"Problem: {UNREACHABLE}"], 0)
+
+    shop.url = "https://127.0.0.1:2"  # This one has never worked.
+    shop.elect("it2")
+    assert shop.run(6) == ([f"Resolved: {UNREACHABLE}"], 2)
+    assert set(shop.pings) <= set(shop.requests)
+
+
+def test_url_is_remembered_in_memory_during_an_upgrade():
+    shop = Shop(versions.V8, "https://127.0.0.1:1")
+    entries = len(shop.group.entries)
+    assert shop.run(2) == ([], 2)
+    assert len(shop.group.entries) == entries
+
+    shop.url_failure = "it answers with status 502"
+
+    assert shop.run(5) == ([f"Problem: {UNREACHABLE}"], 0)
+
+
+@pytest.mark.parametrize(
+    ("term_at", "is_rehearsal", "is_mailed"),
+    [
+        (lambda seconds: 0, False, True),
+        (lambda seconds: 1 + seconds // 170, False, True),
+        (lambda seconds: 1 + (seconds > 300), False, False),
+        (lambda seconds: 0, True, False),
+    ],
+    ids=["no leader", "leaders that crash", "one failover", "rehearsal"],
+)
+def test_watchdog_mails_what_no_leader_can(shop, term_at, is_rehearsal, is_mailed):
+    async def group_statuses(group):
+        term = term_at(shop.clock.seconds())
+        return [Status("it0", "a:1", group, "alive", "leader" if term else "-", term)]
+
+    shop.job.on_step_down()
+    health, disks = shop.health, [DiskStatus("/db", 0, 100)]
+    health.cluster.group_statuses = group_statuses
+    health.disks = SimpleNamespace(statuses=lambda: disks)
+    health.environment = memory_seams(shop.clock, counting_bytes())
+    health.environment.outside.decide(is_rehearsal=is_rehearsal)
+    send = AlertMailer(shop, "me@shop.test", SettingsCache(ShopConfig())).send
+    watchdog = DiskWatchdog(health, "it", "a:1", send, Logger(observer=shop.log.append))
+    watchdog.start()
+
+    shop.mail_outcome = "refused"
+    shop.run(4)
+    shop.mail_outcome = "sent"
+    assert shop.run(20)[0] == [f"Problem: {DISK}"] * is_mailed
+    disks[0] = DiskStatus("/db", 50, 100)
+    assert shop.run(20)[0] == [f"Resolved: {DISK}"] * is_mailed
+    watchdog.stop()

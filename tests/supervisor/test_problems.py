@@ -54,6 +54,7 @@ NO_DISPUTES = (
 
 EXAMPLES = {
     "group": ({"stopped": "no data"}, "The group it has stopped: no data."),
+    "address": ({"url_failure": "It is down."}, "It is down."),
     "replica": ({"state": "dead"}, "The replica it1 at 10.0.0.1:5000 is dead."),
     "disk": (disk(9), "The disk of /db on 10.0.0.1 has only 9.0 GB of 100.0 GB free."),
     "stripe": ({"stripe_refusals": ("It has expired.",)}, "It has expired."),

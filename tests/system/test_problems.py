@@ -347,17 +347,59 @@ def test_failing_offsite_backup(shop, owner, tmp_path):
         owner.expect_end("the off-site backup is failing")
 
 
-def test_filling_disk(shop, owner):
+def start_on_small_disk(cluster):
+    """Start the shop, and return the path by which the test reaches its data."""
     unshare = mount_namespace_command()
     if unshare is None:
         pytest.skip("this user may not mount a small file system")
+    data = cluster.folder / "db"
+    data.mkdir()
+    mount = f'mount -t tmpfs -o size=64m,mode=700 none {data} && exec "$@"'
+    process = start(cluster, wrapper=[*unshare, "sh", "-c", mount, "sh"])
+    return Path(f"/proc/{process.pid}/root{data}")
+
+
+def test_suddenly_full_disk(shop, owner):
+    """The inventory stops at its next write, so it has no leader to send the mail."""
     with shop() as cluster:
-        data = cluster.folder / "db"
-        data.mkdir()
-        mount = f'mount -t tmpfs -o size=64m,mode=700 none {data} && exec "$@"'
-        process = start(cluster, wrapper=[*unshare, "sh", "-c", mount, "sh"])
+        inside = start_on_small_disk(cluster)
         owner.wait_for_ping()
-        inside = Path(f"/proc/{process.pid}/root{data}")
+
+        (inside / "ballast").write_bytes(bytes(disk_usage(inside).free))
+        cluster.admin_command("stock A 5")
+        owner.expect_start("a disk is filling up", "MB of 67.1 MB free")
+        (inside / "ballast").unlink()
+
+        owner.expect_end_of_warning("a disk is filling up")
+
+
+def test_unreachable_shop(shop, owner, website, engine):
+    """That the URL once worked is remembered across a restart."""
+    extra = f"[shop]\nurl = {website.url}\n" + ("[shard:s1]\n" if engine else "")
+    with shop(extra, {"lb": 1} if engine else SMALL, engine) as cluster:
+        website.status = 502
+        start(cluster)
+        owner.wait_for_ping()
+        website.status = 200
+        owner.wait_for_ping()
+        owner.wait_for_ping()
+        website.status = 502
+        eventually(lambda: listed(cluster) == {("address", "")}, "it is listed")
+        cluster.stop()
+
+        website.status = 200
+        website.use_certificate(**{"days": -1} if engine else {"name": "DNS:a.test"})
+        start(cluster)
+        owner.expect_start("customers cannot reach the shop", "its certificate is")
+        website.use_certificate()
+
+        owner.expect_end("customers cannot reach the shop")
+
+
+def test_filling_disk(shop, owner):
+    with shop() as cluster:
+        data, inside = cluster.folder / "db", start_on_small_disk(cluster)
+        owner.wait_for_ping()
 
         (inside / "ballast").write_bytes(bytes(disk_usage(inside).free - 5 * 2**20))
         owner.expect_start("a disk is filling up", "MB of 67.1 MB free")

@@ -1,7 +1,8 @@
-"""Requests the URL of a heartbeat monitor, such as Healthchecks or Uptime Kuma."""
+"""Requests the shop's own URL, and that of a heartbeat monitor such as Healthchecks."""
 
 from __future__ import annotations
 
+import re
 from typing import TYPE_CHECKING, Any, Final
 
 import treq
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
 PING_SECONDS_MAX: Final = 10.0
-"""The timeout for one request of ``[alerts] ping``."""
+"""The timeout for one request of ``[alerts] ping`` or ``[shop] url``."""
 
 _IGNORED: Final = (b"OK (not found)", b"OK (rate limited)")
 """Response bodies that mean healthchecks.io ignored a ping, despite status 200."""
@@ -30,39 +31,25 @@ _IGNORED: Final = (b"OK (not found)", b"OK (rate limited)")
 _BODY_BYTES_MAX: Final = 64
 
 
-class Ping:
-    """Pings a heartbeat monitor by GET, and logs when pings start or stop failing.
+class UrlProbe:
+    """Requests a URL by GET. It verifies the certificate, and follows no redirect."""
 
-    The URL is never logged, because anyone who knows it could send pings to hide an
-    outage.
-    """
-
-    def __init__(
-        self, url: str, reactor: Any, clock: IReactorTime, logger: Logger
-    ) -> None:
+    def __init__(self, url: str, reactor: Any, clock: IReactorTime) -> None:
         self._url, self._headers = split_credentials(url)
         self._headers["User-Agent"] = f"cartnet/{cartnet.__version__}"
         pool = HTTPConnectionPool(reactor, persistent=False)
         self._http = treq.client.HTTPClient(Agent(reactor, pool=pool))
         self._clock = clock
-        self._logger = logger
-        self._failure: str | None = None
 
-    async def send(self) -> None:
-        """Make one request."""
+    async def request(self) -> str | None:
+        """Make one request. Return why it failed, or None if it succeeded."""
         requesting = Deferred.fromCoroutine(self._request())
         try:
-            failure = await requesting.addTimeout(PING_SECONDS_MAX, self._clock)
+            return await requesting.addTimeout(PING_SECONDS_MAX, self._clock)
         except TimedOut:
-            failure = f"no answer within {PING_SECONDS_MAX:g} s"
-        if failure is not None and failure != self._failure:
-            self._logger.warn("[alerts] ping has failed: {why}", why=failure)
-        elif failure is None and self._failure is not None:
-            self._logger.info("[alerts] ping works again")
-        self._failure = failure
+            return f"no answer within {PING_SECONDS_MAX:g} s"
 
     async def _request(self) -> str | None:
-        """Return why the monitor did not count the ping, or None if it did."""
         try:
             response = await self._http.get(
                 self._url, headers=self._headers, allow_redirects=False, unbuffered=True
@@ -76,12 +63,44 @@ class Ping:
             cause = unwrap_error(error)
             if isinstance(cause, CancelledError | ConnectingCancelledError):
                 raise CancelledError from None
+            if re.search("certificate verify failed|VerificationError", repr(cause)):
+                return "its certificate is expired, untrusted or for another name"
             return describe_error(cause)
         reader = _BodyReader()
         response.deliverBody(reader)
-        body = await reader.finished
-        if not 200 <= response.code < 300:
-            return f"the monitor answers with status {response.code}; check the URL"
+        return self._find_failure(response.code, await reader.finished)
+
+    def _find_failure(self, status: int, body: bytes) -> str | None:
+        return None if status < 400 else f"it answers with status {status}"
+
+
+class Ping(UrlProbe):
+    """Pings a heartbeat monitor, and logs when pings start or stop failing.
+
+    The URL is never logged, because anyone who knows it could send pings to hide an
+    outage.
+    """
+
+    def __init__(
+        self, url: str, reactor: Any, clock: IReactorTime, logger: Logger
+    ) -> None:
+        super().__init__(url, reactor, clock)
+        self._logger = logger
+        self._failure: str | None = None
+
+    async def send(self) -> None:
+        """Make one request."""
+        failure = await self.request()
+        if failure is not None and failure != self._failure:
+            self._logger.warn("[alerts] ping has failed: {why}", why=failure)
+        elif failure is None and self._failure is not None:
+            self._logger.info("[alerts] ping works again")
+        self._failure = failure
+
+    @override
+    def _find_failure(self, status: int, body: bytes) -> str | None:
+        if not 200 <= status < 300:
+            return f"the monitor answers with status {status}; check the URL"
         if body.strip() in _IGNORED:
             return f"the monitor answers {body.strip().decode()}; check the URL"
         return None

@@ -52,6 +52,7 @@ class AlertJob:
 
     :param send_mail: sends an alert mail. If it is None, because no recipient is
         configured, alerts are only logged.
+    :param check_url: requests the shop's URL, and returns its problem or None.
     """
 
     def __init__(
@@ -63,11 +64,13 @@ class AlertJob:
         environment: Environment,
         request_timeout: float,
         logger: Logger,
+        check_url: Callable[[], Awaitable[str | None]] | None = None,
     ) -> None:
         self._health = health
         self._store = store
         self._send_mail = send_mail
         self._ping = ping
+        self._check_url = check_url
         self._environment = environment
         self._request_timeout = request_timeout
         self._logger = logger
@@ -78,7 +81,7 @@ class AlertJob:
         self._tracker: AlertTracker | None = None
         self._stored: tuple[AlertRow, ...] | None = None
         self._mail_failure: DeliveryFailure | None = None
-        self._checks = self._mail_due = 0
+        self._checks = self._mail_due = self._url_due = 0
         # Delay the first ping, so that a server that crashes soon after each start does
         # not appear healthy.
         self._ping_due = CHECKS_PER_MINUTE
@@ -95,6 +98,7 @@ class AlertJob:
         if loop is not None:
             loop.cancel()
             self._health.deliveries = ()
+            self._health.url_failure = None
 
     async def _run(self) -> None:
         while True:
@@ -117,6 +121,7 @@ class AlertJob:
             self._tracker = AlertTracker(stored)
             self._stored = self._tracker.alerts
         tracker = self._tracker
+        is_url_current = await self._check_url_if_due()
         findings = await self._find_problems()
         for alert in tracker.update(findings, int(self._environment.wall())):
             if alert.ended_at is None:
@@ -129,10 +134,20 @@ class AlertJob:
         kinds = {kind for kind, _ in findings.present} | {
             a.kind for a in tracker.alerts
         }
-        is_well = self._mail_failure is None and kinds <= _NOTICES
+        is_well = is_url_current and self._mail_failure is None and kinds <= _NOTICES
         if self._ping is not None and is_well and self._checks >= self._ping_due:
             self._ping_due = self._checks + CHECKS_PER_MINUTE
             await self._ping()
+
+    async def _check_url_if_due(self) -> bool:
+        """Request the shop's URL each minute. Return False between the requests."""
+        if self._check_url is None:
+            return True
+        if self._checks < self._url_due:
+            return False
+        self._health.url_failure = await self._check_url()
+        self._url_due = (self._checks // CHECKS_PER_MINUTE + 1) * CHECKS_PER_MINUTE
+        return True
 
     async def _find_problems(self) -> Findings:
         health, cluster, now = self._health, self._health.cluster, self._store.now()

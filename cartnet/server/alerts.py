@@ -1,0 +1,77 @@
+"""Assembles the alerts. This module is slow to import, so only its users do."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+
+from cartnet.shop.notifications.mail import Mailer
+from cartnet.shop.notifications.ping import Ping, UrlProbe
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.supervisor.alerts.disk_watchdog import DiskWatchdog
+from cartnet.supervisor.alerts.job import AlertJob
+from cartnet.supervisor.alerts.mail import AlertMailer
+from cartnet.supervisor.alerts.shop_url import ShopUrlCheck
+
+if TYPE_CHECKING:
+    from twisted.logger import Logger
+
+    from cartnet.base.environment import Environment
+    from cartnet.config.configuration import Configuration
+    from cartnet.config.placement import ProcessPlan
+    from cartnet.replication.objects.store import Store
+    from cartnet.supervisor.health import ProcessHealth
+
+
+def make_alert_job(
+    configuration: Configuration,
+    settings: SettingsCache,
+    reactor: Any,
+    environment: Environment,
+    store: Store,
+    health: ProcessHealth,
+    logger: Logger,
+) -> AlertJob:
+    """Return the job with which the inventory's leader mails problems, and pings."""
+    clock, timeout = environment.clock, configuration.timing.request_timeout
+    mailer = _make_mailer(configuration, settings, reactor, environment)
+    send_mail = mailer.send if mailer else None
+    ping = check_url = None
+    if configuration.alerts.ping is not None:
+        ping = Ping(configuration.alerts.ping, reactor, clock, logger).send
+        if (url := configuration.shop.url) is not None:
+            request = UrlProbe(url, reactor, clock).request
+            check_url = ShopUrlCheck(url, request, store, clock, timeout, logger).run
+    return AlertJob(
+        health, store, send_mail, ping, environment, timeout, logger, check_url
+    )
+
+
+def make_disk_watchdog(
+    plan: ProcessPlan, reactor: Any, health: ProcessHealth, logger: Logger
+) -> DiskWatchdog | None:
+    """Return a watchdog for one process of each host that may mail alerts."""
+    configuration, topology = plan.configuration, plan.configuration.topology
+    group = topology.balancers if configuration.engine else topology.inventory
+    first = next((each for each in group.members if plan.is_local(each.address)), None)
+    if plan.processes or first is None or first.name not in plan.replicas:
+        return None
+    # The saved settings cannot be read while the inventory is down.
+    settings = SettingsCache(configuration.shop)
+    mailer = _make_mailer(configuration, settings, reactor, health.environment)
+    if mailer is None:
+        return None
+    return DiskWatchdog(health, group.name, first.address, mailer.send, logger)
+
+
+def _make_mailer(
+    configuration: Configuration,
+    settings: SettingsCache,
+    reactor: Any,
+    environment: Environment,
+) -> AlertMailer | None:
+    mail = configuration.mail
+    if mail is None or not (to := configuration.alerts.mail or mail.owner):
+        return None
+    mailer = Mailer(replace(mail, owner=to), reactor, environment.clock)
+    return AlertMailer(mailer, to, settings)
