@@ -11,6 +11,7 @@ Read in this order::
     pictures.py            assembles the picture store
     postgres_groups.py     creates the groups of a shop on PostgreSQL
     background_jobs.py     webhooks, mail, card payments and scheduled backups
+    alerts.py              assembles the alert mails and the ping
     process.py             starts and stops one process
     system_environment.py  the real clock, randomness, network, disk and threads
     shard_lookup.py        reads the shard map before a process starts

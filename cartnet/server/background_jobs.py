@@ -7,7 +7,6 @@ the other jobs' mails are discarded.
 
 from __future__ import annotations
 
-from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -126,38 +125,14 @@ def make_leader_jobs(
     if health is not None:
         senders += health.leader_tasks()
         if configuration.subscriber_names or configuration.alerts.ping:
+            from cartnet.server.alerts import make_alert_job
+
             senders.append(
-                _make_alert_job(
+                make_alert_job(
                     configuration, settings, reactor, environment, store, health, logger
                 )
             )
     return TaskGroup(*jobs, _OutsideJobs(environment.outside, *senders))
-
-
-def _make_alert_job(
-    configuration: Configuration,
-    settings: SettingsCache,
-    reactor: Any,
-    environment: Environment,
-    store: Store,
-    health: ProcessHealth,
-    logger: Logger,
-) -> LeaderTask:
-    # Imported here because they are slow to import.
-    from cartnet.shop.notifications.mail import Mailer
-    from cartnet.shop.notifications.ping import Ping
-    from cartnet.supervisor.alerts.job import AlertJob
-    from cartnet.supervisor.alerts.mail import AlertMailer
-
-    mail, alerts, clock = configuration.mail, configuration.alerts, environment.clock
-    send_mail = ping = None
-    if mail is not None and (to := alerts.mail or mail.owner):
-        mailer = Mailer(replace(mail, owner=to), reactor, clock)
-        send_mail = AlertMailer(mailer, to, settings).send
-    if alerts.ping is not None:
-        ping = Ping(alerts.ping, reactor, clock, logger).send
-    timeout = configuration.timing.request_timeout
-    return AlertJob(health, store, send_mail, ping, environment, timeout, logger)
 
 
 def _make_mail_sender(

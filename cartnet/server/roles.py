@@ -171,6 +171,11 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
     cluster = health.cluster = _make_cluster_view(
         plan, environment, supervisor, visible_clients, membership, health.shard_map
     )
+    if configuration.mail is not None:
+        from cartnet.server.alerts import make_disk_watchdog
+
+        if watchdog := make_disk_watchdog(plan, reactor, health, logger):
+            _run_while_open(watchdog.start, watchdog.stop, groups, reactor)
     launcher = None
     if plan.runs_added_shards and health.shard_map is not None:
         launcher = ShardLauncher(
