@@ -15,6 +15,7 @@ from cartnet.config.shop import PAYMENT_MINUTES_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.orders import deadlines
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.events import history, record, tracking_numbers
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
@@ -116,14 +117,15 @@ def extend_payment(
     if order.status != "unpaid" or hold is None:
         return NOT_UNPAID
     seconds_left = command.pay_by - group.to_wall_time(tables, now)
-    ends_at = now + seconds_left + grace_seconds(tables, order)
-    if ends_at == hold.ends_at:
+    grace = grace_seconds(tables, order)
+    current, deadline = deadlines.own(hold, grace), now + seconds_left
+    if deadline == current:
         return None
-    if ends_at < hold.ends_at or not 0 < seconds_left <= 60 * PAYMENT_MINUTES_MAX:
+    if deadline < current or not 0 < seconds_left <= 60 * PAYMENT_MINUTES_MAX:
         return DEADLINE_OUT_OF_RANGE
     if order.changes >= ORDER_CHANGES_MAX:
         return CHANGED_TOO_OFTEN
-    tables.put(replace(hold, ends_at=ends_at))
+    tables.put(deadlines.move(hold, deadline, grace))
     record(tables, now, order, "extended", command.by)
     return None
 

@@ -149,10 +149,14 @@ class HoldRow(msgspec.Struct, frozen=True, gc=False):
         plus a grace period while it has an open payment session.
         For a cancelled order it is 0, and the row remains until the inventory group has
         restocked the lines.
+    :ivar held_until: The earliest deadline that the review of a restore allows, or 0.
+    :ivar own_deadline: The deadline that applies again when staff finish that review.
     """
 
     log_index: int
     ends_at: int
+    held_until: Annotated[int, Since(versions.V9)] = 0
+    own_deadline: Annotated[int, Since(versions.V9)] = 0
 
 
 @stored(

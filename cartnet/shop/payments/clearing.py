@@ -12,7 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
-from cartnet.shop.orders import events
+from cartnet.shop.orders import deadlines, events
 from cartnet.shop.orders.tables import HoldRow
 from cartnet.shop.payments.sessions import SESSION_GRACE_SECONDS
 from cartnet.shop.payments.tables import PaymentSessionRow
@@ -66,8 +66,9 @@ def _begin(
     ended_at = group.to_wall_time(tables, now)
     tables.put(replace(session, expires_at=ended_at, is_clearing=1))
     if hold := _hold_of_unpaid(tables, order):
-        ends_at = now + CLEARING_DAYS * _DAY_SECONDS + SESSION_GRACE_SECONDS
-        tables.put(replace(hold, ends_at=max(hold.ends_at, ends_at)))
+        grace = SESSION_GRACE_SECONDS
+        deadline = max(deadlines.own(hold, grace), now + CLEARING_DAYS * _DAY_SECONDS)
+        tables.put(deadlines.move(hold, deadline, grace))
     events.record(tables, now, order, "clearing", STRIPE)
 
 
@@ -81,7 +82,7 @@ def _fail(
         earlier = [each.what for each in events.changes(tables, order, None)]
         is_last = earlier.count("payment_failed") + 1 >= PAYMENT_FAILURES_MAX
         seconds = 0 if is_last else PAY_AGAIN_DAYS * _DAY_SECONDS
-        tables.put(replace(hold, ends_at=now + seconds))
+        tables.put(deadlines.move(hold, now + seconds, 0))
     events.record(tables, now, order, "payment_failed", STRIPE)
 
 

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.machines import owner_notices
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.payments.results import UnmatchedPayment, UnmatchedPayments
 from cartnet.shop.payments.tables import UnmatchedPaymentRow
@@ -31,7 +32,7 @@ UNKNOWN: Final = CommandRejected("not_found", "There is no such unmatched paymen
 
 
 def record(tables: Tables, now: int, command: RecordUnmatchedPayment) -> NoResult:
-    """Record an unmatched payment as due for a refund, unless it is known already."""
+    """Record a new unmatched payment as due for a refund, and tell the owner."""
     if tables.get(UnmatchedPaymentRow, (command.order, command.reference)) is None:
         tables.add(
             UnmatchedPaymentRow(
@@ -44,6 +45,15 @@ def record(tables: Tables, now: int, command: RecordUnmatchedPayment) -> NoResul
                 group.to_wall_time(tables, now),
             )
         )
+        details = {
+            "order": command.order,
+            "reference": command.reference,
+            "amount": str(command.amount),
+            "currency": command.currency or "",
+            "reason": command.reason,
+        }
+        key = f"{command.order} {command.reference}"
+        owner_notices.queue(tables, now, "unmatched_payment", key, details)
     return NoResult()
 
 

@@ -49,6 +49,8 @@ STRIPE_REPLAY_DAYS: Final = 7
 have been down, or restored from a backup.
 """
 
+_REPLAY_PERIOD_SECONDS: Final = STRIPE_REPLAY_DAYS * 24 * 3600
+
 
 class _Schedule(msgspec.Struct):
     """The time of a task's next attempt, and the pauses between later ones."""
@@ -73,6 +75,11 @@ class StripeJob(ShardJob):
         self._records = records
         self._environment = environment
         self._schedules: dict[Client, dict[StripeTask, _Schedule]] = {}
+        self._lost_since: int | None = None
+
+    def read_again(self, lost_since: int) -> None:
+        """Reread Stripe's events, as the shop has lost its changes since a time."""
+        self._lost_since = min(lost_since, self._lost_since or lost_since)
 
     @override
     async def prepare(self) -> None:
@@ -158,12 +165,16 @@ class StripeJob(ShardJob):
 
     async def _replay_events(self) -> None:
         wall = self._environment.wall
-        since = int(wall()) - STRIPE_REPLAY_DAYS * 24 * 3600
+        since = int(wall()) - _REPLAY_PERIOD_SECONDS
         unhandled: dict[Event, None] = {}  # An ordered set.
 
         async def read() -> None:
             nonlocal since
             started_at = int(wall())
+            if self._lost_since is not None:
+                # Go back further, as the shop may have handled some events late.
+                since = min(since, self._lost_since - _REPLAY_PERIOD_SECONDS)
+                self._lost_since = None
             unhandled.update(dict.fromkeys(await self._service.api.list_events(since)))
             # Let the next period overlap this one, because Stripe lists events with a
             # delay and by its own clock.
@@ -178,6 +189,11 @@ class StripeJob(ShardJob):
                     del unhandled[event]
             if is_read and not unhandled:
                 backoff = self._backoff(STRIPE_RETRY_SECONDS_MAX)
-                await pause(self._clock, STRIPE_REPLAY_SECONDS)
+                await self._wait_for_loss(STRIPE_REPLAY_SECONDS)
             else:
                 await pause(self._clock, backoff.next())
+
+    async def _wait_for_loss(self, seconds_max: float) -> None:
+        end = self._clock.seconds() + seconds_max
+        while self._lost_since is None and self._clock.seconds() < end:
+            await pause(self._clock, POLL_SECONDS)

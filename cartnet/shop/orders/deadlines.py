@@ -1,0 +1,30 @@
+"""Reads and moves a payment deadline, which the review of a restore may postpone.
+
+Times are on the replicated clock. ``grace`` is the time for which the order's stock is
+held after its deadline (:func:`cartnet.shop.payments.sessions.grace_seconds`).
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+if TYPE_CHECKING:
+    from cartnet.shop.orders.tables import HoldRow
+
+
+def own(hold: HoldRow, grace: int) -> int:
+    """Return the deadline that an unpaid order would have without a review."""
+    deadline = hold.ends_at - grace
+    # On PostgreSQL, release 0.7.0 can move the deadline without setting `own_deadline`.
+    return hold.own_deadline if deadline == hold.held_until else deadline
+
+
+def move(hold: HoldRow, deadline: int, grace: int) -> HoldRow:
+    """Return a hold with a new deadline, which a review may still postpone."""
+    return replace(
+        hold,
+        ends_at=max(deadline, hold.held_until) + grace,
+        own_deadline=deadline if hold.held_until else 0,
+    )

@@ -1,0 +1,37 @@
+"""Log commands for the review of a restore. None needs an idempotency key."""
+
+from __future__ import annotations
+
+from cartnet.base import versions
+from cartnet.replication.objects.commands import Command
+from cartnet.shop.machines.locks import Lock
+from cartnet.shop.restores.tables import ReviewRow
+
+
+class FinishRestoreReview(Command, frozen=True, tag="finish_restore_review"):
+    """End the inventory's review, if it has one."""
+
+    since = versions.V9
+    locks = (Lock.BOOKS,)
+
+
+class ReportRecovery(Command, frozen=True, tag="report_recovery"):
+    """Make the inventory's review cover a recovered shard's, or begin one that does."""
+
+    since = versions.V9
+    locks = (Lock.BOOKS,)
+
+    review: ReviewRow
+
+
+class FollowRestoreReview(Command, frozen=True, tag="follow_restore_review"):
+    """Copy the inventory's review to a shard, and hold or release its unpaid orders.
+
+    :ivar reported: The ``began_at`` of the shard's own review, if ``review`` covers it.
+    """
+
+    since = versions.V9
+    locks = (Lock.BOOKS, Lock.UNPAID_ORDERS)
+
+    review: ReviewRow
+    reported: int | None = None

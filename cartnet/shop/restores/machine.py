@@ -1,0 +1,35 @@
+"""The restore review's part of the state machines."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines.machine import Part
+from cartnet.shop.restores import rules
+from cartnet.shop.restores.commands import (
+    FinishRestoreReview,
+    FollowRestoreReview,
+    ReportRecovery,
+)
+from cartnet.shop.restores.tables import ReviewRow
+
+
+def _finish(tables: Tables, index: int, now: int, command: FinishRestoreReview) -> None:
+    rules.finish(tables)
+
+
+def _report(
+    tables: Tables, index: int, now: int, command: ReportRecovery
+) -> CommandResult:
+    return rules.report_recovery(tables, now, command.review)
+
+
+def _follow(tables: Tables, index: int, now: int, command: FollowRestoreReview) -> None:
+    rules.follow(tables, now, command)
+
+
+SHARD: Final = Part((ReviewRow,), (_follow,))
+
+INVENTORY: Final = Part((ReviewRow,), (_finish, _report))

@@ -1,0 +1,69 @@
+"""The responses about the review of a restore."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.shop.restores.tables import ReviewRow
+
+
+class OrderToReview(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An order whose payment or shipment a restore may have lost."""
+
+    id: str
+    number: int | None
+    placed_at: int
+    total: int
+    currency: str | None = None
+    decimals: int | None = None
+
+
+class OrdersToReview(msgspec.Struct, frozen=True):
+    """The newest orders of one kind.
+
+    :ivar count: The number of such orders, including those that are not listed.
+    """
+
+    orders: tuple[OrderToReview, ...] = ()
+    count: int = 0
+
+
+class RestoreReview(msgspec.Struct, frozen=True):
+    """The things that staff should check after a restore. Times are in Unix seconds.
+
+    :ivar began_at: The time of the restore.
+    :ivar lost_since: The time after which changes may have been lost.
+    :ivar ends_at: The time at which the review ends unless staff finish it.
+    :ivar last_number: The last order number before the gap that the restore left, or 0.
+        It and ``next_number`` are null if there is no gap.
+    :ivar unpaid: The orders from before the restore that are kept from expiring.
+    :ivar unshipped: The orders from before the restore that are waiting to be shipped.
+    :ivar missing_shards: The shards that did not answer, whose orders are not listed.
+    """
+
+    began_at: int
+    lost_since: int
+    ends_at: int
+    last_number: int | None
+    next_number: int | None
+    unpaid: OrdersToReview
+    unshipped: OrdersToReview
+    missing_shards: tuple[str, ...]
+
+
+class OpenRestoreReview(msgspec.Struct, frozen=True):
+    """The review that is waiting for staff, or null if there is none."""
+
+    review: RestoreReview | None
+
+
+# --- Internal ------------------------------------------------------------------------
+
+
+class StoredReview(msgspec.Struct, frozen=True):
+    review: ReviewRow | None
+
+
+class ShardOrders(msgspec.Struct, frozen=True):
+    unpaid: OrdersToReview
+    unshipped: OrdersToReview

@@ -1,0 +1,88 @@
+"""A balancer's route for the review of a restore."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import gather
+from cartnet.shop.restores import calls
+from cartnet.shop.restores.queries import REVIEW_ORDERS_LISTED_MAX
+from cartnet.shop.restores.results import (
+    OpenRestoreReview,
+    OrdersToReview,
+    RestoreReview,
+    ShardOrders,
+    StoredReview,
+)
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.restores.tables import ReviewRow
+    from cartnet.shop.routing.routes import Routes
+
+
+class ReviewRoutes:
+    """Gathers the review from the inventory and from the shards that answer."""
+
+    def __init__(self, routes: Routes) -> None:
+        self._routes = routes
+        routes.add(calls.GET_RESTORE_REVIEW, self._get)
+
+    async def _get(self, context: RequestContext[calls.GetRestoreReviewArgs]) -> object:
+        routes, deadline = self._routes, context.deadline
+        staff = await routes.rights.find(context.request.session, deadline)
+        if "orders" not in staff.rights:
+            await routes.require_right(context)
+        row = await _read_review(routes.forwarder.inventory, deadline)
+        if row is None:
+            return OpenRestoreReview(None)
+        shards: list[Client] = []
+        if context.args.with_orders:
+            shards += await routes.forwarder.shards.all(deadline)
+        lists = await gather(_list_orders(each, deadline) for each in shards)
+        answers = zip(shards, lists, strict=True)
+        return OpenRestoreReview(
+            RestoreReview(
+                row.began_at,
+                row.lost_since,
+                row.ends_at,
+                row.last_number,
+                row.next_number,
+                _merge([each.unpaid for each in lists if each]),
+                _merge([each.unshipped for each in lists if each]),
+                tuple(shard.group.name for shard, found in answers if found is None),
+            )
+        )
+
+
+async def _read_review(inventory: Client, deadline: float) -> ReviewRow | None:
+    name = calls.READ_RESTORE_REVIEW.name
+    try:
+        raw = await inventory.call(name, {}, resend=True, deadline=deadline)
+    except ApiError as error:
+        if error.code != "bad_request":
+            raise
+        return None  # An older release leads the inventory, and has no reviews.
+    return msgspec.json.decode(raw, type=StoredReview).review
+
+
+async def _list_orders(shard: Client, deadline: float) -> ShardOrders | None:
+    name = calls.LIST_ORDERS_TO_REVIEW.name
+    try:
+        raw = await shard.call(name, {}, resend=True, deadline=deadline)
+    except ApiError:
+        return None
+    return msgspec.json.decode(raw, type=ShardOrders)
+
+
+def _merge(parts: Sequence[OrdersToReview]) -> OrdersToReview:
+    orders = [order for part in parts for order in part.orders]
+    orders.sort(key=lambda order: (order.placed_at, order.number or 0), reverse=True)
+    count = sum(part.count for part in parts)
+    return OrdersToReview(tuple(orders[:REVIEW_ORDERS_LISTED_MAX]), count)

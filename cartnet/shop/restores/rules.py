@@ -1,0 +1,180 @@
+"""Begins and finishes the review of a restore, in the inventory and in the shards.
+
+A review moves the payment deadlines, instead of ignoring them. An overdue order can
+then still be paid, and an older release that shares the database leaves it alone too.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.base import versions
+from cartnet.replication.objects import group
+from cartnet.shop.machines import owner_notices
+from cartnet.shop.orders import deadlines
+from cartnet.shop.orders.tables import HoldRow, OrderRow
+from cartnet.shop.payments.sessions import SESSION_GRACE_SECONDS
+from cartnet.shop.payments.tables import PaymentSessionRow
+from cartnet.shop.restores.tables import ReviewRow
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.restores.commands import FollowRestoreReview
+
+REVIEW_DAYS: Final = 7
+"""After a restore, unpaid orders do not expire for this many days, unless staff finish
+the review sooner.
+"""
+
+_NOTICE: Final = "restore_review"
+
+
+def is_supported(tables: Tables) -> bool:
+    return versions.RESTORE_REVIEWS.is_available(group.version(tables))
+
+
+def latest(tables: Tables) -> ReviewRow | None:
+    """Return a group's latest review, which may have ended."""
+    return tables.get(ReviewRow, 1) if is_supported(tables) else None
+
+
+def new_review(wall_time: int, lost_since: int) -> ReviewRow:
+    """Return the review of a restore that takes place at ``wall_time``."""
+    ends_at = wall_time + REVIEW_DAYS * 24 * 3600
+    return ReviewRow(1, wall_time, min(lost_since, wall_time), ends_at)
+
+
+def _succeed(earlier: ReviewRow | None, review: ReviewRow) -> ReviewRow:
+    """Return ``review`` with a later id than ``earlier``, and its unreviewed losses."""
+    if earlier is None:
+        return review
+    if earlier.is_open(review.began_at):
+        review = replace(review, lost_since=min(earlier.lost_since, review.lost_since))
+    return replace(review, began_at=max(review.began_at, earlier.began_at + 1))
+
+
+# --- The inventory -------------------------------------------------------------------
+
+
+def begin(tables: Tables, review: ReviewRow) -> ReviewRow:
+    """Begin the shop's review, queue the owner's mail, and return the stored review."""
+    if not is_supported(tables):
+        return review
+    now = group.time_at(tables, review.began_at)
+    earlier = latest(tables)
+    review = _succeed(earlier, review)
+    if earlier and earlier.next_number == (review.last_number or 0) + 1:
+        # No order was placed between the two gaps, so they are one.
+        review = replace(review, last_number=earlier.last_number)
+    tables.put(review)
+    for unsent in tables.select(owner_notices.OwnerNoticeRow, "kind = ?", _NOTICE):
+        tables.remove(unsent)
+    details = {"ends_at": str(review.ends_at)}
+    owner_notices.queue(tables, now, _NOTICE, str(review.began_at), details)
+    return review
+
+
+def report_recovery(tables: Tables, now: int, shard: ReviewRow) -> ReviewRow:
+    """Make the shop's review cover a recovered shard's, and return it."""
+    review = latest(tables)
+    if review is None or not review.is_open(group.to_wall_time(tables, now)):
+        return begin(tables, replace(shard, last_order=0, is_unreported=0))
+    review = replace(
+        review,
+        began_at=max(review.began_at, shard.began_at),
+        lost_since=min(review.lost_since, shard.lost_since),
+        ends_at=max(review.ends_at, shard.ends_at),
+    )
+    tables.put(review)
+    return review
+
+
+def finish(tables: Tables) -> None:
+    review = latest(tables)
+    if review is not None and not review.is_finished:
+        tables.put(replace(review, is_finished=1))
+
+
+# --- A shard -------------------------------------------------------------------------
+
+
+def begin_in_shard(tables: Tables, review: ReviewRow, wall_time: int) -> None:
+    """Keep a restored shard's unpaid orders from expiring during a review.
+
+    Below format version 9, the earlier deadlines cannot be stored, so the new ones are
+    final.
+    """
+    own = _succeed(latest(tables), review)
+    is_unreported = review.is_unreported or own.began_at != review.began_at
+    own = replace(
+        own, last_order=_last_order(tables, "TRUE"), is_unreported=int(is_unreported)
+    )
+    if is_supported(tables):
+        tables.put(own)
+    until = group.time_at(tables, wall_time) + review.ends_at - wall_time
+    _hold_orders(tables, own.last_order, until)
+
+
+def is_behind(own: ReviewRow | None, command: FollowRestoreReview) -> bool:
+    """Return whether a command has news for a shard whose review is ``own``."""
+    if own is None:
+        return True
+    if own.is_unreported:
+        # Staff may have finished the inventory's review without knowing of this loss.
+        return command.reported == own.began_at
+    new = command.review
+    return (own.began_at, own.is_finished) < (new.began_at, new.is_finished)
+
+
+def follow(tables: Tables, now: int, command: FollowRestoreReview) -> None:
+    """Adopt the inventory's review in a shard, unless the command is outdated."""
+    own, review = latest(tables), command.review
+    if not is_behind(own, command):
+        return
+    last = _last_order(tables, "placed_at < ?", review.began_at)
+    last = max(last, own.last_order if own else 0)
+    tables.put(replace(review, last_order=last))
+    wall_time = group.to_wall_time(tables, now)
+    if review.is_open(wall_time):
+        _hold_orders(tables, last, now + review.ends_at - wall_time)
+    else:
+        _release_orders(tables, now)
+
+
+def _last_order(tables: Tables, condition: str, *parameters: int) -> int:
+    newest = f"{condition} ORDER BY log_index DESC LIMIT 1"
+    found = tables.select(OrderRow, newest, *parameters)
+    return found[0].log_index if found else 0
+
+
+def _hold_orders(tables: Tables, last_order: int, until: int) -> None:
+    for hold, grace in _unpaid(tables, "log_index <= ?", last_order):
+        deadline = deadlines.own(hold, grace)
+        held = deadlines.move(replace(hold, held_until=until), deadline, grace)
+        if not is_supported(tables):
+            held = HoldRow(hold.log_index, held.ends_at)
+        tables.put(held)
+
+
+def _release_orders(tables: Tables, now: int) -> None:
+    for hold, grace in _unpaid(tables, "held_until > 0"):
+        # Give an open session its whole grace period: the customer may be paying.
+        deadline = max(deadlines.own(hold, grace), now)
+        tables.put(HoldRow(hold.log_index, deadline + grace))
+
+
+def _unpaid(
+    tables: Tables, condition: str, *parameters: int
+) -> list[tuple[HoldRow, int]]:
+    """Return some unpaid orders' holds, each with the grace period that it includes."""
+    paying: set[int] = set()
+    if versions.CARD_PAYMENTS.is_available(group.version(tables)):
+        sessions = tables.select(PaymentSessionRow, "is_open = 1")
+        paying = {each.log_index for each in sessions}
+    condition = f"ends_at > 0 AND {condition} ORDER BY log_index"
+    return [
+        (hold, SESSION_GRACE_SECONDS if hold.log_index in paying else 0)
+        for hold in tables.select(HoldRow, condition, *parameters)
+    ]

@@ -1,0 +1,110 @@
+"""Lists the orders, payments and shipments that ``restore --until`` leaves out."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+from typing import TYPE_CHECKING, Final, TypeVar
+
+import msgspec
+
+from cartnet.base.currencies import Currency
+from cartnet.base.escapes import one_line
+from cartnet.ops.backups.archive import open_backup
+from cartnet.ops.output import count
+from cartnet.replication.objects.layout import LAYOUTS
+from cartnet.shop.orders.tables import OrderEventRow, OrderRow
+from cartnet.shop.payments.tables import UnmatchedPaymentRow
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from pathlib import Path
+
+    from cartnet.ops.backups.archive import BackupReader
+
+S = TypeVar("S", bound=msgspec.Struct)
+
+_KINDS: Final = {"paid": "payment", "settled": "payment", "shipped": "shipment"}
+"""The kind of loss that each order event stands for."""
+
+_Loss = tuple[int, str, str]
+"""The time, the kind and the description of something that is dropped."""
+
+
+def describe_dropped(kept: Path, latest: Path) -> list[str]:
+    """Return a summary of what only ``latest`` holds, and then a line for each thing.
+
+    :param kept: the backup that is restored.
+    :param latest: a later backup of the same shop.
+    """
+    with open_backup(kept) as old, open_backup(latest) as new:
+        losses: list[_Loss] = []
+        for group in new.contents.groups:
+            if group.kind == "shard":
+                losses += _in_shard(old, new, group.name)
+            elif group.kind == "inventory":
+                losses += _in_inventory(old, new, group.name)
+    if not losses:
+        return ["This restore drops no orders, payments or shipments."]
+    kinds = [kind for _, kind, _ in losses]
+    orders, payments, shipments = (
+        count(kinds.count(kind), kind) for kind in ("order", "payment", "shipment")
+    )
+    return [
+        f"This restore drops {orders}, {payments} and {shipments}. Keep this list:",
+        *(
+            f"  {datetime.fromtimestamp(at, UTC):%Y-%m-%d %H:%M:%S} UTC  {kind} {text}"
+            for at, kind, text in sorted(losses)
+        ),
+    ]
+
+
+def _in_shard(old: BackupReader, new: BackupReader, shard: str) -> Iterator[_Loss]:
+    # A pending checkout counts as dropped: the restore may refuse or renumber it.
+    placed = {row.log_index for row in _rows(old, shard, OrderRow) if row.placed_at}
+    known = set(map(_identify, _events(old, shard)))
+    events: dict[int, list[OrderEventRow]] = {}
+    for event in _events(new, shard):
+        if _identify(event) not in known:
+            events.setdefault(event.order_index, []).append(event)
+    for order in _rows(new, shard, OrderRow):
+        name = f"{order.number or '-'} ({order.order_id})"
+        if order.placed_at and order.log_index not in placed:
+            yield order.placed_at, "order", f"{name}, {_total(order)}"
+        for event in events.get(order.log_index, ()):
+            kind, text = _KINDS[event.what], f"of order {name}"
+            if kind == "payment":
+                text += f", {_total(order)}, reference {one_line(event.note or '-')}"
+            elif event.tracking:
+                text += f", tracking number {one_line(event.tracking)}"
+            yield event.at, kind, text
+
+
+def _in_inventory(old: BackupReader, new: BackupReader, name: str) -> Iterator[_Loss]:
+    known = {(p.order_id, p.reference) for p in _rows(old, name, UnmatchedPaymentRow)}
+    for each in _rows(new, name, UnmatchedPaymentRow):
+        if (each.order_id, each.reference) not in known:
+            text = f"that matched no order, reference {one_line(each.reference)}"
+            yield each.received_at, "payment", text
+
+
+def _events(backup: BackupReader, shard: str) -> Iterator[OrderEventRow]:
+    return (row for row in _rows(backup, shard, OrderEventRow) if row.what in _KINDS)
+
+
+def _identify(event: OrderEventRow) -> tuple[int, int, int]:
+    """Return a key for an event. A recovered shard may use its number again."""
+    return event.number, event.order_index, event.at
+
+
+def _total(order: OrderRow) -> str:
+    decimals = 2 if order.decimals is None else order.decimals
+    return Currency(order.currency, decimals).format(order.total or 0)
+
+
+def _rows(backup: BackupReader, group: str, kind: type[S]) -> Iterator[S]:
+    """Yield a table's rows, without child rows. A missing group has none."""
+    for part in backup.contents.groups:
+        if part.name == group:
+            for table, rows in backup.rows(part):
+                if table == LAYOUTS[kind].table.name:
+                    yield from (kind(*row) for row in rows)
