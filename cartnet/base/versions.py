@@ -173,6 +173,9 @@ PAYMENT_ACTIONS: Final = Capability(V9)
 SHIPPING_HOLDS: Final = Capability(V9)
 """An order cannot be shipped while a full refund from Stripe's dashboard is pending."""
 
+RESTORE_REVIEWS: Final = Capability(V9)
+"""A restore begins a review, which postpones the deadlines of unpaid orders."""
+
 PRODUCT_FIELDS: Final = Capability(V8)
 """Items can have a title, a brand, a GTIN, a net content, a handle (a name for URLs)
 and a description in Markdown.

@@ -137,6 +137,11 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
             cursor.execute(
                 "SELECT log_index FROM orders WHERE log_index = ? FOR UPDATE", (index,)
             )
+        case Lock.UNPAID_ORDERS:
+            cursor.execute(
+                "SELECT FROM orders WHERE log_index IN (SELECT log_index FROM holds)"
+                " ORDER BY log_index FOR UPDATE"
+            )
         case Lock.SETTINGS:
             cursor.execute(_LOCK_TERMS)
         case Lock.CATALOGUE:

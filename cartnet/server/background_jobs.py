@@ -16,6 +16,7 @@ from cartnet.shop.documents.pdf.renderer import PdfRenderer
 from cartnet.shop.notifications.document_job import DocumentMailJob
 from cartnet.shop.notifications.mail_logo import LogoCache
 from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.restores.job import ReviewJob
 from cartnet.shop.shards.clients import ShardClients
 from cartnet.shop.withdrawals.job import WithdrawalsJob
 
@@ -32,6 +33,7 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.handlers import MailLink
     from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.notifications.mail_layout import MailMessage
+    from cartnet.shop.payments.stripe.job import StripeJob
     from cartnet.shop.pictures.store import PictureStore
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.shop.shards.follower import ShardMap
@@ -118,10 +120,12 @@ def make_leader_jobs(
         shard_map,
     )
     senders = [] if notifications is None else [notifications]
+    review = ReviewJob(store, shards, clock, timeout, logger)
+    jobs.append(review)
     if environment.stripe is not None:
-        senders.append(
-            _make_stripe_job(configuration, environment, clients, logger, shard_map)
-        )
+        cards = _make_stripe_job(configuration, environment, clients, logger, shard_map)
+        review.on_loss = cards.read_again
+        senders.append(cards)
     if health is not None:
         senders += health.leader_tasks()
         if configuration.subscriber_names or configuration.alerts.ping:
@@ -163,7 +167,7 @@ def _make_stripe_job(
     clients: Mapping[str, Client],
     logger: Logger,
     shard_map: ShardMap | None,
-) -> LeaderTask:
+) -> StripeJob:
     from cartnet.shop.payments.records import PaymentRecords
     from cartnet.shop.payments.stripe.job import StripeJob
     from cartnet.shop.payments.stripe.service import make_stripe_service

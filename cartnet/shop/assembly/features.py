@@ -80,6 +80,10 @@ from cartnet.shop.redirects.handlers import RedirectHandlers
 from cartnet.shop.redirects.routes import RedirectRoutes
 from cartnet.shop.refunds import calls as refunds_calls
 from cartnet.shop.refunds import machine as refunds_machine
+from cartnet.shop.restores import calls as restores_calls
+from cartnet.shop.restores import machine as restores_machine
+from cartnet.shop.restores.handlers import ReviewFollower, ReviewReader
+from cartnet.shop.restores.routes import ReviewRoutes
 from cartnet.shop.search import calls as search_calls
 from cartnet.shop.search.handlers import SearchHandlers
 from cartnet.shop.search.routes import SearchRoutes
@@ -239,6 +243,15 @@ FEATURES: Final = (
         ),
     ),
     Feature("orders", refunds_calls.CALLS, shard=refunds_machine.SHARD),
+    Feature(
+        "orders",
+        restores_calls.CALLS,
+        shard=restores_machine.SHARD,
+        inventory=restores_machine.INVENTORY,
+        in_shard=lambda s: ReviewFollower(s.dispatcher, s.coordinator),
+        in_inventory=lambda i: ReviewReader(i.dispatcher),
+        in_router=lambda r: ReviewRoutes(r.routes),
+    ),
     Feature(
         "orders",
         books_calls.CALLS,

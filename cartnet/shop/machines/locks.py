@@ -22,6 +22,8 @@ class Lock(IntEnum):
     BOOKS = auto()
     """Lock the ledger, its number series, and all existing invoices and credit notes.
 
+    It also protects the review of a restore.
+
     This does not block checkouts. It is first in the lock order, because a command that
     holds it may then wait for the lock of an order.
     """
@@ -44,6 +46,9 @@ class Lock(IntEnum):
 
     ORDER = auto()
     """Lock the customer's account, and then the order in the command's ``order``."""
+
+    UNPAID_ORDERS = auto()
+    """Lock all of a shard's unpaid orders, but not their customers' accounts."""
 
     SETTINGS = auto()
     """Lock the shop's settings, which also makes checkouts and restocks wait."""

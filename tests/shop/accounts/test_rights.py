@@ -89,5 +89,6 @@ class RightsTests(MarketCase):
             for right, token in tokens.items():
                 is_allowed = call.access == "staff" and call.right == right
                 is_allowed &= call.name != "export_guest"  # It needs two rights.
+                is_allowed |= (call.name, right) == ("get_restore_review", "orders")
                 code = self.code(call.name, token)
                 self.assertEqual(code != "forbidden", is_allowed, (call.name, right))
