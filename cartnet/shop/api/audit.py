@@ -129,7 +129,7 @@ class Audit:
         if not is_account and args.get("username", OPERATOR) != OPERATOR:
             # Users sometimes type a password as their username.
             args["username"] = NOT_SHOWN
-        session = token and hash_token(token)[:_SESSION_DIGITS]
+        session = token and session_id(token)
         address = context.caller.address or None
         act = AuditRecord(
             user, address, call, outcome, args, session, self._dropped_count
@@ -146,6 +146,11 @@ class Audit:
         return token is not None and (
             token.startswith(f"{INVENTORY}.") or hash_token(token) in self._staff
         )
+
+
+def session_id(token: str) -> str:
+    """Return the name of a session in the audit log. It is useless for logging in."""
+    return hash_token(token)[:_SESSION_DIGITS]
 
 
 def _remember(newest: OrderedDict[str, None], key: str, count_max: int) -> None:

@@ -88,7 +88,9 @@ class BooksExport:
         csv_format = pop_csv_format(period)
         name = f"{name_with_period(stem, period)}.csv"
         chunks = generate(request, period, csv_format)
-        return await send_download(request, name, CSV_TYPE, chunks, self._logger)
+        return await send_download(
+            self._calls, request, name, CSV_TYPE, chunks, self._logger
+        )
 
     async def _journal(
         self, request: HttpRequest, period: Mapping[str, str], csv_format: CsvFormat

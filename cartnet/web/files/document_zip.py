@@ -71,7 +71,9 @@ class ZipDownload:
         require_pdfs()
         name = f"{name_with_period('documents', period)}.zip"
         chunks = self._chunks(request, entries)
-        return await send_download(request, name, ZIP_TYPE, chunks, self._logger)
+        return await send_download(
+            self._calls, request, name, ZIP_TYPE, chunks, self._logger
+        )
 
     async def _require_orders_right(self, request: HttpRequest) -> None:
         caller = await self._call(request, "get_rights", {}, MyRights)

@@ -9,6 +9,8 @@ from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import IPushProducer
 from zope.interface import implementer
 
+from cartnet.web.files.download_audit import record_download
+
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Mapping
 
@@ -16,6 +18,7 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
     from cartnet.web.http.channel import HttpRequest
+    from cartnet.web.http.requests import CallDispatcher
 
 
 def name_with_period(stem: str, query: Mapping[str, str]) -> str:
@@ -25,13 +28,14 @@ def name_with_period(stem: str, query: Mapping[str, str]) -> str:
 
 
 async def send_download(
+    calls: CallDispatcher,
     request: HttpRequest,
     name: str,
     content_type: str,
     chunks: AsyncGenerator[bytes, None],
     logger: Logger,
 ) -> bytes:
-    """Write a file to the request, and return an empty final chunk.
+    """Send a file to staff, audit the download, and return an empty final chunk.
 
     :param name: The file's name. It is not used before ``chunks`` has yielded once, so
         it may contain arguments that ``chunks`` validates.
@@ -41,6 +45,7 @@ async def send_download(
     """
     async with aclosing(chunks):
         first = await anext(chunks)
+        record_download(calls, request, name, logger)
         request.setResponseCode(200)
         request.setHeader("Content-Type", content_type)
         request.setHeader("Content-Disposition", f'attachment; filename="{name}"')

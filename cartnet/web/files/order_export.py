@@ -62,7 +62,9 @@ class OrderExport:
         query = read_query(request, (*_DATE_PARAMETERS, *FILTERS, *FORMAT_PARAMETERS))
         name = f"{name_with_period('orders', query)}.csv"
         chunks = self._chunks(request, query)
-        return await send_download(request, name, CSV_TYPE, chunks, self._logger)
+        return await send_download(
+            self._calls, request, name, CSV_TYPE, chunks, self._logger
+        )
 
     async def _chunks(
         self, request: HttpRequest, query: dict[str, str]

@@ -15,6 +15,9 @@ class Request(DummyRequest):
     def registerProducer(self, producer, streaming):  # noqa: N802 (Twisted's name)
         pass
 
+    def isSecure(self):  # noqa: N802 (Twisted's name)
+        return False
+
 
 def test_chunks_may_wait_for_a_tuple():
     """A child process answers with one, which ``anext`` with a default unpacks."""
@@ -25,7 +28,7 @@ def test_chunks_may_wait_for_a_tuple():
         _, content = await answer
         yield content
 
-    sending = send_download(request, "a.zip", "application/zip", chunks(), Logger())
+    sending = send_download(None, request, "a.txt", "text/plain", chunks(), Logger())
     sent = Deferred.fromCoroutine(sending)
     answer.callback(("header", b"second"))
 
