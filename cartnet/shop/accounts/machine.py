@@ -7,6 +7,11 @@ from typing import Final, assert_never
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import directory, rules, shard_rules, staff_rules
+from cartnet.shop.accounts.access_notices import (
+    watch_password,
+    watch_staff,
+    watch_token,
+)
 from cartnet.shop.accounts.commands import (
     AssignShard,
     CloseSession,
@@ -47,9 +52,10 @@ def _apply_in_shard(
 def _set_operator_password(
     tables: Tables, index: int, now: int, command: SetOperatorPassword
 ) -> CommandResult:
-    return rules.set_operator_password(
-        tables, now, command.password_hash, replaced=command.replace
-    )
+    with watch_password(tables, index, now, "reset"):
+        return rules.set_operator_password(
+            tables, now, command.password_hash, replaced=command.replace
+        )
 
 
 def _apply_for_operator(
@@ -64,7 +70,8 @@ def _apply_for_operator(
         case CloseSession():
             return rules.close_session(tables, now, command.session)
         case SetPassword():
-            return rules.set_password(tables, now, command)
+            with watch_password(tables, index, now, "changed"):
+                return rules.set_password(tables, now, command)
         case EndSessions():
             rules.end_sessions(tables, command.username)
             return NoResult()
@@ -75,14 +82,21 @@ def _apply_for_operator(
 def _manage_staff(
     tables: Tables, index: int, now: int, command: CreateToken | RemoveToken | PutStaff
 ) -> CommandResult:
-    rejection = staff_rules.reject_unless_operator(tables, command.session, now)
-    return rejection or staff_rules.apply_staff_command(tables, now, command)
+    if rejection := staff_rules.reject_unless_operator(tables, command.session, now):
+        return rejection
+    if isinstance(command, PutStaff):
+        watch = watch_staff(tables, index, now, command.user)
+    else:
+        watch = watch_token(tables, index, now, command.name)
+    with watch:
+        return staff_rules.apply_staff_command(tables, now, command)
 
 
 def _remove_staff(
     tables: Tables, index: int, now: int, command: RemoveStaff
 ) -> CommandResult:
-    return staff_rules.remove_staff(tables, command)
+    with watch_staff(tables, index, now, command.user):
+        return staff_rules.remove_staff(tables, command)
 
 
 DIRECTORY: Final = Part((ShardAssignmentRow,), (_assign,))

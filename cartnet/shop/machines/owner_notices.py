@@ -31,6 +31,7 @@ class OwnerNoticeRow(msgspec.Struct, frozen=True, gc=False):
     """An event that the owner has not been told about yet (since version 9).
 
     :ivar key: Distinguishes the notices of one kind.
+    :ivar at: The wall-clock time of the event.
     :ivar details: A JSON object of strings, from which the mail is written.
     """
 
@@ -60,7 +61,7 @@ def queue(
     """Queue a notice, unless one with this kind and key is still waiting."""
     if can_queue(group.version(tables)) and not tables.get(OwnerNoticeRow, (kind, key)):
         encoded = msgspec.json.encode(dict(details), order="sorted").decode()
-        tables.put(OwnerNoticeRow(kind, key, now, encoded))
+        tables.put(OwnerNoticeRow(kind, key, group.to_wall_time(tables, now), encoded))
 
 
 def oldest(tables: Tables, limit: int) -> list[OwnerNoticeRow]:

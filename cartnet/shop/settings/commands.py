@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
+from cartnet.shop.settings.payment_details import DetailChange
 
 
 class SaveSettings(KeyedCommand, frozen=True, tag="save_settings"):
@@ -13,6 +17,8 @@ class SaveSettings(KeyedCommand, frozen=True, tag="save_settings"):
     :ivar settings: All settings as JSON. The leader has validated them.
     :ivar request_hash: A hash of the caller's arguments. It is stored with the
         idempotency key, to detect a reuse of the key with other arguments.
+    :ivar payment_changes: The changes to tell the owner about. The leader finds them,
+        because the old values of the first save are in the configuration file.
     """
 
     since = versions.V7
@@ -24,3 +30,6 @@ class SaveSettings(KeyedCommand, frozen=True, tag="save_settings"):
     settings: str
     request_hash: str
     by: str
+    payment_changes: Annotated[tuple[DetailChange, ...] | None, Since(versions.V9)] = (
+        None
+    )

@@ -12,11 +12,13 @@ from typing_extensions import override
 from cartnet.base import versions
 from cartnet.base.contact import CONTACT_FIELDS
 from cartnet.base.errors import ApiError
+from cartnet.base.logs.audit import AuditRecord
 from cartnet.replication.objects.group import minimum_version
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.machines import owner_notices
 from cartnet.shop.machines.results import NEEDS_VERSION
-from cartnet.shop.settings import calls, rules, upgrade
+from cartnet.shop.settings import calls, payment_details, rules, upgrade
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.feed import SettingsFeed
 from cartnet.shop.settings.model import Settings, settings_from_file
@@ -100,6 +102,7 @@ class SettingsHandlers(Listener):
             settings = context.args.from_file or settings
         if expected > settings.version:
             rules.version_conflict(settings.version).raise_()
+        before = settings
         # If the caller expected an older version of the settings, the command saves
         # nothing. It is still proposed, because the call may be a retry whose
         # idempotency key has a stored outcome.
@@ -121,9 +124,34 @@ class SettingsHandlers(Listener):
             ).hexdigest(),
             by,
         )
-        saved = await self._dispatcher.propose(command, context.deadline)
+        if changed := payment_details.compare(before, settings):
+            saved = await self._save_and_report(command, changed, context.deadline)
+        else:
+            saved = await self._dispatcher.propose(command, context.deadline)
         assert isinstance(saved, Settings)
         return upgrade.to_json_values(saved)
+
+    async def _save_and_report(
+        self,
+        command: SaveSettings,
+        changed: tuple[payment_details.DetailChange, ...],
+        deadline: float,
+    ) -> object:
+        """Save new payment details, and tell the owner and the audit log."""
+        if owner_notices.can_queue(self._dispatcher.store.version):
+            command = replace(command, payment_changes=changed)
+        outcome = "timeout"
+        try:
+            saved = await self._dispatcher.propose(command, deadline)
+            outcome = "ok"
+            return saved
+        except ApiError as error:
+            outcome = error.code
+            raise
+        finally:
+            args = {each.name: {"old": each.old, "new": each.new} for each in changed}
+            act = AuditRecord(command.by, None, "payment_details", outcome, args)
+            self._dispatcher.logger.debug("{audit.what}: {audit.outcome}", audit=act)
 
 
 async def _check_ask(

@@ -17,7 +17,12 @@ def _save(
     tables: Tables, index: int, now: int, command: SaveSettings
 ) -> CommandResult | None:
     rejection = idempotency.apply_staff_command(
-        tables, index, now, command, command.by, lambda: rules.save(tables, command)
+        tables,
+        index,
+        now,
+        command,
+        command.by,
+        lambda: rules.save(tables, now, command),
     )
     return rejection or rules.saved(tables)
 

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from cartnet.base import timezones, versions
 from cartnet.replication.objects import group
+from cartnet.shop.machines import owner_notices
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.tables import SettingsRow
@@ -40,13 +41,18 @@ def _decode(row: SettingsRow, format_version: int) -> Settings:
     return replace(settings, version=row.version)
 
 
-def save(tables: Tables, command: SaveSettings) -> CommandRejected | None:
+def save(tables: Tables, now: int, command: SaveSettings) -> CommandRejected | None:
     """Save the settings, or return the reason for rejecting the command."""
     row = tables.get(SettingsRow, 1)
     version = 0 if row is None else row.version
     if command.expected_version != version:
         return version_conflict(version)
     tables.put(SettingsRow(1, version + 1, command.settings))
+    if command.payment_changes:
+        details = {"by": command.by}
+        for each in command.payment_changes:
+            details |= {f"old {each.name}": each.old, f"new {each.name}": each.new}
+        owner_notices.queue(tables, now, "payment_details", str(version + 1), details)
     return None
 
 

@@ -162,7 +162,7 @@ class InventoryModel(LogModel):
                 | "dispute_unmatched_payment"
             ):
                 pass
-            case "put_staff" | "remove_staff":
+            case "put_staff" | "remove_staff" | "remove_owner_notices":
                 pass
             case "number_documents" | "reconcile_ledger":
                 pass  # The ledger has checks of its own.

@@ -1,0 +1,60 @@
+"""Queues a notice for the owner when a command changes who can manage the shop.
+
+Each context manager compares the tables before and after the command, so a command that
+is rejected or repeated queues nothing.
+"""
+
+from __future__ import annotations
+
+from contextlib import contextmanager
+from typing import TYPE_CHECKING
+
+from cartnet.shop.accounts.tables import AccountRow, ApiTokenRow, StaffMemberRow
+from cartnet.shop.machines import owner_notices
+from cartnet.shop.sessions.users import OPERATOR
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from cartnet.replication.objects.tables import Tables
+
+
+@contextmanager
+def watch_password(tables: Tables, index: int, now: int, change: str) -> Iterator[None]:
+    """Report a new password of the operator, but not the first one."""
+    old = tables.get(AccountRow, OPERATOR)
+    yield
+    if old is not None and old != tables.get(AccountRow, OPERATOR):
+        owner_notices.queue(tables, now, "password", str(index), {"change": change})
+
+
+@contextmanager
+def watch_staff(tables: Tables, index: int, now: int, user: str) -> Iterator[None]:
+    """Report a change to a user's staff rights."""
+    old = tables.get(StaffMemberRow, user)
+    yield
+    if old != (new := tables.get(StaffMemberRow, user)):
+        owner_notices.queue(tables, now, "staff", str(index), _details(user, old, new))
+
+
+@contextmanager
+def watch_token(tables: Tables, index: int, now: int, name: str) -> Iterator[None]:
+    """Report the creation or revocation of the API token with a name."""
+
+    def find() -> ApiTokenRow | None:
+        rows = tables.select(ApiTokenRow, "name = ? AND ends_at > ?", name, now)
+        return rows[0] if rows else None
+
+    old = find()
+    yield
+    if old != (new := find()):
+        owner_notices.queue(tables, now, "token", str(index), _details(name, old, new))
+
+
+def _details(
+    name: str,
+    old: StaffMemberRow | ApiTokenRow | None,
+    new: StaffMemberRow | ApiTokenRow | None,
+) -> dict[str, str]:
+    rows = {"old": old, "new": new}
+    return {"name": name} | {key: row.rights for key, row in rows.items() if row}

@@ -1,0 +1,159 @@
+"""The background job that mails the queued notices to the shop's owner."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from functools import partial
+from hashlib import sha256
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
+
+from twisted.internet.defer import CancelledError, Deferred
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import pause, with_timeout
+from cartnet.shop.api.errors import timed_out
+from cartnet.shop.machines import owner_notices
+from cartnet.shop.machines.owner_notices import OwnerNoticeRow, RemoveOwnerNotices
+from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.mail_retries import after_failure
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
+    from twisted.python.failure import Failure
+
+    from cartnet.replication.objects.store import Store
+    from cartnet.shop.notifications.mail_layout import MailMessage
+    from cartnet.shop.settings.cache import SettingsCache
+
+_BATCH_SIZE: Final = 25
+_POLL_SECONDS: Final = 2.0
+_DISCARD_SECONDS: Final = 3600.0
+
+T = TypeVar("T")
+
+
+class Owner(NamedTuple):
+    """The owner's address, and a function that tries once to send a mail with an id."""
+
+    address: str
+    send: Callable[[MailMessage, str], Awaitable[None]]
+
+
+class NoticeJob:
+    """Mails each notice at least once, while this process leads the inventory.
+
+    Waiting notices of one kind share a mail. No mail limit applies, because a thief
+    could use it up before making the change that matters.
+
+    :param owner: None if nobody gets mail. The queue is then emptied once an hour.
+    """
+
+    def __init__(
+        self,
+        store: Store,
+        settings: SettingsCache,
+        owner: Owner | None,
+        clock: IReactorTime,
+        request_timeout: float,
+        logger: Logger,
+    ) -> None:
+        self._store = store
+        self._settings = settings
+        self._owner = owner
+        self._clock = clock
+        self._request_timeout = request_timeout
+        self._logger = logger
+        self._loop: Deferred[None] | None = None
+
+    def on_elected(self) -> None:
+        """Start sending."""
+        self._loop = Deferred.fromCoroutine(self._run())
+        self._loop.addErrback(self._on_failure)
+
+    def _on_failure(self, failure: Failure) -> None:
+        if not failure.check(CancelledError):
+            self._logger.failure("notices are no longer mailed to the owner", failure)
+
+    def on_step_down(self) -> None:
+        """Abort the mail that is being sent. The next leader sends it again."""
+        loop, self._loop = self._loop, None
+        if loop is not None:
+            loop.cancel()
+
+    async def _run(self) -> None:
+        await self._settings.when_loaded()
+        while True:
+            await pause(self._clock, _POLL_SECONDS if self._owner else _DISCARD_SECONDS)
+            while notices := await self._next_batch():
+                if self._owner is None or not await self._deliver(self._owner, notices):
+                    self._logger.warn(
+                        "the owner got no mail about {count} notices of the kind"
+                        " {kind}: check [mail] owner",
+                        count=len(notices),
+                        kind=notices[0].kind,
+                    )
+                await self._remove(notices)
+
+    async def _next_batch(self) -> list[OwnerNoticeRow]:
+        """Return the oldest notice, and some later ones of its kind."""
+        read = partial(owner_notices.oldest, limit=_BATCH_SIZE)
+        try:
+            notices = await self._in_time(self._store.read(read))
+        except ApiError:
+            return []
+        return [each for each in notices if each.kind == notices[0].kind]
+
+    async def _deliver(self, owner: Owner, notices: list[OwnerNoticeRow]) -> bool:
+        """Retry a mail until it is accepted or refused for good, and return which.
+
+        A refused mail is sent again without its details, because a thief could word
+        them so that a spam filter refuses it.
+        """
+        first_tried_at, is_brief = self._store.now(), False
+        while error := await self._try_to_send(owner, notices, is_brief):
+            self._logger.warn("cannot mail the owner a notice: {why}", why=str(error))
+            now = self._store.now()
+            failed, due_at = after_failure(error, first_tried_at, now)
+            if not failed:
+                await pause(self._clock, due_at - now)
+            elif is_brief:
+                return False
+            else:
+                is_brief = True
+        return True
+
+    async def _try_to_send(
+        self, owner: Owner, notices: list[OwnerNoticeRow], is_brief: bool
+    ) -> MailRejected | Undelivered | None:
+        # Imported here because it is slow to import.
+        from cartnet.shop.notifications.notice_mail import notice_mail
+
+        digest = sha256(repr(notices).encode()).hexdigest()[:24]
+        try:
+            await owner.send(
+                notice_mail(self._settings, owner.address, notices, is_brief=is_brief),
+                f"notice.{digest}",
+            )
+        except (MailRejected, Undelivered) as error:
+            return error
+        except CancelledError:
+            raise
+        except Exception:
+            self._logger.failure("cannot compose a notice for the owner")
+            return MailRejected("the mail cannot be made", permanent=True)
+        return None
+
+    async def _remove(self, notices: list[OwnerNoticeRow]) -> None:
+        """Dequeue notices. Retry until that works, so that they are not sent again."""
+        command = RemoveOwnerNotices(tuple((each.kind, each.key) for each in notices))
+        while True:
+            with suppress(ApiError):
+                await self._in_time(self._store.propose(command))
+                return
+            await pause(self._clock, _POLL_SECONDS)
+
+    def _in_time(self, request: Deferred[T]) -> Deferred[T]:
+        return with_timeout(self._clock, self._request_timeout, request, timed_out)

@@ -1,0 +1,149 @@
+"""The owner's mails about changed access, payment details, payments and restores."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
+
+import msgspec
+
+from cartnet.base.currencies import Currency, iso_decimals
+from cartnet.base.i18n import format_money
+from cartnet.shop.machines.owner_notices import OwnerNoticeRow
+from cartnet.shop.notifications.mail_layout import (
+    Block,
+    MailMessage,
+    break_links,
+    isolate_bidi,
+)
+from cartnet.shop.notifications.mail_parts import (
+    format_time,
+    owner_letterhead,
+    shop_link,
+)
+from cartnet.shop.settings.cache import SettingsCache
+
+_Details = Mapping[str, str]
+
+_IF_UNEXPECTED: Final = (
+    "If you did not expect this, somebody may have stolen a login. Act at once: the"
+    ' owner\'s guide lists the steps under "If a login is stolen".'
+)
+
+_CHANGES: Final = {
+    "changed": "The operator's password was changed.",
+    "reset": "The operator's password was reset with a command on the server.",
+    "enabled": "A second factor was set up for the operator.",
+    "removed": "The operator's second factor was removed.",
+    "required": "Staff now need a second factor.",
+    "optional": "Staff no longer need a second factor.",
+}
+
+_LABELS: Final = {"iban": "IBAN", "payment_url": "Payment page"}
+
+_UNMATCHED_REASONS: Final = {
+    "wrong_amount": "The order has a different total.",
+    "already_paid": "The order was already paid.",
+    "unknown_order": "The shop has no such order.",
+}
+
+
+def _quote(text: str) -> str:
+    """Quote text that a thief may have written. It gets no link or line of its own."""
+    line = " / ".join(filter(None, map(str.strip, text.splitlines())))
+    return f'"{isolate_bidi(break_links(line))}"' if line else "nothing"
+
+
+def _describe_details(shop: SettingsCache, details: _Details) -> Iterator[str]:
+    yield f"{_quote(details['by'])} changed how customers pay."
+    for name in [key.removeprefix("old ") for key in details if key.startswith("old ")]:
+        label = _LABELS.get(name) or name.replace("_", " ").capitalize()
+        old, new = details[f"old {name}"], details[f"new {name}"]
+        yield f"{label}\nBefore: {_quote(old)}\nNow: {_quote(new)}"
+
+
+def _describe_rights(shop: SettingsCache, details: _Details) -> Iterator[str]:
+    name = _quote(details["name"])
+    old, new = (details.get(key, "").replace(" ", ", ") for key in ("old", "new"))
+    if "old" not in details:
+        yield f"{name} was added, with these permissions: {new or 'none'}."
+    elif "new" not in details:
+        yield f"{name} was removed."
+    else:
+        yield f"The permissions of {name} were changed.\nBefore: {old}\nNow: {new}"
+
+
+def _describe_change(shop: SettingsCache, details: _Details) -> Iterator[str]:
+    yield _CHANGES.get(details["change"], details["change"])
+
+
+def _describe_payment(shop: SettingsCache, details: _Details) -> Iterator[str]:
+    currency = Currency(shop.current.currency, shop.current.decimals)
+    if (code := details["currency"]) and code != currency.code:
+        currency = Currency(code, iso_decimals(code))
+    yield (
+        f"{format_money(int(details['amount']), currency)} arrived for the order"
+        f" {_quote(details['order'])}, with the reference"
+        f" {_quote(details['reference'])}."
+        f" {_UNMATCHED_REASONS.get(details['reason'], '')}"
+    )
+
+
+def _describe_restore(shop: SettingsCache, details: _Details) -> Iterator[str]:
+    yield (
+        "The shop went back to an earlier state, so its latest orders, payments and"
+        " shipments may be missing. Orders that it shows as unpaid may have been paid."
+        " They do not expire until you finish the review, or until"
+        f" {format_time(shop, int(details['ends_at']))}."
+    )
+
+
+class _Kind(NamedTuple):
+    """The texts for one kind of notice. ``describe`` yields a notice's paragraphs."""
+
+    title: str
+    describe: Callable[[SettingsCache, _Details], Iterator[str]] | None
+    advice: str = _IF_UNEXPECTED
+    page: str = "/operator"
+
+
+_KINDS: Final = {
+    "payment_details": _Kind("The payment details have changed", _describe_details),
+    "staff": _Kind("The staff list has changed", _describe_rights),
+    "token": _Kind("The API tokens have changed", _describe_rights),
+    "password": _Kind("The operator's password has changed", _describe_change),
+    "totp": _Kind("The second factor for logins has changed", _describe_change),
+    "unmatched_payment": _Kind(
+        "A payment matches no order",
+        _describe_payment,
+        "Check whether the customer has received goods for this money, and whether it"
+        " has been refunded.",
+        "/operator#/orders",
+    ),
+    "restore_review": _Kind(
+        "The shop was restored: please review its orders",
+        _describe_restore,
+        "Compare the orders in the review with your bank statement and your parcels.",
+        "/operator#/restore-review",
+    ),
+}
+
+
+def notice_mail(
+    shop: SettingsCache, to: str, notices: Sequence[OwnerNoticeRow], *, is_brief: bool
+) -> MailMessage:
+    """Return one mail about notices of the same kind.
+
+    :param is_brief: Whether to leave out everything but the notices' times.
+    """
+    name = notices[0].kind
+    kind = _KINDS.get(name, _Kind(name, None))  # A newer release may have queued it.
+    blocks: list[Block] = []
+    for notice in notices:
+        first = f"{kind.title}. The details could not be mailed."
+        others: list[str] = []
+        if kind.describe is not None and not is_brief:
+            first, *others = kind.describe(shop, msgspec.json.decode(notice.details))
+        blocks += [f"{format_time(shop, notice.at)}:\n{first}", *others]
+    blocks += [kind.advice, *shop_link(shop, "Open the operator's page", kind.page)]
+    return MailMessage(to, kind.title, blocks, notices[-1].at, owner_letterhead(shop))

@@ -1,0 +1,39 @@
+"""Finds changes to the settings that tell customers where to send their money."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import msgspec
+
+if TYPE_CHECKING:
+    from cartnet.shop.settings.model import Settings
+
+
+class DetailChange(msgspec.Struct, frozen=True):
+    """The old and the new value of a payment detail. An unset value is empty."""
+
+    name: str
+    old: str
+    new: str
+
+
+def compare(before: Settings, after: Settings) -> tuple[DetailChange, ...]:
+    old, new = _details(before), _details(after)
+    pairs = (DetailChange(n, old.get(n) or "", new.get(n) or "") for n in old | new)
+    return tuple(each for each in pairs if each.old != each.new)
+
+
+def _details(settings: Settings) -> dict[str, str | None]:
+    details = {
+        "iban": settings.iban,
+        "invoice_note": settings.invoice_note,  # It often names the bank account.
+        "payment": settings.payment,
+        "payment_url": settings.payment_url,
+        "payment_text": settings.payment_text,
+        "payment_methods": ", ".join(sorted(m.id for m in settings.payment_methods)),
+    }
+    for method in settings.payment_methods:
+        details[f"{method.id}_name"] = method.name
+        details[f"{method.id}_instructions"] = method.instructions
+    return details

@@ -1,0 +1,213 @@
+"""The owner's notices, in a whole shop in memory."""
+
+from __future__ import annotations
+
+import pytest
+from twisted.internet.defer import Deferred
+from twisted.logger import Logger
+
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from cartnet.config.shop import ShopConfig
+from cartnet.shop.accounts.commands import RemoveStaff, SetOperatorPassword
+from cartnet.shop.accounts.tables import StaffMemberRow
+from cartnet.shop.machines import owner_notices
+from cartnet.shop.machines.owner_notices import OwnerNoticeRow
+from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.notice_job import NoticeJob, Owner
+from cartnet.shop.notifications.notice_mail import notice_mail
+from tests.shop import market
+from tests.shop.market import PASSWORD, TIMEOUT, Market
+
+
+class Shop(Market):
+    """:ivar replies: The mail server's next errors, or Deferreds to stall it."""
+
+    def __init__(self, events, has_owner=True, version=versions.NEWEST):
+        super().__init__(ShopConfig(payment_text="Pay Ann"), version=version)
+        self.events = events
+        self.store = self.groups["it"].members["it0"]
+        self.sent, self.ids, self.replies = [], [], []
+        owner = Owner("ann@shop.test", self.send) if has_owner else None
+        logger = Logger(observer=lambda _: None)
+        self.job = NoticeJob(
+            self.store, self.settings, owner, self.clock, TIMEOUT, logger
+        )
+        self.job.on_elected()
+
+    async def send(self, message, message_id):
+        self.ids.append(message_id)
+        if self.replies:
+            if isinstance(reply := self.replies.pop(0), Exception):
+                raise reply
+            await reply
+        self.sent.append(message.text)
+
+    def mails(self, seconds=3):
+        self.clock.advance(seconds)
+        self.run(0.5)
+        sent, self.sent = self.sent, []
+        return sent
+
+    def sign_up(self, name):
+        login = {"username": name, "password": "correct horse"}
+        self.ask("create_account", **login)
+        return self.ask("login", **login)["session"]
+
+    def queued(self):
+        return self.wait(self.store.read(lambda t: owner_notices.oldest(t, 100)))
+
+    def audited(self):
+        acts = [event["audit"] for event in self.events if "audit" in event]
+        return [(a.who, a.args) for a in acts if a.what == "payment_details"]
+
+
+@pytest.fixture
+def shop(request, monkeypatch):
+    events = []
+    monkeypatch.setattr(market, "quiet", lambda: Logger(observer=events.append))
+    shop = Shop(events, **getattr(request, "param", {}))
+    yield shop
+    shop.job.on_step_down()
+    shop.stop()
+
+
+def test_the_first_save_is_compared_with_the_file_and_reported_once(shop):
+    eve = shop.sign_up("eve")
+    shop.ask("put_staff", shop.operator, user="eve", rights=["settings"])
+    shop.mails()
+    args = {"expected_version": 0, "payment_text": "Pay Eve", "key": "k" * 16}
+    shop.ask("change_settings", eve, **args)
+    [mail] = shop.mails()
+    shop.ask("change_settings", eve, **args)
+
+    assert '"eve" changed' in mail
+    assert 'Before: "Pay Ann"\nNow: "Pay Eve"' in mail
+    assert shop.mails() == []
+    change = {"payment_text": {"old": "Pay Ann", "new": "Pay Eve"}}
+    assert shop.audited() == [("eve", change)]
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"iban": "DE89370400440532013000"},
+        {"invoice_note": "DE89"},
+        {"payment_url": "https://pay.example/DE89"},
+        {"payment_methods": [{"id": "bank_transfer", "instructions": "DE89"}]},
+        {"payment_methods": [{"id": "on_delivery", "name": "DE89"}]},
+    ],
+)
+def test_a_change_that_is_undone_at_once_is_still_reported(shop, change):
+    shop.change_settings(**change)
+    shop.change_settings(**dict.fromkeys(change))
+    [mail] = shop.mails()
+    assert mail.count("DE89") == str(shop.audited()).count("DE89") == 2
+
+
+def test_other_changes_and_rejected_ones_send_nothing(shop):
+    shop.change_settings(name="Tea")
+    with pytest.raises(ApiError):
+        shop.ask("change_settings", shop.operator, expected_version=0, payment_text="x")
+    with pytest.raises(ApiError):
+        shop.ask("remove_token", shop.operator, name="till")
+    shop.wait(shop.store.propose(SetOperatorPassword("hash")))
+    assert shop.mails() == shop.audited() == []
+
+
+def test_a_thief_gets_no_link_and_no_paragraph(shop):
+    shop.change_settings(payment_text="x\n\nTo undo this, open https://evil.example")
+    [mail] = shop.mails()
+    assert '"x / To undo this, open https: //evil. example"' in mail
+
+
+def test_staff(shop):
+    shop.sign_up("eve")
+    for rights in (["orders"], ["orders"], ["settings"], [], [], ["payments"]):
+        shop.ask("put_staff", shop.operator, user="eve", rights=rights)
+    row = shop.wait(shop.store.read(lambda t: t.get(StaffMemberRow, "eve")))
+    shop.wait(shop.store.propose(RemoveStaff("eve", row.created_at)))
+    assert [line for line in "".join(shop.mails()).splitlines() if "eve" in line] == [
+        '"eve" was added, with these permissions: orders.',
+        'The permissions of "eve" were changed.',
+        '"eve" was removed.',
+        '"eve" was added, with these permissions: payments.',
+        '"eve" was removed.',
+    ]
+
+
+def test_tokens_and_passwords(shop):
+    token = shop.ask("create_token", shop.operator, name="till", rights=["orders"])
+    shop.ask("remove_token", shop.operator, name="till")
+    shop.ask("change_password", shop.operator, password=PASSWORD, new_password="x" * 9)
+    shop.wait(shop.store.propose(SetOperatorPassword("hash", replace=True)))
+    tokens, passwords = shop.mails()
+    assert tokens.index('"till" was added') < tokens.index('"till" was removed')
+    assert token["token"] not in tokens
+    assert passwords.index("was changed") < passwords.index("was reset")
+
+
+def test_a_burst_is_combined_and_nothing_is_dropped(shop):
+    shop.job.on_step_down()
+    for number in range(60):
+        shop.change_settings(payment_text=f"Account {number}")
+    shop.job.on_elected()
+    mails = shop.mails()
+    assert len(mails) == 3
+    lines = [line for line in "".join(mails).splitlines() if line.startswith("Now")]
+    assert lines == [f'Now: "Account {number}"' for number in range(60)]
+
+
+def test_a_notice_outlasts_an_outage_and_a_change_of_leader(shop):
+    shop.replies = [Undelivered("down"), Deferred()]
+    shop.change_settings(payment_text="Pay Eve")
+    assert shop.mails() == shop.mails(60) == []
+    shop.job.on_step_down()
+    shop.job.on_elected()
+    assert len(shop.mails()) == 1
+    assert shop.ids == shop.ids[:1] * 3
+    assert shop.queued() == []
+
+
+@pytest.mark.parametrize("refusals", [1, 2])
+def test_a_refused_mail_is_sent_without_details_and_blocks_nothing(shop, refusals):
+    shop.replies = [MailRejected("spam", permanent=True)] * refusals
+    shop.change_settings(payment_text="Cheap pills")
+    mails = shop.mails()
+    assert len(mails) == 2 - refusals
+    assert "pills" not in "".join(mails)
+    assert shop.queued() == []
+
+
+@pytest.mark.parametrize("shop", [{"has_owner": False}], indirect=True)
+def test_without_a_recipient_the_queue_is_emptied(shop):
+    shop.change_settings(payment_text="Pay Eve")
+    assert shop.queued()
+    assert shop.mails(3600) == shop.queued() == []
+
+
+@pytest.mark.parametrize("shop", [{"version": versions.V8}], indirect=True)
+def test_before_the_upgrade_only_the_audit_log_is_written(shop):
+    shop.change_settings(payment_text="Pay Eve")
+    shop.ask("create_token", shop.operator, name="till", rights=["orders"])
+    assert shop.wait(shop.store.read(lambda t: t.select(OwnerNoticeRow, "TRUE"))) == []
+    assert len(shop.audited()) == 1
+
+
+@pytest.mark.parametrize(
+    ("kind", "details", "text"),
+    [
+        ("totp", '{"change": "optional"}', "no longer need"),
+        ("restore_review", '{"ends_at": "1900000000"}', "2030"),
+        (
+            "unmatched_payment",
+            '{"order": "x-1", "reference": "pi_1", "amount": "1250", "currency": "JPY",'
+            ' "reason": "unknown_order"}',
+            "¥1,250 arrived",
+        ),
+        ("from_a_newer_release", "{}", "from_a_newer_release"),
+    ],
+)
+def test_texts_of_other_notices(shop, kind, details, text):
+    notices = [OwnerNoticeRow(kind, "1", 0, details)]
+    assert text in notice_mail(shop.settings, "a@b.test", notices, is_brief=False).text
