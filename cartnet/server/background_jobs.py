@@ -7,6 +7,7 @@ the other jobs' mails are discarded.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -15,6 +16,7 @@ from cartnet.shop.books.job import BooksJob
 from cartnet.shop.documents.pdf.renderer import PdfRenderer
 from cartnet.shop.notifications.document_job import DocumentMailJob
 from cartnet.shop.notifications.mail_logo import LogoCache
+from cartnet.shop.notifications.notice_job import NoticeJob, Owner
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.restores.job import ReviewJob
 from cartnet.shop.shards.clients import ShardClients
@@ -122,6 +124,8 @@ def make_leader_jobs(
     senders = [] if notifications is None else [notifications]
     review = ReviewJob(store, shards, clock, timeout, logger)
     jobs.append(review)
+    recipient = _find_owner(configuration, reactor, environment)
+    senders.append(NoticeJob(store, settings, recipient, clock, timeout, logger))
     if environment.stripe is not None:
         cards = _make_stripe_job(configuration, environment, clients, logger, shard_map)
         review.on_loss = cards.read_again
@@ -137,6 +141,19 @@ def make_leader_jobs(
                 )
             )
     return TaskGroup(*jobs, _OutsideJobs(environment.outside, *senders))
+
+
+def _find_owner(
+    configuration: Configuration, reactor: Any, environment: Environment
+) -> Owner | None:
+    """Return the recipient of notices. Staff cannot change it, as it is no setting."""
+    mail = configuration.mail
+    if mail is None or not (to := mail.owner or configuration.alerts.mail):
+        return None
+    # Imported here because it is slow to import.
+    from cartnet.shop.notifications.mail import Mailer
+
+    return Owner(to, Mailer(replace(mail, owner=to), reactor, environment.clock).send)
 
 
 def _make_mail_sender(

@@ -11,6 +11,7 @@ Read in this order::
     erasure.py         erases deleted accounts, and guests who have left
     directory.py       the state machine that assigns usernames to shards
     assigner.py        handles the directory's calls that find and assign shards
+    access_notices.py  tells the owner about new staff, tokens and passwords
     staff_rules.py     staff rights and API tokens in the state machine
     machine.py         lists the tables, and passes each command to its rule
     usernames.py       validates usernames and detects confusable ones

@@ -13,5 +13,6 @@ Read in this order::
     tables.py             the table of idempotency keys
     idempotency.py        stores outcomes by idempotency key
     stored_rejections.py  the rejection messages that must never change
+    owner_notices.py      the queue of notices to be mailed to the owner
     common.py             the part that every kind of group has
 """

@@ -36,6 +36,8 @@ Read in this order::
     smtp_replies.py      decides which rejections are permanent
     document_mail.py     the mail with an invoice or a credit note
     document_job.py      sends those mails
+    notice_mail.py       the owner's mails about changed access, payments and restores
+    notice_job.py        sends those mails
     reset_mail.py        mails password reset links
     mail_check.py        sends a test mail
     mail_advice.py       explains in plain words why a test mail failed

@@ -6,6 +6,7 @@ Read in this order::
     upload_limits.py     limits the size and number of uploads
     retry.py             retries a call while a group elects a leader
     downloads.py         sends a long file as fast as the client reads it
+    download_audit.py    writes the staff's downloads to the audit log
     catalogue.py         imports and exports the catalogue
     plan_runners.py      reads large files and workbooks in a child process
     sample.py            loads and removes the sample catalogue

@@ -13,6 +13,7 @@ from cartnet.shop.books.calls import GET_DOCUMENT
 from cartnet.shop.documents.pdf.extra import require_pdfs
 from cartnet.shop.documents.pdf.renderer import PDF_TYPE, PdfFailed, file_stem
 from cartnet.shop.documents.results import Document
+from cartnet.web.files.download_audit import record_download
 from cartnet.web.http.requests import HttpCaller, read_call
 from cartnet.web.http.responses import respond
 from cartnet.web.http.routes import PREFIX, ROUTES
@@ -21,6 +22,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
 
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
@@ -48,11 +50,16 @@ class PdfDownload:
     """Serves one document to anyone who may call ``get_document`` for it."""
 
     def __init__(
-        self, calls: CallDispatcher, renderer: PdfRenderer, clock: IReactorTime
+        self,
+        calls: CallDispatcher,
+        renderer: PdfRenderer,
+        clock: IReactorTime,
+        logger: Logger,
     ) -> None:
         self._calls = calls
         self._renderer = renderer
         self._clock = clock
+        self._logger = logger
 
     async def send(self, request: HttpRequest, path_params: Mapping[str, str]) -> bytes:
         require_pdfs()
@@ -70,9 +77,11 @@ class PdfDownload:
                 "internal",
                 "The PDF file cannot be made. Print the document from its page.",
             ) from None
+        name = f"{file_stem(document)}.pdf"
+        record_download(self._calls, request, name, self._logger, is_staff_only=False)
         headers = {
             "Content-Type": PDF_TYPE,
-            "Content-Disposition": f'attachment; filename="{file_stem(document)}.pdf"',
+            "Content-Disposition": f'attachment; filename="{name}"',
         }
         return respond(request, content, headers=headers)
 

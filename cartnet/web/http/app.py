@@ -171,7 +171,7 @@ class HttpApp:
             self._add_route("POST", SAMPLE, sample.load)
             self._add_route("DELETE", SAMPLE, sample.remove)
         if pdfs is not None:
-            pdf = PdfDownload(calls, pdfs, environment.clock)
+            pdf = PdfDownload(calls, pdfs, environment.clock, logger)
             self._add_route("GET", DOCUMENT_PDF, self._limit_in_flight(pdf.send))
             archive = ZipDownload(calls, pdfs, environment.clock, logger)
             self._add_route("GET", DOCUMENTS_ZIP, archive.send)
