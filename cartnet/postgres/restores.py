@@ -4,12 +4,15 @@ A restored backup or a promoted asynchronous standby lacks its last commits, but
 customers, payment providers and API clients remember the ids from them. PostgreSQL
 cannot know what it has lost. So whenever the server has restarted or its table files
 have been replaced, the shop's counters skip every value that lost commits may have
-used. Invoice numbers must have no gaps, so they start a new series instead.
+used. Invoice numbers must have no gaps, so they start a new series instead. Staff are
+then asked to review the orders (:mod:`cartnet.shop.restores`).
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
+
+from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.base.limits import (
@@ -28,16 +31,18 @@ from cartnet.postgres.server_state import (
     ServerState,
     mark_checked,
 )
-from cartnet.replication.objects.group import GroupRow
+from cartnet.replication.objects.group import GroupRow, group_id
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.books import series
 from cartnet.shop.documents.rules import keeps_books
+from cartnet.shop.restores import rules as reviews
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from cartnet.postgres.transaction import Transaction
     from cartnet.replication.cluster.topology import Topology
+    from cartnet.shop.restores.tables import ReviewRow
 
 _FEED_EPOCH: Final = 1_767_225_600
 """2026-01-01 as a Unix time. After a restore, the order feed's offset is derived from
@@ -94,11 +99,16 @@ def check(
     inventory.execute(mark_checked(name))
     # Customers see invoice and order numbers, so those jump only if there are signs
     # that commits were lost.
-    if state.suggests_loss(lossless_failover=lossless_failover):
-        _interrupt_invoice_series(inventory, int(now))
     if not state.suggests_loss():
         return 0
-    return _skip_order_numbers(inventory, name, max(0, state.idle_seconds or 0))
+    lost_seconds = max(0, state.idle_seconds or 0)
+    gap = ORDER_NUMBERS_SKIPPED_MIN + lost_seconds * ORDERS_PER_DAY_MAX // 86_400
+    last = _skip_order_numbers(inventory, name, gap)
+    if state.suggests_loss(lossless_failover=lossless_failover):
+        review = reviews.new_review(int(now), int(now) - lost_seconds)
+        review = replace(review, last_number=last, next_number=last + gap + 1)
+        _record_loss(topology, transaction, review)
+    return gap
 
 
 def _skip_indexes(cursor: GroupCursor, group: str, now: float) -> None:
@@ -153,24 +163,45 @@ def _skip_feed_positions(inventory: GroupCursor, now: int) -> None:
     inventory.execute("UPDATE order_counts SET places = ?", (offset,))
 
 
-def _skip_order_numbers(inventory: GroupCursor, name: str, lost_seconds: int) -> int:
-    gap = ORDER_NUMBERS_SKIPPED_MIN + lost_seconds * ORDERS_PER_DAY_MAX // 86_400
+def _skip_order_numbers(inventory: GroupCursor, name: str, gap: int) -> int:
+    """Leave a gap in the order numbers, and return the last number before it."""
+    query = "SELECT last_value - (NOT is_called)::int FROM order_number"
+    last = int(_fetch_value(inventory, query))
     inventory.execute(
         f"""SELECT setval('"{name}".order_number', last_value + ?, is_called)"""
         " FROM order_number",
         (gap,),
     )
-    return gap
+    return last
 
 
-def _interrupt_invoice_series(inventory: GroupCursor, now: int) -> None:
-    inventory.execute(LOCK_BOOKS)
-    group = Tables(inventory).get(GroupRow, 1)
+def _record_loss(
+    topology: Topology, transaction: Transaction, review: ReviewRow
+) -> None:
+    """Start a new series of invoice numbers, and begin the review in every group.
+
+    The orders need no locks, because no command can commit before this transaction.
+    """
+    now = review.began_at
+    inventory = _open_group(transaction, topology.inventory.name)
+    if group_id(inventory) is None:
+        return
+    inventory.cursor.execute(LOCK_BOOKS)
+    if keeps_books(inventory):
+        series.interrupt(inventory, now)
+    review = reviews.begin(inventory, review)
+    inventory.flush()
+    for group in topology.shards:
+        shard = _open_group(transaction, group.name)
+        reviews.begin_in_shard(shard, review, now)
+        shard.flush()
+
+
+def _open_group(transaction: Transaction, name: str) -> TransactionObjects:
+    cursor = GroupCursor(transaction, name)
+    group = Tables(cursor).get(GroupRow, 1)
     assert group is not None, "the group's row is created with its schema"
-    objects = TransactionObjects(inventory, group)
-    if group.group_id is not None and keeps_books(objects):
-        series.interrupt(objects, now)
-        objects.flush()
+    return TransactionObjects(cursor, group)
 
 
 def _fetch_value(cursor: GroupCursor, query: str) -> Any:

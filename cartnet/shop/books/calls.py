@@ -139,7 +139,7 @@ LIST_INVOICE_SERIES: Final = Call(
     http="GET /invoice-series",
     right="settings",
     group="inventory",
-    query=series.list_series,
+    query=series.list_for_staff,
     since=versions.V8,
 )
 

@@ -113,15 +113,18 @@ class Series(msgspec.Struct, frozen=True):
     after_restore: bool
 
 
-class SeriesList(msgspec.Struct, frozen=True):
+class SeriesList(msgspec.Struct, frozen=True, omit_defaults=True):
     """The shop's series of document numbers, oldest first.
 
     :ivar next_number: The number that the next document gets. It is null in an upgraded
         shop until its owner starts a series.
+    :ivar was_restored: Whether the shop was ever restored, and so may have used series
+        that it no longer knows. Only ``list_invoice_series`` reports this.
     """
 
     series: tuple[Series, ...]
     next_number: str | None
+    was_restored: bool = False
 
 
 # --- Internal ------------------------------------------------------------------------

@@ -20,6 +20,7 @@ from cartnet.shop.documents.results import LEGACY_SERIES, TEST_SERIES
 from cartnet.shop.documents.rules import keeps_books
 from cartnet.shop.documents.tables import BooksRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.restores import rules as reviews
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.commands import CommandRejected
@@ -186,7 +187,20 @@ def record_rebuilt(tables: Tables, now: int, series: str, count: int, day: int) 
         tables.put(BooksRow(series=series, interrupted_at=books.interrupted_at or at))
 
 
-def list_series(tables: Tables, _: object = None) -> SeriesList:
+def list_for_staff(tables: Tables, _: object = None) -> SeriesList:
+    """List the series, and say whether a restore may have lost others."""
+    listed = list_series(tables)
+    # Earlier releases stored no review, but their restores left these other signs.
+    was_restored = (
+        reviews.latest(tables) is not None
+        or group.group_id(tables) != group.original_id(tables)
+        or is_interrupted(tables)
+        or any(each.after_restore for each in listed.series)
+    )
+    return replace(listed, was_restored=was_restored)
+
+
+def list_series(tables: Tables) -> SeriesList:
     if not keeps_books(tables):
         return SeriesList((), None)
     rows = tables.select(

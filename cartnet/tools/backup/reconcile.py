@@ -30,6 +30,7 @@ from cartnet.shop.checkout.tables import AllocationRow
 from cartnet.shop.documents.rules import keeps_books
 from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.tables import InventoryCountersRow, OrderRow
+from cartnet.shop.restores import rules as reviews
 from cartnet.shop.sessions.users import is_guest
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.settings.tables import SettingsRow
@@ -49,6 +50,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from cartnet.config.shop import Terms
+    from cartnet.shop.restores.tables import ReviewRow
     from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
 DAY_SECONDS: Final = 24 * 3600
@@ -56,6 +58,11 @@ DAY_SECONDS: Final = 24 * 3600
 INVOICED_TWICE: Final = (
     "Recent sales may be invoiced twice: see `Invoices after a restore` in"
     " docs/backups.md"
+)
+
+REVIEW_NOTE: Final = (
+    f"Unpaid orders do not expire for {reviews.REVIEW_DAYS} days, or until you finish"
+    " the review on the operator's page: see `The review` in docs/backups.md"
 )
 
 
@@ -73,8 +80,12 @@ def after_restore(
     _reconcile_directory(shop.shards, shop.directory)
     notes, withdrawals = _reconcile_orders(shop.shards, inventory)
     rebuild_counters(shop)
-    _skip_order_numbers(inventory, now, made_at)
+    review = _skip_order_numbers(inventory, reviews.new_review(now, made_at))
     notes += settle_orders(shop, terms, withdrawals)
+    review = reviews.begin(inventory.objects, review)
+    for shard in shop.shards:
+        reviews.begin_in_shard(shard.objects, review, now)
+    notes.append(REVIEW_NOTE)
     notes += interrupt_invoice_series(inventory, now)
     # End the guests' sessions properly. A backup has no sessions, and a guest has no
     # password with which to log in again.
@@ -98,7 +109,7 @@ def after_recovery(inventory: GroupCopy, now: int) -> list[str]:
     """Advance a recovered inventory group's counters past any values that were lost.
 
     This prevents the reuse of order feed offsets, order and invoice numbers, item
-    revisions and versions of the settings.
+    revisions and versions of the settings. It also begins the shop's review.
 
     :param now: the current time in Unix seconds.
     :return: notes for the user.
@@ -106,9 +117,31 @@ def after_recovery(inventory: GroupCopy, now: int) -> list[str]:
     notes = interrupt_invoice_series(inventory, now)
     _skip_feed_offsets(inventory)
     _skip_settings_versions(inventory)
-    _skip_order_numbers(inventory, now)
+    review = _skip_order_numbers(inventory, _review_of_recovery(inventory, now))
+    reviews.begin(inventory.objects, review)
     _request_reload(inventory)
-    return notes
+    return [REVIEW_NOTE, *notes] if reviews.is_supported(inventory.objects) else notes
+
+
+def after_shard_recovery(shard: GroupCopy, now: int) -> list[str]:
+    """Keep a recovered shard's unpaid orders from expiring, and return notes."""
+    review = replace(_review_of_recovery(shard, now), is_unreported=1)
+    reviews.begin_in_shard(shard.objects, review, now)
+    shard.objects.flush()
+    return [
+        REVIEW_NOTE
+        if reviews.is_supported(shard.objects)
+        else f"This shard's unpaid orders do not expire for {reviews.REVIEW_DAYS} days:"
+        " check whether they were paid or shipped.",
+        f"Warning: this shard may have lost invoices. {INVOICED_TWICE}",
+    ]
+
+
+def _review_of_recovery(copy: GroupCopy, now: int) -> ReviewRow:
+    """Return a review of the time since a recovered group's last command."""
+    group = copy.objects.get(GroupRow, 1)
+    assert group is not None, "every group has this row from the start"
+    return reviews.new_review(now, (group.log_time - group.ahead) or now)
 
 
 def interrupt_invoice_series(inventory: GroupCopy, now: int) -> list[str]:
@@ -151,27 +184,16 @@ def _skip_settings_versions(inventory: GroupCopy) -> None:
             objects.put(replace(row, version=row.version + ENTRIES_LOST_MAX))
 
 
-def _group(inventory: GroupCopy) -> GroupRow:
-    group = inventory.objects.get(GroupRow, 1)
-    assert group is not None, "every group has this row from the start"
-    return group
-
-
-def _skip_order_numbers(
-    inventory: GroupCopy, now: int, since: int | None = None
-) -> None:
-    """Skip the order numbers that lost orders may have used.
-
-    :param now: the current time in Unix seconds.
-    :param since: the start of the lost period in Unix seconds. Defaults to the time of
-        the last command.
-    """
+def _skip_order_numbers(inventory: GroupCopy, review: ReviewRow) -> ReviewRow:
+    """Skip the numbers that lost orders may have used. Add that gap to the review."""
     objects = inventory.objects
-    seconds = max(0, now - (since or _group(inventory).log_time or now))
+    seconds = review.began_at - review.lost_since
     counts = objects.get(InventoryCountersRow, 1) or InventoryCountersRow()
     gap = max(ORDER_NUMBERS_SKIPPED_MIN, counts.numbers)
     gap += seconds * ORDERS_PER_DAY_MAX // DAY_SECONDS
     objects.put(replace(counts, numbers=counts.numbers + gap))
+    last = counts.numbers
+    return replace(review, last_number=last, next_number=last + gap + 1)
 
 
 def _request_reload(inventory: GroupCopy) -> None:

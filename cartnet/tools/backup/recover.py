@@ -31,7 +31,7 @@ from cartnet.replication.storage.recovery import force_single_voter
 from cartnet.server import command_reactor
 from cartnet.server.clients import group_clients
 from cartnet.shop.assembly.machines import machine_for
-from cartnet.tools.backup.reconcile import INVOICED_TWICE, after_recovery
+from cartnet.tools.backup.reconcile import after_recovery, after_shard_recovery
 from cartnet.tools.backup.recover_files import SurvivingFile, lock_surviving_files
 from cartnet.tools.backup.working_copy import GroupCopy
 from cartnet.verification.offline.files import PARTS, copy_database
@@ -342,13 +342,18 @@ def _recover_file(
             *_members(group, files, chosen),
             max(file.last for file in files),
         )
-        notes = []
-        if group.kind == "inventory":
-            inventory = GroupCopy(group, cursor, journal.last(cursor)[0])
-            notes = after_recovery(inventory, now_ms // 1000)
-            digest.save(cursor, inventory.objects)
-        elif group.kind == "shard":
-            notes = [f"Warning: this shard may have lost invoices. {INVOICED_TWICE}"]
+        notes = adjust_tables(group, cursor, now_ms // 1000)
         epoch = owner.epoch(owner.read(cursor))
         cursor.execute("COMMIT")
     return epoch, notes
+
+
+def adjust_tables(group: Group, cursor: Any, now: int) -> list[str]:
+    """Allow for the changes that a recovered group has lost, and return notes."""
+    if group.kind == "balancer":
+        return []
+    copy = GroupCopy(group, cursor, journal.last(cursor)[0])
+    adjust = after_shard_recovery if group.kind == "shard" else after_recovery
+    notes = adjust(copy, now)
+    digest.save(cursor, copy.objects)
+    return notes

@@ -19,7 +19,8 @@ from tests.simulator.mutants import (
     shard_scripts,
     stripe_scripts,
 )
-from tests.simulator.profiles import Profile, random_faults, scripted
+from tests.simulator.profiles import DEFAULTS, Profile, random_faults, scripted
+from tests.simulator.restored_shop import RestoreProfile
 
 
 @dataclass(frozen=True)
@@ -42,6 +43,7 @@ SLOW_DISK = DiskSpeed(job=0.000_3, sync=0.02)
 HOLD = Terms(payment_seconds=2)
 
 PROFILES: dict[str, Profile] = {
+    "restored shop": RestoreProfile(DEFAULTS, seconds=0),
     # Workloads without faults.
     "calm": random_faults(seconds=3),
     "four replicas": random_faults(seconds=1, sizes={**SINGLE, "s1": 4}),
@@ -340,4 +342,6 @@ PLANS = {
     "M344": Plan("unreliable bucket", "U4"),
     "M345": Plan("unreliable bucket", "U5"),
     "M346": Plan("bulk editor", "S5 S7"),
+    "M370": Plan("restored shop", "P8"),
+    "M371": Plan("restored shop", "P8"),
 }

@@ -17,6 +17,7 @@ from tests.simulator.mutants import (
     money,
     offsite,
     orders,
+    restores,
     service,
     shards,
     shop,
@@ -41,6 +42,7 @@ DEFINED_IN = (
     books,
     withdrawals,
     offsite,
+    restores,
     service,
     upgrades,
 )

@@ -143,9 +143,10 @@ class History(Trade):
 
 def restored(shop: ShopCopy) -> str:
     """Reconcile a copy as a restore does, check it, and return the notes on orders."""
-    *notes, warning = after_restore(
+    *notes, review, warning = after_restore(
         shop, TERMS, now=START, made_at=START, feed_name="new"
     )
+    assert "do not expire" in review
     assert "invoiced twice" in warning
     assert_clean(shop)
     return "\n".join(notes)

@@ -18,6 +18,7 @@ import { loginView, logOut, noAccessView } from "./login.js";
 import { Model, usesPostgres } from "./model.js";
 import { Navigation } from "./navigation.js";
 import { PackingSlips } from "./packing_slips.js";
+import { watchRestoreReview } from "./restore_review.js";
 import { SetupChecklist } from "./setup.js";
 import { Shop } from "./shop.js";
 import { showShopSectionNotice } from "./shop_section_notice.js";
@@ -164,6 +165,8 @@ class OperatorPage {
         { ignoreState: true },
       ),
     ];
+    if (account.hasPermission("orders") || account.hasPermission("payments"))
+      stops.push(watchRestoreReview(byId("currency")));
     if (account.hasPermission("orders")) stops.push(watchStripe(byId("currency")));
     if (account.hasPermission("cluster")) {
       stops.push(

@@ -37,8 +37,9 @@ const ALIASES = { inventory: "items", cluster: "overview" };
 /** The views that have detail pages, such as `#orders/ID`. */
 const DETAIL_VIEWS = ["orders", "items", "people", "replicas"];
 
-/** Return the tab that a view belongs to. */
-function tabOf(name) {
+/** Return the tab that a view belongs to, for a user who may open `allowedTabs`. */
+function tabOf(name, allowedTabs) {
+  if (name === "restore-review") return allowedTabs.includes("orders") ? "orders" : "books";
   return Object.hasOwn(CLUSTER_VIEWS, name) ? "cluster" : (SUBPAGES[name] ?? name);
 }
 
@@ -91,13 +92,13 @@ export class Navigation {
   /** Resolve a URL hash to a route. An unknown or forbidden one leads to the first allowed tab. */
   find(hash) {
     const route = parseHash(hash);
-    if (this.#allowedTabs.includes(tabOf(route.name))) return route;
+    if (this.#allowedTabs.includes(tabOf(route.name, this.#allowedTabs))) return route;
     return parseHash(`#${this.#allowedTabs[0]}`);
   }
 
   /** Highlight the current view. `isSubpage` is true on a page such as that of one order. */
   show(name, isSubpage) {
-    this.current = tabOf(name);
+    this.current = tabOf(name, this.#allowedTabs);
     this.nav.hidden = false;
     this.subnav.hidden = this.current !== "cluster";
     for (const each of [...this.nav.children, ...this.subnav.children]) {

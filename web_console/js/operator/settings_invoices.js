@@ -97,6 +97,7 @@ export function invoicesSection({ shop }) {
 /** The series of invoice numbers. A new one starts at once, without the form's Save button. */
 class SeriesPanel {
   element = h("div", { class: "stack-s wrap-anywhere" });
+  #wasRestored = false;
 
   constructor(shop) {
     this.shop = shop;
@@ -104,7 +105,9 @@ class SeriesPanel {
 
   async load() {
     try {
-      this.#show(await api("GET", "/invoice-series"));
+      const list = await api("GET", "/invoice-series");
+      this.#wasRestored = Boolean(list.was_restored);
+      this.#show(list);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       setChildren(this.element, errorNotice(error, { read: true }));
@@ -115,7 +118,7 @@ class SeriesPanel {
     const isFirst = next === null;
     const start = h(
       "button",
-      { type: "button", class: "button small", onclick: () => this.#start(isFirst) },
+      { type: "button", class: "button small", onclick: () => this.#confirmStart(isFirst) },
       isFirst ? "Start a series …" : "Start a new series …",
     );
     if (isFirst) {
@@ -137,6 +140,23 @@ class SeriesPanel {
     const numbers = `${prefix}${first}${last > first ? ` to ${prefix}${last}` : ""}`;
     const reason = afterRestore ? ", started after a restore or a clock error" : "";
     return `Used since ${this.shop.formatDate(startedAt)}: ${numbers}${reason}.`;
+  }
+
+  /** The server refuses a prefix that it knows, but a restore may have lost a whole series. */
+  #confirmStart(isFirst) {
+    if (!this.#wasRestored) {
+      this.#start(isFirst);
+      return;
+    }
+    openFormDialog({
+      title: "Do you have a prefix that was never used?",
+      description:
+        "This shop was restored, so it may have forgotten a series. If you use that prefix " +
+        "again, two invoices get the same number. Check your mailbox or your accounts first.",
+      confirmLabel: "Yes, continue",
+      send: () => null,
+      done: () => this.#start(isFirst),
+    });
   }
 
   #start(isFirst) {

@@ -30,6 +30,8 @@ function explain(payments) {
     );
     if (!payments.every(isStripe)) sentences.push("Send the other payments back to their payers.");
   } else sentences.push("Send it back to the payer.");
+  if (payments.some(({ reason }) => reason === "unknown_order"))
+    sentences.push("If a restore has lost the order, first check whether you shipped it.");
   return sentences.join(" ");
 }
 

@@ -17,6 +17,7 @@ import { Products } from "./products.js";
 import { Redirects } from "./redirects.js";
 import { ReplicaDetail } from "./replica_detail.js";
 import { Replicas } from "./replicas.js";
+import { RestoreReview } from "./restore_review.js";
 import { SalesOverview } from "./sales_overview.js";
 import { SettingsPage } from "./settings_page.js";
 import { Timeline } from "./timeline.js";
@@ -118,6 +119,7 @@ export class Views {
       "add-item": () => new ProductPage(socket, { shop, retitle: onTitle }),
       import: () => new ImportPage(),
       redirects: () => new Redirects(),
+      "restore-review": () => new RestoreReview(shop, this.account),
       withdrawals: () => new Withdrawals(shop),
       people: () => new CustomerDetail(id, { shop, account: this.account }),
       replicas: () => new ReplicaDetail(model, socket, id),

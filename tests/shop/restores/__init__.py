@@ -1,0 +1,1 @@
+"""Tests of the review that follows a restore."""
