@@ -181,6 +181,9 @@ PRODUCT_FIELDS: Final = Capability(V8)
 and a description in Markdown.
 """
 
+SECOND_FACTORS: Final = Capability(V9)
+"""An account can need a TOTP code to log in."""
+
 HASHED_KEY_ARGUMENTS: Final = Capability(V9)
 """Anonymising an order replaces the arguments in its idempotency keys with a hash."""
 

@@ -132,6 +132,18 @@ class ShardAdmin:
         await self.count_users()
         return self.known()
 
+    async def call_for_user(self, call: str, username: str) -> None:
+        """Send a call, whose only argument is ``username``, to that user's shard."""
+        args = {"username": username}
+        directory = self._groups[self._membership.topology.balancers.name]
+        located = await directory.call("locate", args, resend=True)
+        shard = msgspec.json.decode(located)["shard"]
+        if shard is None:
+            raise ApiError("not_found", f"no account is called {username}")
+        if shard not in self._groups:
+            raise ApiError("unavailable", f"the account's shard {shard} is unavailable")
+        await self._groups[shard].call(call, args, resend=False)
+
     def count_users(self) -> Deferred[list[None]]:
         """Count the users of each shard that is due for a recount.
 

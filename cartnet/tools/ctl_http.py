@@ -14,6 +14,7 @@ from cartnet.base.errors import ApiError
 from cartnet.ops.admin.commands import AdminCommandRunner
 from cartnet.ops.admin.replies import reply_text
 from cartnet.ops.errors import ToolError
+from cartnet.ops.operator_login import OperatorPassword
 from cartnet.replication.cluster.topology import Group, Kind, Member, Topology
 from cartnet.replication.replica.status import Status
 from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary
@@ -50,6 +51,8 @@ class HttpInventory:
                 "to reset a lost password, run this on a host of the cluster without"
                 " --url; to change a known one, use the operator's page",
             )
+        if call in ("remove_totp", "create_login_code"):
+            raise _admin_port_error()
         if call == "set_stock":
             response = await self._set_stock(args["item"], args["stock"])
         else:
@@ -98,6 +101,9 @@ class HttpShards:
         args = {"name": _checked_name(name), "command": verb}
         response = await self._console.call("control_shard", args)
         return msgspec.convert(response, ChangedShard)
+
+    async def call_for_user(self, call: str, username: str) -> NoReturn:
+        raise _admin_port_error()
 
 
 class HttpCluster:
@@ -151,6 +157,10 @@ class HttpCluster:
         await self._console.call("control_replica", args)
 
 
+def _admin_port_error() -> ApiError:
+    return ApiError("forbidden", "run this on a host of the cluster without --url")
+
+
 def _membership_error() -> ApiError:
     return ApiError(
         "forbidden",
@@ -159,7 +169,11 @@ def _membership_error() -> ApiError:
 
 
 async def run_command(
-    reactor: Any, url: str, password: str, words: Sequence[str], timeout: float
+    reactor: Any,
+    url: str,
+    password: OperatorPassword,
+    words: Sequence[str],
+    timeout: float,
 ) -> tuple[str, bool]:
     """Run one admin command, and return its reply and whether it succeeded.
 
@@ -168,7 +182,7 @@ async def run_command(
     console = ConsoleSession(reactor, url, timeout)
     try:
         try:
-            await console.call("login", {"username": "operator", "password": password})
+            await console.log_in(password)
             report = await _fetch_report(console)
         except ApiError as error:
             raise ToolError(f"{console.url}: {error.message}") from None

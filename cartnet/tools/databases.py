@@ -22,7 +22,7 @@ from cartnet.replication.storage.database import choose_library
 VALUE_CHARACTERS_MAX: Final = 60
 
 _SHARD_REPLICA: Final = re.compile(r"s[0-9]+r[0-9]+")
-_PASSWORD_HASH: Final = re.compile(r"\$argon2[a-z]*\$[^\s\"']*")
+_CREDENTIAL: Final = re.compile(r"(\$argon2|\$totp)[a-z]*\$[^\s\"']*")
 _LONG_HEX: Final = re.compile(r"([0-9a-fA-F]{8})[0-9a-fA-F]{24,}")
 
 
@@ -74,7 +74,7 @@ def _describe_table(connection: Any, table: str, rows_max: int) -> Iterator[str]
 
 
 def _format_value(value: object) -> str:
-    """Format a value as one short line, truncating password and session hashes."""
+    """Format a value as one short line, without secrets or whole hashes."""
     if value is None:
         return "NULL"
     if isinstance(value, bytes):
@@ -82,7 +82,7 @@ def _format_value(value: object) -> str:
             value = value.decode()
         except UnicodeDecodeError:
             return f"({len(value)} bytes)"
-    text = _PASSWORD_HASH.sub("$argon2...", str(value))
+    text = _CREDENTIAL.sub(r"\1...", str(value))
     text = one_line(_LONG_HEX.sub(r"\1...", text), 2 * VALUE_CHARACTERS_MAX)
     if len(text) > VALUE_CHARACTERS_MAX:
         text = text[: VALUE_CHARACTERS_MAX - 3] + "..."

@@ -22,6 +22,7 @@ from twisted.web.client import RequestTransmissionFailed as TransmissionFailed
 
 from cartnet.base.errors import CODES, ApiError
 from cartnet.ops.errors import ToolError
+from cartnet.ops.operator_login import OperatorPassword
 from cartnet.replication.cluster.address import PORT_MAX
 from cartnet.tools.operator_client import CallResult, ShopCall
 from cartnet.web.http.routes import PREFIX, ROUTES
@@ -52,10 +53,13 @@ class ConsoleSession:
     :ivar url: the console's base URL, such as ``http://127.0.0.1:8080``.
     """
 
-    def __init__(self, reactor: Any, url: str, timeout: float) -> None:
+    def __init__(
+        self, reactor: Any, url: str, timeout: float, token: str | None = None
+    ) -> None:
         """Create a client without connecting yet.
 
         :param timeout: how long to wait for each response, in seconds.
+        :param token: an API token to use instead of logging in.
         :raises ToolError: if ``url`` is not a valid console URL.
         """
         self.url = _origin(url)
@@ -65,6 +69,15 @@ class ConsoleSession:
         agent = Agent(reactor, connectTimeout=CONNECT_SECONDS_MAX, pool=self._pool)
         self._http = treq.client.HTTPClient(agent)
         self._session: str | None = None
+        self._token = token
+
+    async def log_in(self, password: OperatorPassword) -> None:
+        """Log in as the operator, or check the API token. Raises like :meth:`call`."""
+        self._token = password.token
+        if self._token is None:
+            await password.log_in(lambda arguments: self.call("login", arguments))
+        else:
+            await self.call("get_rights", {})
 
     async def close(self) -> None:
         """Log out, if the console is still reachable, and close the connections."""
@@ -111,8 +124,8 @@ class ConsoleSession:
         """Send a request and return its decoded JSON. See :meth:`call` for errors."""
         url = self.url + path
         headers: dict[str | bytes, str | bytes] = {"Accept": "application/json"}
-        if self._session is not None:
-            headers["Authorization"] = f"Bearer {self._session}"
+        if bearer := self._session or self._token:
+            headers["Authorization"] = f"Bearer {bearer}"
         if key is not None:
             headers["Idempotency-Key"] = key
         if body is not None:
@@ -148,9 +161,11 @@ class HttpConnection:
     Implements :class:`~cartnet.tools.operator_client.ShopConnection`.
     """
 
-    def __init__(self, reactor: Any, url: str, timeout: float) -> None:
+    def __init__(
+        self, reactor: Any, url: str, timeout: float, token: str | None = None
+    ) -> None:
         self._reactor = reactor
-        self._session = ConsoleSession(reactor, url, timeout)
+        self._session = ConsoleSession(reactor, url, timeout, token)
 
     def close(self) -> None:
         self._run_in_reactor(self._session.close())

@@ -18,6 +18,7 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
 from cartnet.ops.errors import ToolError
+from cartnet.ops.operator_login import OperatorPassword, needs_code
 
 if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
@@ -88,7 +89,7 @@ class OperatorClient:
         self,
         addresses: Sequence[str],
         connect: Callable[[str], ShopConnection],
-        password: str,
+        password: OperatorPassword,
         sleep: Callable[[float], object],
         monotonic: Callable[[], float],
     ) -> None:
@@ -180,16 +181,24 @@ class OperatorClient:
         """
         if self._connection is None:
             self._connection = self._connect(self._address)
-            credentials = {"username": "operator", "password": self._password}
-            (result,) = self._connection.send_all([ShopCall("login", credentials)])
+            result = self._log_in(self._connection)
             if isinstance(result, ApiError):
                 message = one_line(result.message)
                 if result.code == "unauthenticated":
-                    raise ToolError(f"the operator's password was rejected: {message}")
+                    raise ToolError(f"{self._password.noun} was rejected: {message}")
                 if not _is_transient(result):
                     raise ToolError(f"the operator cannot log in: {message}")
                 raise result
         return self._connection
+
+    def _log_in(self, connection: ShopConnection) -> CallResult:
+        if self._password.token is not None:  # The connection sends it with each call.
+            return connection.send_all([ShopCall("get_rights", {})])[0]
+        (result,) = connection.send_all([ShopCall("login", self._password.arguments)])
+        if isinstance(result, ApiError) and needs_code(result):
+            arguments = self._password.fetch_arguments_with_code()
+            (result,) = connection.send_all([ShopCall("login", arguments)])
+        return result
 
     def _fail_over(self, error: OSError | ApiError) -> None:
         """Disconnect, pause and select the next address; raise if the deadline has
@@ -257,6 +266,8 @@ def run_as_operator(
             return job(client)
 
     if url is None:
+        if password.token is not None:
+            raise ToolError("An API token works only over HTTP. Add --url.")
         balancers = configuration.topology.balancers.members
         return run(
             client_for(
@@ -272,7 +283,9 @@ def run_as_operator(
     from cartnet.tools.http_client import HttpConnection
 
     async def run_in_thread(reactor: Any) -> T:
-        client = client_for([url], lambda at: HttpConnection(reactor, at, timeout))
+        client = client_for(
+            [url], lambda at: HttpConnection(reactor, at, timeout, password.token)
+        )
         ended: Deferred[None] = Deferred()
 
         def stop() -> Deferred[None]:
@@ -293,17 +306,19 @@ def run_as_operator(
         raise KeyboardInterrupt from None
 
 
-def operator_password(given: Path | None, configuration: Configuration) -> str:
+def operator_password(
+    given: Path | None, configuration: Configuration
+) -> OperatorPassword:
     """Return the password of the ``operator`` account.
 
     It is read from the file ``given``, if there is one. Otherwise it comes from the
     configuration or, failing that, from the password file that the shop generated.
     """
     if given is None and configuration.operator_password is not None:
-        return configuration.operator_password
+        return OperatorPassword(configuration.operator_password, configuration)
     path = given or configuration.operator_password_file
     try:
-        return path.read_text("utf-8-sig").strip()
+        return OperatorPassword(path.read_text("utf-8-sig").strip(), configuration)
     except (OSError, UnicodeDecodeError) as error:
         reason = error.strerror if isinstance(error, OSError) else "expected UTF-8"
         hint = ""

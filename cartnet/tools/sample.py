@@ -9,6 +9,7 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
 from cartnet.ops.errors import ToolError
+from cartnet.ops.operator_login import OperatorPassword
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.tools.http_client import ConsoleSession
 from cartnet.web.files.sample import SAMPLE, SampleStatus
@@ -30,14 +31,14 @@ def console_url(configuration: Configuration) -> str:
     return endpoint.local_url(endpoint.port)
 
 
-async def run(reactor: Any, url: str, password: str, remove: bool) -> str:
+async def run(reactor: Any, url: str, password: OperatorPassword, remove: bool) -> str:
     """Load or remove the sample catalogue, and return a line that says what changed.
 
     :raises ToolError: if that fails.
     """
     console = ConsoleSession(reactor, url, _RESPONSE_SECONDS)
     try:
-        await console.call("login", {"username": "operator", "password": password})
+        await console.log_in(password)
         response = await console.request("DELETE" if remove else "POST", SAMPLE)
     except ApiError as error:
         raise ToolError(one_line(error.message)) from None

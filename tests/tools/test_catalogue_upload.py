@@ -11,6 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.currencies import Currency
 from cartnet.base.limits import STAGED_ITEMS_MAX
 from cartnet.ops.errors import ToolError
+from cartnet.ops.operator_login import OperatorPassword
 from cartnet.shop.catalogue.spreadsheets import importer
 from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
 from cartnet.shop.catalogue.spreadsheets.importer import (
@@ -86,7 +87,7 @@ class UploadTests(SynchronousTestCase):
             client = OperatorClient(
                 addresses=[*others, self.balancer.address],
                 connect=lambda address: LineConnection(address, RESPONSE_SECONDS_MAX),
-                password=password,
+                password=OperatorPassword(password),
                 sleep=self.paused.append,
                 monotonic=lambda: sum(self.paused),
             )

@@ -21,6 +21,7 @@ from typing_extensions import override
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import STAGED_ITEMS_MAX
 from cartnet.ops.errors import ToolError
+from cartnet.ops.operator_login import OperatorPassword
 from cartnet.shop.catalogue.spreadsheets.importer import ImportResult
 from cartnet.tools.http_client import ConsoleSession, HttpConnection
 from cartnet.tools.operator_client import (
@@ -220,7 +221,7 @@ class ImportTests(TestCase):
         client = OperatorClient(
             addresses=[url],
             connect=lambda address: HttpConnection(reactor, address, 30),
-            password="correct horse",
+            password=OperatorPassword("correct horse"),
             sleep=self.pause,
             monotonic=lambda: sum(self.paused),
         )

@@ -18,6 +18,7 @@ from cartnet.shop.api.admin_commands import (
 )
 from cartnet.shop.api.field_types import ItemId, is_valid
 from cartnet.shop.catalogue.results import Inventory, Item
+from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Sequence
@@ -61,6 +62,8 @@ class ShardControl(Protocol):
     async def add(self, name: str, addresses: Sequence[str], /) -> ShardSummary: ...
 
     async def change(self, verb: str, name: str, /) -> ChangedShard: ...
+
+    async def call_for_user(self, call: str, username: str, /) -> None: ...
 
 
 class ClusterControl(Protocol):
@@ -168,6 +171,12 @@ class AdminCommandRunner:
                 return await self._stock(None)
             case ["reset-operator-password"]:
                 return await self._reset_operator_password()
+            case ["remove-totp", username]:
+                return await self._remove_totp(username)
+            case ["login-code"]:
+                inventory = self._cluster.inventory
+                response = await inventory.call("create_login_code", {}, resend=True)
+                return _text_reply(msgspec.json.decode(response)["code"])
             case _:
                 raise usage_error(words[0])
 
@@ -262,6 +271,14 @@ class AdminCommandRunner:
             "set_stock", {"item": item, "stock": stock}, resend=False
         )
         return AdminReply((f"{item}  {stock}",), {item: stock})
+
+    async def _remove_totp(self, username: str) -> AdminReply:
+        if username.casefold() == OPERATOR:
+            args = {"username": OPERATOR}
+            await self._cluster.inventory.call("remove_totp", args, resend=False)
+        else:
+            await self._cluster.shards.call_for_user("remove_totp", username)
+        return _text_reply(f"removed the second factor of {username}")
 
     async def _reset_operator_password(self) -> AdminReply:
         response = await self._cluster.inventory.call(

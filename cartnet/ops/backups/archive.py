@@ -52,6 +52,8 @@ SHARED_PICTURES_CHECK_DAYS: Final = 16
 once in this many days.
 """
 
+_CREDENTIAL_TABLES: Final = ("accounts", "tokens", "totp_factors", "one_time_codes")
+
 _PICTURE_NAME: Final = re.compile(f'"({NAME.pattern})'.encode())
 
 
@@ -177,9 +179,9 @@ class BackupWriter:
         """Return the row with its secrets removed, or None to omit the whole row."""
         if table in self._excluded:
             return None
-        if self._credentials or table not in ("accounts", "tokens"):
+        if self._credentials or table not in _CREDENTIAL_TABLES:
             return row
-        if table == "tokens" or kind == "inventory":
+        if table != "accounts" or kind == "inventory":
             return None  # A new operator password is generated after a restore.
         return [row[0], "", *row[2:]]
 

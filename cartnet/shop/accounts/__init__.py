@@ -24,4 +24,5 @@ Read in this order::
     staff_routes.py    routes staff and token calls at a balancer
     operator.py        creates the operator's account
     password_file.py   the file with the operator's first password
+    totp/              the second factor of the operator and staff
 """

@@ -58,6 +58,14 @@ TOKEN_DAYS_DEFAULT: Final = 365
 
 ClientAddress = Annotated[Trusted[Host], Omittable(versions.V3)]
 
+LoginCode = Annotated[
+    str,
+    msgspec.Meta(
+        max_length=64,
+        description="a string with an authenticator app's code or a recovery code",
+    ),
+]
+
 
 def _canonicalise_username(credentials: Any, username: str) -> str:
     try:
@@ -119,6 +127,7 @@ class LoginArgs(CredentialsArgs, frozen=True):
     """
 
     retry_after: Annotated[Trusted[Total], Omittable(versions.V8)] | None = None
+    code: Annotated[LoginCode, Omittable(versions.V9)] | None = None
 
 
 class ChangePasswordArgs(Arguments, frozen=True):
@@ -253,7 +262,8 @@ LOGIN: Final = Call(
     "login",
     LoginArgs,
     "anyone",
-    "Log in. Returns the session token. Over HTTP, the token is also set as a cookie",
+    "Log in. Returns the session token. Over HTTP, the token is also set as a cookie."
+    " An account with a second factor needs `code`",
     Session,
     http="POST /session",
     errors=("unauthenticated", "rate_limited"),

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.layout import Since
+from cartnet.shop.accounts.totp.commands import CodeAttempt
 from cartnet.shop.machines.commands import KeyedCommand, StaffCommand
 from cartnet.shop.machines.locks import Lock
 
@@ -145,6 +149,7 @@ class OpenSession(Command, frozen=True, tag="open_session"):
     :ivar renewed: A stronger hash of the same password, which replaces the stored one;
         since format version 5.
     :ivar seconds: The idle timeout of the session; since format version 6.
+    :ivar code: The code that the user entered, for an account with a second factor.
     """
 
     locks = (Lock.NAMED_ACCOUNT,)
@@ -154,6 +159,7 @@ class OpenSession(Command, frozen=True, tag="open_session"):
     session: str
     renewed: str | None = None
     seconds: int | None = None
+    code: Annotated[CodeAttempt | None, Since(versions.V9)] = None
 
 
 class CloseSession(Command, frozen=True, tag="close_session"):

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from cartnet.shop.accounts.tables import AccountRow, LookAlikeRow, ResetTokenRow
+from cartnet.shop.accounts.totp import rules as totp
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.machines import idempotency
@@ -34,6 +35,7 @@ def on_session_ended(tables: Tables, username: str) -> None:
 def erase_user(tables: Tables, username: str) -> None:
     """Remove all of a user's data except their orders."""
     idempotency.delete_for_user(tables, username)
+    totp.erase(tables, username)
     rows = [
         tables.get(AccountRow, username),
         tables.get(CartRow, username),

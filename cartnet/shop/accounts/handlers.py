@@ -23,6 +23,7 @@ from cartnet.shop.accounts.commands import (
 )
 from cartnet.shop.accounts.logins import Logins
 from cartnet.shop.accounts.results import AccountCreated, AccountDeleted, AccountExists
+from cartnet.shop.accounts.totp.handlers import TotpHandlers
 from cartnet.shop.accounts.usernames import is_plain, skeleton
 from cartnet.shop.addresses.mail_addresses import is_address
 from cartnet.shop.api.throttle import RateLimit
@@ -78,6 +79,7 @@ class CommonAccountHandlers:
         dispatcher.serve(calls.END_SESSIONS, self._end_sessions)
         dispatcher.serve(calls.LOGIN, logins.login)
         dispatcher.serve(calls.CHANGE_PASSWORD, self._change_password)
+        TotpHandlers(dispatcher, logins)
 
     async def _find_account(self, context: RequestContext[_AboutAccount]) -> AccountRow:
         """Return the session's account or, for staff, the account of ``user``.

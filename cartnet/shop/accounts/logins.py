@@ -15,6 +15,9 @@ from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.accounts.commands import CloseSession, OpenSession
 from cartnet.shop.accounts.passwords import is_weak
+from cartnet.shop.accounts.totp.codes import hash_code
+from cartnet.shop.accounts.totp.commands import CodeAttempt
+from cartnet.shop.accounts.totp.rules import CodeRefused
 from cartnet.shop.api.throttle import LoginAttempt, LoginFailures, rate_limited
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from cartnet.shop.sessions.tokens import (
@@ -36,6 +39,7 @@ if TYPE_CHECKING:
     )
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.accounts.tables import AccountRow
+    from cartnet.shop.accounts.totp.calls import PasswordArgs
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
 
@@ -62,7 +66,7 @@ class Logins:
         self._log_limit = LogRateLimit(logger, dispatcher.environment.clock)
 
     async def login(self, context: RequestContext[LoginArgs]) -> object:
-        """Check a username and password, and open a session.
+        """Check a username, a password and any second factor, and open a session.
 
         An unknown username takes the same time and gets the same response as a wrong
         password. Logins have no idempotency key: if the response is lost, nobody knows
@@ -96,17 +100,37 @@ class Logins:
             self._dispatcher.store.group.name, random_bytes, new_hash or stored_hash
         )
         seconds = self._dispatcher.session_keep_alive.lifetime_seconds
+        code = None
+        if context.args.code and versions.SECOND_FACTORS.is_available(
+            self._dispatcher.store.version
+        ):
+            code = self.make_code_attempt(context, context.args.code)
         command = OpenSession(
-            username, stored_hash, hash_token(token), new_hash, seconds
+            username, stored_hash, hash_token(token), new_hash, seconds, code
         )
         try:
-            await self._dispatcher.propose(command, context.deadline)
+            result = await self._dispatcher.propose(command, context.deadline)
         except ApiError as refused:
             if refused.code != "unauthenticated":
                 raise
             # The stored hash has changed, perhaps because another login rehashed it.
             return await self.login(context)
+        if isinstance(result, CodeRefused):
+            if self._log_limit.allow():
+                self._logger.info(
+                    "login as {user} refused despite the right password: {reason}",
+                    user=username,
+                    reason=result.reason,
+                )
+            result.to_rejection("unauthenticated").raise_()
         return {"session": token, "user": username}
+
+    def make_code_attempt(self, context: RequestContext, code: str) -> CodeAttempt:
+        """Prepare the code of a second factor for the state machine to check."""
+        request, environment = context.request, self._dispatcher.environment
+        key = request.key or environment.token_bytes(TOKEN_BYTES).hex()
+        attempt = hash_token(repr((request.call, request.session, key, code)))
+        return CodeAttempt(attempt, hash_code(code), int(environment.wall()))
 
     async def verify_password(
         self,
@@ -128,7 +152,7 @@ class Logins:
 
     async def confirm_password(
         self,
-        context: RequestContext[ChangePasswordArgs | DeleteAccountArgs],
+        context: RequestContext[ChangePasswordArgs | DeleteAccountArgs | PasswordArgs],
         account: AccountRow,
         *passwords: str,
     ) -> str:

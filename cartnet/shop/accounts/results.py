@@ -65,12 +65,14 @@ class AccountDetails(msgspec.Struct, frozen=True, omit_defaults=True):
     """An account's details, without its orders.
 
     :ivar sessions: The number of open sessions.
+    :ivar totp: Whether the account has a second factor.
     """
 
     user: str
     created_at: int
     sessions: int
     email: str | None = None
+    totp: bool = False
 
 
 class AccountDeleted(msgspec.Struct, frozen=True):
@@ -104,10 +106,11 @@ class StaffMember(msgspec.Struct, frozen=True):
     rights: tuple[str, ...]
 
 
-class Staff(msgspec.Struct, frozen=True):
-    """All staff members, sorted by name."""
+class Staff(msgspec.Struct, frozen=True, omit_defaults=True):
+    """All staff members, sorted by name, and whether they need a second factor."""
 
     staff: tuple[StaffMember, ...]
+    totp_required: bool = False
 
 
 class NewToken(msgspec.Struct):
@@ -151,10 +154,14 @@ class GuestSession(Session):
     """The session of a customer without an account."""
 
 
-class MyRights(msgspec.Struct):
-    """The caller's staff rights."""
+class MyRights(msgspec.Struct, omit_defaults=True):
+    """The caller's staff rights.
+
+    :ivar withheld: The rights that the caller gets by setting up a second factor.
+    """
 
     rights: tuple[str, ...]
+    withheld: tuple[str, ...] = ()
 
 
 class ResetLink(msgspec.Struct):

@@ -10,6 +10,7 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.accounts import calls
+from cartnet.shop.accounts.results import MyRights
 from cartnet.shop.accounts.rules import UNKNOWN_ACCOUNT
 from cartnet.shop.accounts.shard_locator import ShardLocator
 from cartnet.shop.accounts.usernames import canonical_username
@@ -101,7 +102,7 @@ class AccountRoutes:
             context.args.username, context.deadline, preferred_shard
         )
         shard = await shards.assigned(home.shard, context.deadline)
-        args = _args_with_address(context)
+        args = args_with_address(context)
         if home.epoch:
             args["shard_epoch"] = home.epoch
         response = await shard.call(
@@ -140,8 +141,11 @@ class AccountRoutes:
             group = await self._shard_of(username, context.deadline)
         response = await group.call(
             "login",
-            _args_with_address(context),
+            args_with_address(context),
             session=context.request.session,
+            # The key lets a resent login use its code again. A client must not choose
+            # the key, or its whole request could be replayed.
+            key=self._forwarder.new_key() if context.args.code else None,
             resend=True,  # An extra session that nobody uses is harmless.
             deadline=context.deadline,
         )
@@ -173,7 +177,7 @@ class AccountRoutes:
 
     async def _get_rights(self, context: RequestContext) -> object:
         staff = await self._rights.find(context.request.session, context.deadline)
-        return {"rights": staff.rights}
+        return MyRights(staff.rights, staff.withheld)
 
     async def _reset(
         self, context: RequestContext[calls.RequestResetArgs | calls.ResetPasswordArgs]
@@ -183,7 +187,7 @@ class AccountRoutes:
         shard = await self._shard_of(context.args.username, context.deadline)
         return await shard.call(
             context.request.call,
-            _args_with_address(context),
+            args_with_address(context),
             resend=True,
             deadline=context.deadline,
         )
@@ -194,7 +198,7 @@ class AccountRoutes:
         """Forward the request to the group that issued the session."""
         group = self._forwarder.group_of(context.request)
         return await self._forwarder.forward(
-            context, group, _args_with_address(context), write=True
+            context, group, args_with_address(context), write=True
         )
 
     async def _forward(
@@ -219,7 +223,7 @@ class AccountRoutes:
             return await self._forward_to_issuer(context)
         staff = await self._rights.find(session, context.deadline)
         if user is None:
-            _require_no_rights(staff.rights)
+            _require_no_rights(staff.rights + staff.withheld)
             return await self._delete_own_account(context, staff.user)
         if context.call.right not in staff.rights:
             FORBIDDEN.raise_()
@@ -321,7 +325,7 @@ def _require_no_rights(rights: tuple[str, ...]) -> None:
         )
 
 
-def _args_with_address(context: RequestContext) -> dict[str, Any]:
+def args_with_address(context: RequestContext) -> dict[str, Any]:
     """Return the call's arguments, with the client's address if the call takes one."""
     args: dict[str, Any] = msgspec.to_builtins(context.args)
     address = client_network(context.caller.address)

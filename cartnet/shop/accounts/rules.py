@@ -25,6 +25,7 @@ from cartnet.shop.accounts.results import (
     SessionOpened,
 )
 from cartnet.shop.accounts.tables import AccountRow, LookAlikeRow
+from cartnet.shop.accounts.totp import rules as totp
 from cartnet.shop.machines import idempotency
 from cartnet.shop.sessions.rules import (
     UNAUTHENTICATED,
@@ -65,7 +66,11 @@ def to_response(tables: Tables, account: AccountRow, now: int) -> AccountDetails
     condition = "username = ? AND ends_at > ?"
     sessions = tables.select(SessionRow, condition, account.username, now)
     return AccountDetails(
-        account.username, account.created_at, len(sessions), account.email
+        account.username,
+        account.created_at,
+        len(sessions),
+        account.email,
+        totp.is_enabled(tables, account.username),
     )
 
 
@@ -148,8 +153,8 @@ def set_operator_password(
 
 def open_session(
     tables: Tables, index: int, now: int, command: OpenSession
-) -> SessionOpened | CommandRejected:
-    """Log in, unless the password has changed since the leader verified it.
+) -> SessionOpened | totp.CodeRefused | CommandRejected:
+    """Log in, unless the verified password has changed or the code is refused.
 
     If the user then has more than ``SESSIONS_PER_USER_MAX`` sessions, the oldest ends.
     """
@@ -157,6 +162,8 @@ def open_session(
     account = find(tables, username)
     if account is None or account.password_hash not in hashes:
         return WRONG_CREDENTIALS
+    if refusal := totp.check_login(tables, now, username, command.code):
+        return refusal
     if command.renewed is not None:
         tables.put(replace(account, password_hash=command.renewed))
     existing = tables.get(SessionRow, command.session)

@@ -10,6 +10,7 @@ from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import calls, staff_rules
 from cartnet.shop.accounts.results import AccountList
 from cartnet.shop.accounts.tables import StaffMemberRow
+from cartnet.shop.accounts.totp import rules as totp
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.sessions.users import AccountIdentity
@@ -88,10 +89,15 @@ class StaffHandlers:
 
     async def _find_staff(self, context: RequestContext[calls.IdentityArgs]) -> object:
         user, created_at = context.args.user, context.args.created_at
-        rights = await self._dispatcher.read(
-            context, lambda tables: staff_rules.rights_of(tables, user, created_at)
-        )
-        return {"user": user, "rights": rights}
+
+        def query(tables: Tables) -> object:
+            rights = staff_rules.rights_of(tables, user, created_at)
+            response: dict[str, object] = {"user": user, "rights": rights}
+            if rights and totp.is_required(tables):
+                response["totp_required"] = True
+            return response
+
+        return await self._dispatcher.read(context, query)
 
     async def _identify_staff(
         self, context: RequestContext[calls.LocateArgs]

@@ -16,6 +16,7 @@ from cartnet.shop.accounts.commands import (
 )
 from cartnet.shop.accounts.results import Staff, StaffMember, Token, Tokens
 from cartnet.shop.accounts.tables import ApiTokenRow, StaffMemberRow
+from cartnet.shop.accounts.totp import rules as totp
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 from cartnet.shop.sessions.users import FORBIDDEN, OPERATOR, RIGHTS
 
@@ -114,7 +115,7 @@ def list_staff(tables: Tables) -> Staff:
     """Return all staff members, ordered by username."""
     rows = tables.select(StaffMemberRow, "TRUE ORDER BY username")
     members = [StaffMember(each.username, tuple(each.rights.split())) for each in rows]
-    return Staff(tuple(members))
+    return Staff(tuple(members), totp.is_required(tables))
 
 
 def rights_of(tables: Tables, username: str, created_at: int) -> tuple[str, ...]:

@@ -149,6 +149,15 @@ _ALL: Final = (
         "instead",
     ),
     AdminCommand(
+        "remove-totp USER",
+        "removes a lost second factor, and ends the account's sessions",
+    ),
+    AdminCommand(
+        "login-code",
+        "prints a code that replaces the operator's second factor once",
+        "It expires after a minute",
+    ),
+    AdminCommand(
         "json COMMAND", "runs a command and prints its reply as one line of JSON"
     ),
     AdminCommand(

@@ -128,7 +128,7 @@ class Call(Generic[A_co]):
         names = self.arguments.__struct_fields__
         if "by" in names and self.access != "replica":
             assert "by" in self.trusted_fields, f"{self.name} must mark by as Trusted"
-        if self.access == "staff" or self.shuts_out_older:
+        if self.access == "staff" or self.shuts_out_older is True:
             assert self.right is not None, f"{self.name} must name a right"
         if self.query is not None:
             has_session = self.direct or self.group in ("session", "account")

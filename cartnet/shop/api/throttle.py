@@ -206,7 +206,8 @@ class AddressLoginLimit:
                 if error.code != "unauthenticated":
                     raise
                 if (wait := self._failures.seconds_to_wait(address)) is None:
-                    self._failures.count(address)
+                    if error.details.get("reason") != "code_required":
+                        self._failures.count(address)
                     raise
             else:
                 if (wait := self._failures.seconds_to_wait(address)) is None:

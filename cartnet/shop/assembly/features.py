@@ -14,6 +14,9 @@ from cartnet.shop.accounts.handlers import (
 from cartnet.shop.accounts.routes import AccountRoutes
 from cartnet.shop.accounts.staff_handlers import StaffHandlers
 from cartnet.shop.accounts.staff_routes import StaffRoutes
+from cartnet.shop.accounts.totp import calls as totp_calls
+from cartnet.shop.accounts.totp import machine as totp_machine
+from cartnet.shop.accounts.totp.routes import TotpRoutes
 from cartnet.shop.addresses import calls as addresses_calls
 from cartnet.shop.addresses.routes import AddressRoutes
 from cartnet.shop.api import calls as api_calls
@@ -128,6 +131,13 @@ FEATURES: Final = (
             AccountRoutes(r.routes, r.settings, r.environment.clock, r.locate_locally),
             r.environment,
         ),
+    ),
+    Feature(
+        "accounts",
+        totp_calls.CALLS,
+        shard=totp_machine.SHARD,
+        inventory=totp_machine.INVENTORY,
+        in_router=lambda r: TotpRoutes(r.routes, r.settings),
     ),
     Feature(
         "catalogue",

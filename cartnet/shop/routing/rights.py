@@ -19,14 +19,26 @@ class CallerRights(msgspec.Struct):
 
     :ivar rights: defaults to all rights. A server on release 0.1.0 omits the field, and
         its only staff member is the operator, who has all rights.
+    :ivar withheld: the rights that the caller cannot use without a second factor.
     """
 
     user: str
     rights: tuple[str, ...] = RIGHTS
+    withheld: tuple[str, ...] = ()
+
+
+class _Account(AccountIdentity):
+    totp: bool = False
+
+
+class _Grant(msgspec.Struct):
+    rights: tuple[str, ...]
+    totp_required: bool = False
 
 
 _RIGHTS_DECODER = msgspec.json.Decoder(CallerRights)
-_IDENTITY_DECODER = msgspec.json.Decoder(AccountIdentity)
+_ACCOUNT_DECODER = msgspec.json.Decoder(_Account)
+_GRANT_DECODER = msgspec.json.Decoder(_Grant)
 
 
 class RightsChecker:
@@ -66,25 +78,31 @@ class RightsChecker:
             response = await shard.call(
                 "get_account", {}, session=session, resend=True, deadline=deadline
             )
-            account = _IDENTITY_DECODER.decode(response)
-            return CallerRights(account.user, await self.rights_of(account, deadline))
+            account = _ACCOUNT_DECODER.decode(response)
+            grant = await self._find_grant(account, deadline)
         except ApiError as refused:
             if refused.code != "bad_request":
                 raise
             # An older release rejects the call. It has no staff accounts.
             return CallerRights("", ())
+        if grant.totp_required and not account.totp:
+            return CallerRights(account.user, (), withheld=grant.rights)
+        return CallerRights(account.user, grant.rights)
 
     async def rights_of(
         self, account: AccountIdentity, deadline: float
     ) -> tuple[str, ...]:
-        """Return the staff rights of a customer's account."""
+        """Return the staff rights of a customer's account, including withheld ones."""
+        return (await self._find_grant(account, deadline)).rights
+
+    async def _find_grant(self, account: AccountIdentity, deadline: float) -> _Grant:
         response = await self._inventory.call(
             "find_staff",
             {"user": account.user, "created_at": account.created_at},
             resend=True,
             deadline=deadline,
         )
-        return _RIGHTS_DECODER.decode(response).rights
+        return _GRANT_DECODER.decode(response)
 
     async def confirm(self, session: str | None, right: Right, deadline: float) -> str:
         """Check a right as :meth:`require` does, and return the caller's username."""
@@ -99,6 +117,12 @@ class RightsChecker:
             right.
         """
         staff = await self.find(session, deadline)
+        if staff.withheld:
+            raise ApiError(
+                "forbidden",
+                "Staff need a second factor. Open /operator again to set it up.",
+                {"reason": "totp_required"},
+            )
         if not staff.rights:
             raise ApiError("forbidden", "only staff may make this call")
         if right not in staff.rights:

@@ -72,7 +72,8 @@ need new tokens, and a new operator password is generated at the first start."""
 
 OLD_ACCESS_NOTE: Final = """
 API tokens, passwords and staff permissions are as in the backup. If you revoked any
-after the backup was made, revoke them again."""
+after the backup was made, revoke them again. Second factors and their recovery codes
+are also as in the backup."""
 
 CLOCK_BEHIND_NOTE: Final = """
 Warning: the backup is dated later than this host's clock. If this clock is wrong, set

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 from twisted.internet.task import LoopingCall
 
 from cartnet.ops.errors import ToolError
+from cartnet.ops.operator_login import OperatorPassword
 from cartnet.tools.copy_pictures.copier import Copier, Counts
 from cartnet.tools.copy_pictures.downloader import Downloader
 from cartnet.tools.copy_pictures.shop_client import ShopClient
@@ -23,7 +24,7 @@ _LOG_SECONDS: Final = 10.0
 async def run(
     reactor: Any,
     url: str,
-    password: str,
+    password: OperatorPassword,
     show: Callable[[str], object],
     warn: Callable[[str], object],
     *,

@@ -11,6 +11,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
 from cartnet.base.timeouts import IterativeSemaphore, pause
 from cartnet.ops.errors import ToolError
+from cartnet.ops.operator_login import OperatorPassword
 from cartnet.shop.pictures.library import Uploaded
 from cartnet.tools.copy_pictures.http_get import NotCopied
 from cartnet.tools.http_client import ConsoleSession
@@ -40,7 +41,7 @@ class ShopClient:
     It retries after transient errors, so every request must be safe to repeat.
     """
 
-    def __init__(self, reactor: Any, url: str, password: str) -> None:
+    def __init__(self, reactor: Any, url: str, password: OperatorPassword) -> None:
         self._clock = reactor
         self._console = ConsoleSession(reactor, url, _RESPONSE_SECONDS)
         self._password = password
@@ -114,14 +115,13 @@ class ShopClient:
         async with self._login_lock:
             if self._is_logged_in:
                 return
-            credentials = {"username": "operator", "password": self._password}
             try:
-                await self._console.call("login", credentials)
+                await self._console.log_in(self._password)
             except ApiError as error:
                 if error.code != "unauthenticated":
                     raise
                 message = one_line(error.message)
                 raise ToolError(
-                    f"the operator's password was rejected: {message}"
+                    f"{self._password.noun} was rejected: {message}"
                 ) from None
             self._is_logged_in = self._has_answered = True

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.operator_login import OperatorPassword
     from cartnet.ops.output import Progress
     from cartnet.verification.live.observations import Observations
     from cartnet.verification.live.options import LiveOptions
@@ -23,7 +24,7 @@ if TYPE_CHECKING:
 
 def run(
     configuration: Configuration,
-    operator_password: str,
+    operator_password: OperatorPassword,
     options: LiveOptions,
     report_path: Path | None,
     history_path: Path | None,

@@ -25,7 +25,6 @@ from cartnet.verification.live.recipient import checkout_arguments
 from cartnet.verification.offline.files import CannotCheck
 from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.load_profile import LoadProfile
-from cartnet.verification.workload.operator import NAME
 from cartnet.verification.workload.scope import Scope
 from cartnet.verification.workload.workload import Workload
 
@@ -33,6 +32,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.operator_login import OperatorPassword
     from cartnet.verification.live.options import LiveOptions
 
 THINK_SECONDS: Final = 0.2
@@ -64,7 +64,7 @@ class LiveRun:
         self,
         reactor: Any,
         configuration: Configuration,
-        operator_password: str,
+        operator_password: OperatorPassword,
         options: LiveOptions,
         progress: Callable[[str], object],
     ) -> None:
@@ -87,7 +87,7 @@ class LiveRun:
             options.users,
             THINK_SECONDS,
             STOCK,
-            operator_password,
+            operator_password.text,
             LOGIN_FRACTION,
             scope,
         )
@@ -161,14 +161,14 @@ class LiveRun:
         self._progress("looking for the cluster")
         await self._check_reachable()
         operator = self._workload.operator
-        credentials = {"username": NAME, "password": self._password}
+        send = partial(
+            self._hosts.clients("operator")["lb"].call,
+            "login",
+            resend=True,
+            deadline=self._clock.seconds() + LOGIN_SECONDS_MAX,
+        )
         try:
-            raw = await self._hosts.clients("operator")["lb"].call(
-                "login",
-                credentials,
-                resend=True,
-                deadline=self._clock.seconds() + LOGIN_SECONDS_MAX,
-            )
+            raw = await self._password.log_in(send)
         except ApiError as error:
             raise self._login_error(error) from None
         operator.session = msgspec.json.decode(raw)["session"]

@@ -46,6 +46,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "add_import_items": {"batch": "b", "part": 0, "items": [ITEM]},
     "commit_import": {"batch": "b", "count": 1},
     "cancel_import": {"batch": "b"},
+    "require_totp": {"required": False},
     "put_staff": {"user": "ann", "rights": []},
     "create_token": {"name": "x", "rights": ["orders"]},
     "remove_token": {"name": "x"},

@@ -35,6 +35,10 @@ SAMPLES = {
 BODIES: dict[str, Any] = {
     "create_account": {"username": "ann", "password": PASSWORD},
     "login": {"username": "ann", "password": PASSWORD},
+    "begin_totp": {"password": PASSWORD},
+    "confirm_totp": {"code": "123456"},
+    "disable_totp": {"password": PASSWORD, "code": "123456"},
+    "require_totp": {"required": False},
     "discard_withdrawals": {"withdrawals": ["0" * 16]},
     "put_item": {"name": "Apple", "price": 1, "stock": 2},
     "change_item": {"price": 2},

@@ -89,11 +89,11 @@ export async function api(
 }
 
 /**
- * Log in, and resolve to the username.
+ * Log in, and resolve to the username. Only an account with a second factor needs `code`.
  * @throws ApiError, also if the browser blocks cookies
  */
-export async function logIn(username, password) {
-  const { user } = await api("POST", "/session", { body: { username, password } });
+export async function logIn(username, password, code) {
+  const { user } = await api("POST", "/session", { body: { username, password, code } });
   return checkCookie(user);
 }
 

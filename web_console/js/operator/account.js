@@ -9,8 +9,8 @@ const RETRY_MS = 2_000;
 
 /** A logged-in user of the operator's page. */
 export class StaffAccount {
-  constructor(user, rights = []) {
-    Object.assign(this, { user, rights });
+  constructor(user, { rights = [], withheld = [] } = {}) {
+    Object.assign(this, { user, rights, needsSecondFactor: withheld.length > 0 });
   }
 
   get isOperator() {
@@ -45,10 +45,10 @@ export async function loadAccount() {
 async function loadPermissions() {
   for (;;) {
     try {
-      return (await api("GET", "/session/rights")).rights;
+      return await api("GET", "/session/rights");
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      if (!error.isTransient) return [];
+      if (!error.isTransient) return {};
       await sleep(RETRY_MS);
     }
   }

@@ -6,7 +6,7 @@ import { h, setChildren } from "../lib/dom.js";
 import { normaliseText } from "../lib/input.js";
 import { toast } from "../lib/toast.js";
 import { errorNotice } from "./error_notice.js";
-import { openFormDialog, TextField } from "./form_dialog.js";
+import { CheckboxField, openFormDialog, TextField } from "./form_dialog.js";
 import { GuestData } from "./guest_data.js";
 import { findOrders } from "./order_api.js";
 import { isGuest } from "./order_labels.js";
@@ -171,21 +171,40 @@ export class Customers {
       },
       "Add staff member …",
     );
+    this.requirement = new CheckboxField("required", "Require a second factor", {
+      hint: "Staff cannot use their permissions until they have set up an authenticator app.",
+      isSwitch: true,
+    });
+    this.requirement.input.addEventListener("change", () => this.#saveRequirement());
     return section(
       "staff",
       "Staff",
       "Staff log in here with their shop account, and see only what their permissions allow.",
-      this.staff,
+      [this.staff, h("div", { class: "card-pad" }, this.requirement.element)],
       this.addButton,
     );
   }
 
   async #loadStaff() {
     try {
-      this.#showStaff((await api("GET", "/staff")).staff);
+      const { staff, totp_required: required } = await api("GET", "/staff");
+      this.#showStaff(staff);
+      this.requirement.showValue(required);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       setChildren(this.staff, h("div", { class: "card-pad" }, errorNotice(error)));
+    }
+  }
+
+  async #saveRequirement() {
+    const required = this.requirement.value;
+    try {
+      await api("PUT", "/totp-requirement", { body: { required } });
+      toast(required ? "Staff now need a second factor." : "A second factor is now optional.");
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      this.requirement.showValue(!required);
+      this.requirement.showError(error.message);
     }
   }
 

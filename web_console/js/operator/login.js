@@ -6,6 +6,7 @@ import { h, setText } from "../lib/dom.js";
 import { normaliseText } from "../lib/input.js";
 import { writeStored } from "../lib/storage.js";
 import { icon } from "./icons.js";
+import { codeField, setUpSecondFactor } from "./second_factor.js";
 
 /** End the session, and notify the browser's other tabs. */
 export async function logOut() {
@@ -39,6 +40,8 @@ export function loginView(onlogin, expired = false) {
     required: true,
     "aria-describedby": "login-error",
   });
+  const code = codeField();
+  code.element.hidden = true;
   const problem = h("p", { class: "field-error", id: "login-error", role: "alert" });
   const button = h("button", { type: "submit", class: "button primary large block" }, "Log in");
   let busy = false;
@@ -58,14 +61,18 @@ export function loginView(onlogin, expired = false) {
     busy = true;
     button.setAttribute("aria-busy", "true");
     try {
-      await logIn(user, password.value);
+      await logIn(user, password.value, code.value);
       writeStored("session", Date.now());
       onlogin();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      setText(problem, loginErrorText(error, user));
-      password.focus();
-      password.select();
+      const isAboutCode = error.details.reason?.startsWith("code_");
+      if (!isAboutCode) setText(problem, loginErrorText(error, user));
+      else if (code.element.hidden) code.element.hidden = false;
+      else setText(problem, code.value ? error.message : code.missing);
+      const input = isAboutCode ? code.input : password;
+      input.focus();
+      input.select();
     } finally {
       busy = false;
       button.removeAttribute("aria-busy");
@@ -88,6 +95,7 @@ export function loginView(onlogin, expired = false) {
       ),
     ),
     h("div", { class: "field" }, h("label", { for: "password" }, "Password"), password),
+    code.element,
     problem,
     button,
   );
@@ -118,8 +126,11 @@ export function loginView(onlogin, expired = false) {
   return { element, focus: () => password.focus() };
 }
 
-/** Create the page for a logged-in customer who has no staff permissions. */
-export function noAccessView(user, onlogout) {
+/**
+ * Create the page for a customer, or for staff who must first set up a second factor. `restart()`
+ * is called after that set-up, or after a logout.
+ */
+export function noAccessView({ user, needsSecondFactor }, restart) {
   const problem = h("p", { class: "field-error", role: "alert" });
   return h(
     "div",
@@ -128,16 +139,28 @@ export function noAccessView(user, onlogout) {
       "div",
       { class: "card card-pad stack" },
       h("div", { class: "gate-mark" }, icon("layers")),
-      h("h2", {}, "This page is for staff only"),
+      h("h2", {}, needsSecondFactor ? "You need a second factor" : "This page is for staff only"),
       h(
         "p",
         { class: "muted wrap-anywhere" },
         "You are logged in as ",
         h("strong", {}, user),
-        ", but this account has no staff permissions. Ask the owner to add your username under " +
-          "Customers, Staff. Then reload this page.",
+        needsSecondFactor
+          ? ". The owner requires staff to log in with a code from an authenticator app."
+          : ", but this account has no staff permissions. Ask the owner to add your username under " +
+              "Customers, Staff. Then reload this page.",
       ),
-      h("a", { class: "button primary large block", href: "/" }, "Back to the shop"),
+      needsSecondFactor
+        ? h(
+            "button",
+            {
+              type: "button",
+              class: "button primary large block",
+              onclick: () => setUpSecondFactor(restart),
+            },
+            "Set up a second factor …",
+          )
+        : h("a", { class: "button primary large block", href: "/" }, "Back to the shop"),
       h(
         "button",
         {
@@ -146,7 +169,7 @@ export function noAccessView(user, onlogout) {
           onclick: async () => {
             try {
               await logOut();
-              onlogout();
+              restart();
             } catch (error) {
               setText(problem, loginErrorText(error));
             }

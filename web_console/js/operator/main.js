@@ -18,7 +18,14 @@ import { loginView, logOut, noAccessView } from "./login.js";
 import { Model, usesPostgres } from "./model.js";
 import { Navigation } from "./navigation.js";
 import { PackingSlips } from "./packing_slips.js";
+
+
 import { watchRestoreReview } from "./restore_review.js";
+
+
+import { secondFactorButton } from "./second_factor.js";
+
+
 import { SetupChecklist } from "./setup.js";
 import { Shop } from "./shop.js";
 import { showShopSectionNotice } from "./shop_section_notice.js";
@@ -106,7 +113,7 @@ class OperatorPage {
     const account = await loadAccount();
     if (account === null) this.#showLogin();
     else if (this.navigation.showTabsFor(account)) this.#open(account);
-    else this.#showNoAccess(account.user);
+    else this.#showNoAccess(account);
   }
 
   /** Start again after a login or logout. The socket must reconnect to use the new session. */
@@ -126,6 +133,7 @@ class OperatorPage {
         icon("shop"),
         h("span", { class: "word" }, "Shop"),
       ),
+      secondFactorButton(),
       h(
         "button",
         {
@@ -209,12 +217,12 @@ class OperatorPage {
     focus();
   }
 
-  #showNoAccess(user) {
+  #showNoAccess(account) {
     this.#close();
     this.#setHeader("Operator");
     setChildren(
       byId("view"),
-      noAccessView(user, () => this.#restart()),
+      noAccessView(account, () => this.#restart()),
     );
   }
 

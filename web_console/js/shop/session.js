@@ -100,8 +100,8 @@ export class Session extends Store {
   }
 
   /** @throws ApiError */
-  async logIn(username, password) {
-    const user = await logIn(username, password);
+  async logIn(username, password, code) {
+    const user = await logIn(username, password, code);
     this.#generation += 1;
     this.externalChange = null;
     this.#setUser({ user });

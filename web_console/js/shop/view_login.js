@@ -7,26 +7,41 @@ import { readStored } from "../lib/storage.js";
 import { heading } from "./components.js";
 import { emailField, passwordField, usernameErrors, usernameField } from "./credentials.js";
 import { errorText } from "./error_texts.js";
+import { field } from "./field.js";
 import { createForm } from "./form.js";
 import { currentRoute, navigate } from "./router.js";
 
 const WRONG_CREDENTIALS = gettext("Incorrect username or password.");
+const WRONG_CODE = gettext("This code is wrong or was already used.");
 
 function loginForm({ cartMerge, session }, id, label) {
   const username = usernameField(`${id}-username`);
   const password = passwordField(`${id}-password`);
+  const code = field(
+    `${id}-code`,
+    gettext("Code from your authenticator app, or a recovery code"),
+    { name: "code", autocomplete: "one-time-code", autocapitalize: "none", maxlength: 64 },
+  );
+  code.element.hidden = true;
   const { element } = createForm({
-    fields: [username, password],
+    fields: [username, password, code],
     label,
     failure: gettext("Login failed"),
     submit: async () => {
-      await cartMerge.aroundLogin(() => session.logIn(username.value, password.value));
+      const typed = code.input.value.trim() || undefined;
+      await cartMerge.aroundLogin(() => session.logIn(username.value, password.value, typed));
       password.clear();
+      code.input.value = "";
+      code.element.hidden = true;
     },
-    mapErrors: (error) =>
-      error.code === "unauthenticated"
-        ? [[null, WRONG_CREDENTIALS]]
-        : usernameErrors(username, error),
+    mapErrors(error) {
+      if (error.code !== "unauthenticated") return usernameErrors(username, error);
+      if (!error.details.reason?.startsWith("code_")) return [[null, WRONG_CREDENTIALS]];
+      if (error.details.reason !== "code_required") return [[code, WRONG_CODE]];
+      code.element.hidden = false;
+      code.input.focus();
+      return [];
+    },
   });
   return { element, username: username.input, password: password.input };
 }

@@ -122,7 +122,11 @@ export function resetPasswordView({ session }) {
       );
       navigate("/#/login", { replace: true });
       toast(gettext("Your password has been changed."));
-      await session.logIn(user, password.value);
+      try {
+        await session.logIn(user, password.value);
+      } catch (error) {
+        if (error.details?.reason !== "code_required") throw error; // The login page asks for it.
+      }
       password.clear();
     },
     mapErrors: ({ code }) =>

@@ -1,0 +1,81 @@
+"""The credentials with which commands log in as the operator."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Final, TypeVar
+
+from cartnet.base.errors import ApiError
+from cartnet.ops import ctl
+from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.topology import INVENTORY
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    from cartnet.config.configuration import Configuration
+
+T = TypeVar("T")
+
+_API_TOKEN: Final = re.compile(rf"{INVENTORY}\.[A-Za-z0-9_-]{{43}}")
+
+
+@dataclass(frozen=True)
+class OperatorPassword:
+    """The operator's password, or an API token that was given in its place.
+
+    :ivar configuration: names the admin port, which supplies a one-time code if the
+        operator has a second factor.
+    """
+
+    text: str = field(repr=False)
+    configuration: Configuration | None = field(default=None, repr=False)
+
+    @property
+    def token(self) -> str | None:
+        """The API token, or None if the text is a password."""
+        return self.text if _API_TOKEN.fullmatch(self.text) else None
+
+    @property
+    def noun(self) -> str:
+        """The credential's name in error messages."""
+        return "the API token" if self.token else "the operator's password"
+
+    @property
+    def arguments(self) -> dict[str, str]:
+        """The arguments of ``login``, without a code."""
+        return {"username": "operator", "password": self.text}
+
+    def fetch_arguments_with_code(self) -> dict[str, str]:
+        """Return the arguments of ``login``, with a code from the admin port.
+
+        :raises ToolError: if the admin port gives no code.
+        """
+        reply, succeeded = "none is configured", False
+        if self.configuration is not None:
+            try:
+                reply, succeeded = ctl.run(self.configuration, ["login-code"], None)
+            except ToolError as error:
+                reply = str(error)
+        if not succeeded:
+            raise ToolError(
+                "The operator has a second factor, and the admin port gave no login "
+                f"code ({reply.strip()}). Run this command on the shop's server, or "
+                "use --url with a --password-file that contains an API token."
+            )
+        return {**self.arguments, "code": reply.strip()}
+
+    async def log_in(self, send: Callable[[dict[str, str]], Awaitable[T]]) -> T:
+        """Log in through ``send``. This blocks while it fetches a code."""
+        try:
+            return await send(self.arguments)
+        except ApiError as error:
+            if not needs_code(error):
+                raise
+        return await send(self.fetch_arguments_with_code())
+
+
+def needs_code(error: ApiError) -> bool:
+    """Return whether a login failed only because it had no code."""
+    return error.details.get("reason") == "code_required"

@@ -1,0 +1,143 @@
+"""API calls for second factors, with their arguments and responses."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from cartnet.base import versions
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.accounts.calls import ClientAddress, LocateArgs, LoginCode
+from cartnet.shop.accounts.results import Staff
+from cartnet.shop.accounts.totp.commands import RemoveTotp, RequireTotp
+from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.call import Call
+from cartnet.shop.api.field_types import Flag, Password
+
+
+class PasswordArgs(Arguments, frozen=True):
+    """The caller's password. Only balancers may set the client's ``address``."""
+
+    password: Password
+    address: ClientAddress | None = None
+
+
+class ConfirmTotpArgs(Arguments, frozen=True):
+    code: LoginCode
+
+
+class DisableTotpArgs(PasswordArgs, frozen=True, kw_only=True):
+    code: LoginCode
+
+
+class RequireTotpArgs(Arguments, frozen=True):
+    required: Flag
+
+
+class TotpStatus(msgspec.Struct):
+    """The state of an account's second factor."""
+
+    enabled: bool
+    recovery_codes_left: int
+
+
+class TotpSecret(msgspec.Struct):
+    """A new secret for an authenticator app.
+
+    :ivar secret: The secret in base32.
+    :ivar uri: The secret as an ``otpauth:`` URI.
+    :ivar qr_code: The rows of the URI's QR code, in which ``1`` is a dark module.
+    """
+
+    secret: str
+    uri: str
+    qr_code: list[str]
+
+
+class RecoveryCodes(msgspec.Struct):
+    """Codes that each replace the app's code once. They cannot be retrieved later."""
+
+    recovery_codes: list[str]
+    warning: str = "Scripts that log in with this password now need an API token."
+
+
+GET_TOTP: Final = Call(
+    "get_totp",
+    NoArguments,
+    "user",
+    "Get the state of the caller's second factor",
+    TotpStatus,
+    http="GET /account/totp",
+    group="session",
+    since=versions.V9,
+)
+
+BEGIN_TOTP: Final = Call(
+    "begin_totp",
+    PasswordArgs,
+    "user",
+    "Create the secret of a second factor, for the operator or staff",
+    TotpSecret,
+    http="POST /account/totp",
+    errors=("conflict", "rate_limited"),
+    group="session",
+    since=versions.V9,
+    audit="staff",
+)
+
+CONFIRM_TOTP: Final = Call(
+    "confirm_totp",
+    ConfirmTotpArgs,
+    "user",
+    "Turn the second factor on. This ends the account's other sessions",
+    RecoveryCodes,
+    http="POST /account/totp/confirm",
+    errors=("conflict", "rate_limited"),
+    group="session",
+    since=versions.V9,
+    shuts_out_older=lambda _: 0,  # The group demands it once the code is correct.
+    audit="staff",
+)
+
+DISABLE_TOTP: Final = Call(
+    "disable_totp",
+    DisableTotpArgs,
+    "user",
+    "Turn the caller's second factor off",
+    http="POST /account/totp/disable",
+    errors=("rate_limited",),
+    group="session",
+    since=versions.V9,
+    audit="staff",
+)
+
+REQUIRE_TOTP: Final = Call(
+    "require_totp",
+    RequireTotpArgs,
+    "operator",
+    "Set whether staff need a second factor to use their rights",
+    Staff,
+    http="PUT /totp-requirement",
+    group="session",
+    command=RequireTotp,
+    shuts_out_older=lambda _: 0,  # The inventory demands it after checking the caller.
+)
+
+REMOVE_TOTP: Final = Call(
+    "remove_totp", LocateArgs, "replica", group="any", command=RemoveTotp
+)
+
+CREATE_LOGIN_CODE: Final = Call(
+    "create_login_code", NoArguments, "replica", group="inventory", since=versions.V9
+)
+
+CALLS: Final = (
+    GET_TOTP,
+    BEGIN_TOTP,
+    CONFIRM_TOTP,
+    DISABLE_TOTP,
+    REQUIRE_TOTP,
+    REMOVE_TOTP,
+    CREATE_LOGIN_CODE,
+)
