@@ -33,4 +33,13 @@ def test_a_base_is_restored_into_another_database(tmp_path, engine, server):
         new.start_all()
         assert orders_of(new, "ada") == {order}
         assert download(new, picture) == small(1)
+        eventually(lambda: lag(new) < 3600, "the restored shop's base")
         new.stop()
+
+        (successor,) = tmp_path.glob("bucket/*_*")
+        verified = old.tool("backup", "--verify", address).stdout
+        assert verified.startswith(f"{address}/{successor.name.partition('_')[0]}/")
+
+    third = server.database("restored_again")
+    with temporary_cluster(tmp_path / "3", {"lb": 1}, engine=third, **options) as last:
+        assert successor.name in last.tool("restore", address).stdout

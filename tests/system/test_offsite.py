@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 
+from cartnet.base import versions
 from tests.released import LATEST, source
 from tests.shop.pictures.photos import small
 from tests.system.clusters import temporary_cluster
@@ -200,15 +201,22 @@ def test_restore_to_the_moment_before_a_bad_import(tmp_path):
             (old.folder / "cheap.csv").write_text("sku,price\nA,1\nB,1\nC,1\n")
             imported = old.tool("import-catalog", "cheap.csv")
             assert staff.item("A")["price"] == 1, imported.stderr
-            buy(ada)
-            wait_until_uploaded(old)
+            dropped = [buy(ada)]
+            old.stop()
+            old.start_all()  # The next order is in a later chain.
+            dropped.append(buy(ada))
         old.stop()
 
     with temporary_cluster(tmp_path / "new", ONE_SERVER, extra=extra) as new:
-        assert "The shop is as it was at " in restore(new, address, "--until", before)
+        report = restore(new, address, "--until", before)
+        assert "The shop is as it was at " in report
+        assert [each for each in (order, *dropped) if f"({each})" in report] == dropped
+        assert "future" not in report
         assert orders_of(new, "ada") == {order}
         with operator(new) as staff:
             assert staff.item("A")["price"] == price != 1
+        late = new.tool("restore", "--data=x", "--until=2100-01-01T00:00Z", address)
+        assert "Warning: --until is in the future" in late.stdout, late.stderr
 
 
 def test_the_backup_follows_failovers_and_outlives_its_uploader(tmp_path):
@@ -278,6 +286,7 @@ def test_damage_in_the_bucket_is_named_and_nothing_is_restored(tmp_path):
 
         report = restore(new, address, *advice[1].split())
         assert "The bucket lacks an intact copy of 1 picture" in report
+        assert "The orders after that time cannot be listed. The object" in report
         assert orders_of(new, "ada") == {first}
 
 
@@ -301,7 +310,7 @@ def test_a_restore_warns_of_a_shard_that_did_not_answer(tmp_path):
 
 
 def test_a_chain_continues_through_an_upgrade(tmp_path):
-    """The base has a shard in the last release's format, and a round upgrades it."""
+    """The base has a shard in an older format, and a round upgrades it."""
     address, extra = folder_settings(tmp_path)
     groups = {"lb": 1, "s1": 3, "it": 1}
     with temporary_cluster(tmp_path / "old", groups, console=True, extra=extra) as old:
@@ -320,7 +329,8 @@ def test_a_chain_continues_through_an_upgrade(tmp_path):
             orders = {buy(ada)}
             wait_until_uploaded(old)
             chains = [*tmp_path.glob("bucket/*/*/base/contents")]
-            upgraded = "the group is now at format version"
+            # If the older replica led first, it has upgraded to its own version.
+            upgraded = f"the group is now at format version {versions.NEWEST}"
             shard_log = old.folder / "logs" / "s1r0.log"
             assert upgraded not in shard_log.read_text()
 

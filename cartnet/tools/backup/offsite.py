@@ -21,9 +21,11 @@ from cartnet.ops.backups.offsite.replay import Replay
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
 from cartnet.server.command_reactor import run_reactor
+from cartnet.tools.backup.dropped import describe_dropped
 from cartnet.tools.backup.file_writer import writing_to
 from cartnet.tools.backup.own_shop import find_own_shop
 from cartnet.tools.backup.workspace import workspace
+from cartnet.tools.rehearsal import is_rehearsal
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -117,6 +119,8 @@ def download(
             chain = chains.choose(path, until)
         file = folder / "shop.backup"
         outcome = chains.save(chain, until, file)
+        if until is not None:
+            notes += chains.describe_dropped(file, chain, until)
         yield Download(file, f"{reader.bucket.url}/{chain.path}", until, outcome, notes)
 
 
@@ -126,7 +130,8 @@ def _choose_to_verify(
     """Return the running shop's newest chain, or else the latest uploader's."""
     assert configuration.offsite is not None
     is_own_bucket = reader.bucket.url == configuration.offsite.bucket
-    if is_own_bucket and (own := find_own_shop(configuration, run_reactor)):
+    uploads_here = is_own_bucket and not is_rehearsal(configuration)
+    if uploads_here and (own := find_own_shop(configuration, run_reactor)):
         chain = reader.choose(own.id)
         return replace(chain, rounds=max(chain.rounds, own.rounds.get(chain.path, 0)))
     latest = max(reader.chains(), key=lambda each: each.written_at, default=None)
@@ -176,6 +181,29 @@ class _ChainDownloader:
             with file.open("wb") as opened, archive_in(opened) as archive:
                 replay.write_to(BackupWriter(archive, credentials=True))
         return replay.outcome
+
+    def describe_dropped(self, kept: Path, chain: StoredChain, until: int) -> list[str]:
+        """Compare a file that was saved from ``chain`` with the shop's latest state."""
+        file = self.folder / "latest.backup"
+        try:
+            latest = self._find_latest(chain)
+            is_readable = latest.last_round is not None or not latest.rounds
+            if latest == chain and is_readable and latest.last_time < until:
+                return []
+            self.save(latest, None, file, pictures=False)
+            return describe_dropped(kept, file)
+        except ToolError as error:
+            reason = re.split(r"(?<=\.)\s", str(error))[0]  # Its advice does not apply.
+            return [f"Warning: The orders after that time cannot be listed. {reason}"]
+        finally:
+            file.unlink(missing_ok=True)
+
+    def _find_latest(self, chain: StoredChain) -> StoredChain:
+        """Return the newest chain of the same shop, or of the one that replaced it."""
+        try:
+            return self.reader.choose()
+        except SeveralShops:
+            return self.reader.choose(chain.shop)
 
     @contextmanager
     def _replay(self, chain: StoredChain, until: int | None) -> Iterator[Replay]:
