@@ -18,14 +18,8 @@ import { loginView, logOut, noAccessView } from "./login.js";
 import { Model, usesPostgres } from "./model.js";
 import { Navigation } from "./navigation.js";
 import { PackingSlips } from "./packing_slips.js";
-
-
 import { watchRestoreReview } from "./restore_review.js";
-
-
 import { secondFactorButton } from "./second_factor.js";
-
-
 import { SetupChecklist } from "./setup.js";
 import { Shop } from "./shop.js";
 import { showShopSectionNotice } from "./shop_section_notice.js";
