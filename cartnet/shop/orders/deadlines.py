@@ -10,7 +10,10 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects import group
+
 if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.tables import HoldRow
 
 
@@ -19,6 +22,16 @@ def own(hold: HoldRow, grace: int) -> int:
     deadline = hold.ends_at - grace
     # On PostgreSQL, release 0.7.0 can move the deadline without setting `own_deadline`.
     return hold.own_deadline if deadline == hold.held_until else deadline
+
+
+def shown(tables: Tables, hold: HoldRow, grace: int) -> int:
+    """Return the deadline to tell the customer.
+
+    Staff may finish a review at any time, so the postponed deadline is shown only once
+    the order's own has passed.
+    """
+    deadline = own(hold, grace)
+    return deadline if deadline > group.time_at(tables, 0) else hold.ends_at - grace
 
 
 def move(hold: HoldRow, deadline: int, grace: int) -> HoldRow:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from cartnet.replication.objects import group
 from cartnet.shop.documents import rules as documents
-from cartnet.shop.orders import contacts
+from cartnet.shop.orders import contacts, deadlines
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.results import Order, Paid, ShownLine
 from cartnet.shop.orders.tables import HoldRow, OrderRow, PaymentRow
@@ -84,7 +84,9 @@ def _pay_by(tables: Tables, order: OrderRow) -> int | None:
     # Its deadline is then no longer stored.
     if hold is None or not hold.ends_at:
         return None
-    return group.to_wall_time(tables, hold.ends_at - grace_seconds(tables, order))
+    return group.to_wall_time(
+        tables, deadlines.shown(tables, hold, grace_seconds(tables, order))
+    )
 
 
 def _with_breakdown(order: Order, breakdown: Breakdown) -> Order:

@@ -89,7 +89,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar number: The order number shown to customers and staff. Orders from before
         release 0.3.0 have none.
     :ivar delivery: ``open``, ``packed``, ``shipped`` or ``returned``.
-    :ivar pay_by: For an ``unpaid`` order, the time at which its stock is released.
+    :ivar pay_by: For an ``unpaid`` order, the time at which its stock is released. The
+        review of a restore may postpone that.
     :ivar clearing: Whether the customer has started a payment that takes days, such as
         a direct debit, and its result is not known yet.
     :ivar payment_action: The step that a clearing payment waits for, such as paying a

@@ -11,6 +11,7 @@ from cartnet.replication.objects import group
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.fulfilment import UNKNOWN
+from cartnet.shop.orders.tables import HoldRow
 from cartnet.shop.orders.views import for_staff
 from cartnet.shop.payments import calls, unmatched
 from cartnet.shop.payments.commands import (
@@ -51,7 +52,9 @@ class PaymentSessionHandlers:
             row = orders.by_id(tables, context.args.order) or UNKNOWN.raise_()
             order = for_staff(orders.to_response(tables, row))
             session = tables.get(PaymentSessionRow, row.log_index)
-            return PaymentState(order, session, group.version(tables))
+            hold = tables.get(HoldRow, row.log_index)
+            is_held = hold is not None and hold.held_until > 0
+            return PaymentState(order, session, group.version(tables), is_held)
 
         return await self._dispatcher.read_linearizable(context, query)
 

@@ -91,11 +91,13 @@ class PaymentState(msgspec.Struct, frozen=True, omit_defaults=True):
     """An order, and its latest Stripe session.
 
     :ivar version: The shard's format version. Releases up to 0.7.0 do not send it.
+    :ivar is_held: Whether the review of a restore lets it be paid after ``pay_by``.
     """
 
     order: Order
     session: PaymentSessionRow | None
     version: int = versions.V8
+    is_held: bool = False
 
 
 class StripeTask(msgspec.Struct, frozen=True):

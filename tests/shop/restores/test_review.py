@@ -85,7 +85,9 @@ def test_only_earlier_orders_wait_for_the_review(shop, groups):
     shop.recover(*groups)
     later = shop.buy()
     assert shop.listed("unpaid") == [order]
+    assert shop.get(order)["pay_by"] < shop.get(later)["pay_by"]
     shop.skip(HOUR)
+    assert shop.get(order)["pay_by"] == shop.review()["ends_at"]
     assert (shop.status(order), shop.status(later)) == ("unpaid", "cancelled")
     assert not shop.get(order).get("changes")
     assert [each.kind for each in shop.notices()].count("restore_review") == 1
@@ -148,7 +150,7 @@ def test_an_extension_outlives_the_review(shop, days):
     shop.recover()
     pay_by = shop.log("s1").now() + days * DAY
     shop.staff("extend_payment", order=order, pay_by=pay_by)
-    assert shop.get(order)["pay_by"] == max(pay_by, shop.review()["ends_at"])
+    assert shop.get(order)["pay_by"] == pay_by
     shop.finish()
     assert shop.get(order)["pay_by"] == pay_by
 

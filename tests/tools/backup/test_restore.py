@@ -105,7 +105,7 @@ class RestoreTests(SynchronousTestCase):
         output = self.restore()
 
         self.assertRegex(
-            output, "^3 users, 3 items, 7 orders\nEverybody .* Guests cannot"
+            output, "^3 users, 3 items, 7 orders\nUnpaid .*\nEverybody .* Guests cannot"
         )
         self.assertIn("reset-operator-password", output)
         report = check.run(self.target, lambda step: None)

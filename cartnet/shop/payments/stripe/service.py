@@ -113,7 +113,7 @@ class StripeService:
         """
         await self.check_session(order_id)
         state = await self._records.find_state(order_id)
-        if state is None or not self._is_payable(state.order):
+        if state is None or not self._is_payable(state):
             raise not_payable()
         last = state.session
         if last is not None and last.is_open:
@@ -143,14 +143,15 @@ class StripeService:
         )
         return msgspec.json.decode(recorded, type=PaymentSessionRow).url
 
-    def _is_payable(self, order: Order) -> bool:
+    def _is_payable(self, state: PaymentState) -> bool:
+        order = state.order
         return (
             order.status == "unpaid"
             and not order.clearing
             and order.payment_method is not None
             and order.payment_method.id == STRIPE
             and amounts.is_supported(currency_of(order))
-            and self._wall() < (order.pay_by or 0)
+            and (state.is_held or self._wall() < (order.pay_by or 0))
         )
 
     def _describe_session(self, order: Order) -> NewSession:

@@ -1,0 +1,100 @@
+"""The owner reviews a shop that was restored from a backup."""
+
+from __future__ import annotations
+
+import re
+import shutil
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Browser, expect
+
+from cartnet.tools.backup.dropped import describe_dropped
+from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers, violations
+from tests.browser.operator_page import dialog, open_page
+from tests.system.clusters import temporary_cluster
+from tests.system.line_clients import ErrorResponse
+
+Restored = tuple[ShopHelper, list[dict], Path]
+
+
+def pay(shop: ShopHelper, order: dict) -> None:
+    args = {"order": order["id"], "amount": order["total"], "reference": "bank 7"}
+    shop.operator.call("confirm_payment", args)
+
+
+@pytest.fixture(scope="module")
+def restored(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Restored]:
+    """Restore a shop, which loses a payment, a shipment and its third order."""
+    folder = tmp_path_factory.mktemp("restored") / "c"
+    extra = "[shop]\ncurrency = EUR\npayment = outside\n"
+    with temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            shop = ShopHelper(cluster, operator)
+            with shop.customer(shop.create_account()) as ann:
+
+                def buy() -> dict:
+                    ann.call("add_to_cart", {"item": "A", "quantity": 1})
+                    return ann.call("checkout")
+
+                orders = [buy(), buy()]
+                pay(shop, orders[1])
+                assert not cluster.tool("backup", "kept").returncode
+                orders.append(buy())
+            pay(shop, orders[0])
+            parcel = {"delivery": "shipped", "tracking": "T1"}
+            operator.call("mark_order", {"order": orders[1]["id"], **parcel})
+        assert not cluster.tool("backup", "latest").returncode
+        cluster.stop("all")
+        shutil.rmtree(folder / "db")
+        assert "do not expire for 7 days" in cluster.tool("restore", "kept").stdout
+        cluster.start_all()
+        with cluster.operator() as operator:
+            yield ShopHelper(cluster, operator), orders, folder
+
+
+def test_the_dropped_changes_are_listed(restored: Restored) -> None:
+    _, orders, folder = restored
+    first, second, third = (f"order {o['number']} ({o['id']})" for o in orders)
+
+    summary, *lines = describe_dropped(folder / "kept", folder / "latest")
+
+    assert "drops 1 order, 1 payment and 1 shipment" in summary
+    assert [line.partition(" UTC  ")[2] for line in lines] == [
+        f"{third}, EUR 1.00",
+        f"payment of {first}, EUR 1.00, reference bank 7",
+        f"shipment of {second}, tracking number T1",
+    ]
+    (nothing,) = describe_dropped(folder / "latest", folder / "latest")
+    assert "drops no orders" in nothing
+
+
+def test_the_notice_leads_to_the_review(chromium: Browser, restored: Restored) -> None:
+    shop, (unpaid, unshipped, lost), _ = restored
+    with pytest.raises(ErrorResponse, match="not_found"):
+        pay(shop, lost)
+
+    with open_browsers(chromium, shop.cluster) as tabs:
+        page = open_page(tabs, shop, "sales")
+        page.get_by_role("link", name="Open the review").click()
+        for verb, order in (("paid", unpaid), ("shipped", unshipped)):
+            table = page.get_by_role("table", name=f"may have been {verb}")
+            expect(table.get_by_role("link")).to_contain_text([str(order["number"])])
+        expect(page.get_by_role("table", name="Unmatched")).to_contain_text("bank 7")
+        jump = re.compile(rf"jump from {unshipped['number']} to \d{{4,}}")
+        expect(page.get_by_text(jump)).to_be_visible()
+        assert violations(page) == []
+
+        page.get_by_role("button", name="Finish the review").click()
+        dialog(page, "Finish the review?").get_by_role("button", name="Finish").click()
+        expect(page).to_have_url(re.compile("#orders"))
+        assert shop.operator.call("get_restore_review")["review"] is None
+        expect(page.locator("#restore-notice")).to_be_hidden()
+
+        page.goto("/operator#settings")
+        page.get_by_role("button", name="Start a new series").click()
+        expect(page.get_by_role("dialog")).to_contain_text("This shop was restored")
+        page.get_by_role("button", name="Yes, continue").click()
+        expect(page.get_by_role("textbox", name="Prefix")).to_be_focused()
