@@ -108,9 +108,10 @@ class S3Bucket:
                 self._upload_stores = other, usual
 
     def get(self, name: str) -> bytes | None:
+        data = None
         with self._translating_errors(), _ignoring_missing_object():
-            return bytes(self._store.get(name).bytes())
-        return None
+            data = bytes(self._store.get(name).bytes())
+        return data
 
     def objects(self, folder: str) -> list[StoredObject]:
         with self._translating_errors():
