@@ -106,6 +106,12 @@ def test_opening_after_failures(tmp_path: Path) -> None:
         assert [item["name"] for item in on_sale["items"]] == ["Lamp"]
         assert "Keep a private, current copy" in output
 
+        server.run("systemctl stop cartnet; rm -r /var/lib/cartnet/*")
+        assert "remove [cluster] expect_data" in server.attempt(start)[1]
+        server.run("systemctl start cartnet")
+        journal = server.path("/run/journal")
+        eventually(lambda: "expect_data says" in journal.read_text(), "the refusal")
+
 
 @pytest.mark.skipif(NGINX is None, reason="nginx is not installed")
 def test_without_caddy(tmp_path: Path) -> None:
