@@ -13,6 +13,7 @@ Read in this order::
     background_jobs.py     webhooks, mail, card payments and scheduled backups
     alerts.py              assembles the alert mails and the ping
     process.py             starts and stops one process
+    last_upload.py         has a stopping process wait for the off-site backup
     system_environment.py  the real clock, randomness, network, disk and threads
     shard_lookup.py        reads the shard map before a process starts
     command_reactor.py     runs a reactor for the length of one command

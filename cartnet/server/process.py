@@ -23,12 +23,12 @@ from cartnet.base.logs.terminal import exit_with_error, print_error, print_line,
 from cartnet.base.timeouts import observe
 from cartnet.config.configuration import reload_configuration
 from cartnet.config.sections import ConfigurationError
-from cartnet.ops.backups.offsite.last_upload import upload_last_changes
 from cartnet.ops.backups.upgrade_copy import copy_before_upgrade
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
+from cartnet.server.last_upload import upload_last_changes
 from cartnet.shop.assembly.rate_limits import unknown_calls
 from cartnet.supervisor.child_processes import ChildProcessSupervisor
 from cartnet.supervisor.in_process import InProcessSupervisor

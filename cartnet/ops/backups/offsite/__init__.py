@@ -21,7 +21,6 @@ Read in this order::
     other_shops.py warns of other shops in the bucket that may be the real one
     progress.py    what the uploader reports
     child.py       runs the uploader in a child process
-    last_upload.py has a stopping process wait for its last changes to be uploaded
     listing.py     lists a bucket's chains, and chooses the one to restore
     replay.py      turns a chain into an ordinary backup
 """
