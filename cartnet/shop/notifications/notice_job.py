@@ -31,6 +31,7 @@ if TYPE_CHECKING:
 _BATCH_SIZE: Final = 25
 _POLL_SECONDS: Final = 2.0
 _DISCARD_SECONDS: Final = 3600.0
+_DEFERRED_SECONDS: Final = 3600  # Longer than greylisting lasts.
 
 T = TypeVar("T")
 
@@ -109,20 +110,24 @@ class NoticeJob:
     async def _deliver(self, owner: Owner, notices: list[OwnerNoticeRow]) -> bool:
         """Retry a mail until it is accepted or refused for good, and return which.
 
-        A refused mail is sent again without its details, because a thief could word
-        them so that a spam filter refuses it.
+        A mail that is refused, or deferred for long, is sent again without its details,
+        because a thief could word them so that a spam filter stops it.
         """
         first_tried_at, is_brief = self._store.now(), False
         while error := await self._try_to_send(owner, notices, is_brief):
             self._logger.warn("cannot mail the owner a notice: {why}", why=str(error))
             now = self._store.now()
             failed, due_at = after_failure(error, first_tried_at, now)
-            if not failed:
-                await pause(self._clock, due_at - now)
-            elif is_brief:
+            is_stuck = (
+                isinstance(error, MailRejected)
+                and now - first_tried_at >= _DEFERRED_SECONDS
+            )
+            if (failed or is_stuck) and not is_brief:
+                is_brief = True
+            elif failed:
                 return False
             else:
-                is_brief = True
+                await pause(self._clock, due_at - now)
         return True
 
     async def _try_to_send(

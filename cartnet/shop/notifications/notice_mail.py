@@ -12,15 +12,12 @@ from cartnet.base.i18n import format_money
 from cartnet.shop.machines.owner_notices import OwnerNoticeRow
 from cartnet.shop.notifications.mail_layout import (
     Block,
+    Letterhead,
     MailMessage,
     break_links,
     isolate_bidi,
 )
-from cartnet.shop.notifications.mail_parts import (
-    format_time,
-    owner_letterhead,
-    shop_link,
-)
+from cartnet.shop.notifications.mail_parts import format_time, shop_link
 from cartnet.shop.settings.cache import SettingsCache
 
 _Details = Mapping[str, str]
@@ -146,4 +143,6 @@ def notice_mail(
             first, *others = kind.describe(shop, msgspec.json.decode(notice.details))
         blocks += [f"{format_time(shop, notice.at)}:\n{first}", *others]
     blocks += [kind.advice, *shop_link(shop, "Open the operator's page", kind.page)]
-    return MailMessage(to, kind.title, blocks, notices[-1].at, owner_letterhead(shop))
+    # The name becomes the sender and starts the subject, so staff must not choose it.
+    letterhead = Letterhead(shop.from_file.name)
+    return MailMessage(to, kind.title, blocks, notices[-1].at, letterhead)

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import base64
+
 import pytest
+from cryptography.hazmat.primitives.hashes import SHA1
+from cryptography.hazmat.primitives.twofactor.totp import TOTP
 from twisted.internet.defer import Deferred
 from twisted.logger import Logger
 
@@ -121,6 +125,31 @@ def test_a_thief_gets_no_link_and_no_paragraph(shop):
     assert '"x / To undo this, open https: //evil. example"' in mail
 
 
+def test_a_thief_cannot_disguise_the_mail_by_renaming_the_shop(shop):
+    shop.job.on_step_down()
+    shop.change_settings(name="Cheap pills", payment_text="Pay Eve")
+    shop.run(1)
+    mail = notice_mail(shop.settings, "a@b.test", shop.queued(), is_brief=False)
+    assert "pills" not in mail.subject + mail.text + mail.html()
+
+
+def test_second_factors(shop):
+    secret = shop.ask("begin_totp", shop.operator, password=PASSWORD)["secret"]
+    app = TOTP(base64.b32decode(secret), 6, SHA1(), 30)
+    code = app.generate(shop.environment.wall()).decode()
+    recovery = shop.ask("confirm_totp", shop.operator, code=code)["recovery_codes"]
+    for required in (True, True, False):
+        shop.ask("require_totp", shop.operator, required=required)
+    shop.ask("disable_totp", shop.operator, password=PASSWORD, code=recovery[0])
+    lines = "".join(shop.mails()).splitlines()
+    assert [line for line in lines if "factor" in line] == [
+        "A second factor was set up for the operator.",
+        "Staff now need a second factor.",
+        "Staff no longer need a second factor.",
+        "The operator's second factor was removed.",
+    ]
+
+
 def test_staff(shop):
     shop.sign_up("eve")
     for rights in (["orders"], ["orders"], ["settings"], [], [], ["payments"]):
@@ -177,6 +206,23 @@ def test_a_refused_mail_is_sent_without_details_and_blocks_nothing(shop, refusal
     assert len(mails) == 2 - refusals
     assert "pills" not in "".join(mails)
     assert shop.queued() == []
+
+
+@pytest.mark.parametrize(
+    ("reply", "count", "has_details"),
+    [
+        (MailRejected("greylisted", permanent=False), 3, True),
+        (MailRejected("suspicious", permanent=False), 6, False),
+        (Undelivered("down"), 6, True),
+    ],
+)
+def test_details_are_dropped_after_an_hour_of_deferrals(
+    shop, reply, count, has_details
+):
+    shop.replies = [reply] * count
+    shop.change_settings(payment_text="Cheap pills")
+    [mail] = [mail for _ in range(24) for mail in shop.mails(900)]
+    assert ("pills" in mail) == has_details
 
 
 @pytest.mark.parametrize("shop", [{"has_owner": False}], indirect=True)
