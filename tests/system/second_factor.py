@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import json
 import subprocess
 import zipfile
+from contextlib import closing
 from typing import Any
 
 import pytest
 
+from tests.released.websocket import WebSocket
 from tests.system.clusters import ProcessCluster
 from tests.system.line_clients import ErrorResponse, LineClient
 from tests.system.web import api
@@ -22,6 +25,11 @@ def oathtool(secret: str) -> list[str]:
 def call(cluster: ProcessCluster, name: str, args: Any, **fields: Any) -> Any:
     with LineClient(cluster.balancers[0]) as line:
         return line.call(name, args, **fields)
+
+
+def _ask(socket: WebSocket, name: str, args: Any) -> Any:
+    socket.send_text(json.dumps({"id": 1, "call": name, "args": args}))
+    return socket.receive()
 
 
 def refusal(cluster: ProcessCluster, credentials: dict[str, str]) -> str:
@@ -50,7 +58,12 @@ class EnrolledUser:
         assert refusal(cluster, self.credentials) == "code_required"
         assert refusal(cluster, {**self.credentials, "code": self.code}) == "code_used"
         assert refusal(cluster, {**self.credentials, "code": used}) == "code_wrong"
-        call(cluster, "login", {**self.credentials, "code": unused})
+        with closing(WebSocket(cluster.console_port, {}, 10)) as socket:
+            refused = _ask(socket, "login", self.credentials)
+            assert refused["error"]["details"] == {"reason": "code_required"}
+            assert "error" in _ask(socket, "find_orders", {})
+            assert "ok" in _ask(socket, "login", {**self.credentials, "code": unused})
+            assert "ok" in _ask(socket, "find_orders", {})
         for _ in range(5):
             assert refusal(cluster, {**self.credentials, "code": "0"}) == "code_wrong"
         with pytest.raises(ErrorResponse, match="rate_limited"):
