@@ -171,8 +171,8 @@ def make_parser() -> argparse.ArgumentParser:
     tool.add_argument(
         "--with-credentials",
         action="store_true",
-        help="include password hashes and API tokens; the backup must then be kept "
-        "secret",
+        help="include password hashes, second factors and API tokens; the backup must "
+        "then be kept secret",
     )
     tool.add_argument(
         "--running",
