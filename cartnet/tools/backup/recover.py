@@ -9,7 +9,6 @@ import importlib
 from contextlib import ExitStack, closing, suppress
 from itertools import count
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -34,6 +33,7 @@ from cartnet.shop.assembly.machines import machine_for
 from cartnet.tools.backup.reconcile import after_recovery, after_shard_recovery
 from cartnet.tools.backup.recover_files import SurvivingFile, lock_surviving_files
 from cartnet.tools.backup.working_copy import GroupCopy
+from cartnet.tools.backup.workspace import workspace
 from cartnet.verification.offline.files import PARTS, copy_database
 from cartnet.verification.offline.shard_map import read_shard_map
 from cartnet.verification.report import FINDING_CHARACTERS_MAX
@@ -297,10 +297,8 @@ def _recover(
             epoch, notes = _recover_file(live_path, group, files, chosen, now_ms)
             undo.pop_all()
         else:
-            with TemporaryDirectory(
-                prefix="recovering-", dir=live_path.parent
-            ) as folder:
-                draft = Path(folder) / live_path.name
+            with workspace("recovering-", live_path.parent) as folder:
+                draft = folder / live_path.name
                 copy_database(chosen.path, draft)
                 epoch, notes = _recover_file(draft, group, files, chosen, now_ms)
                 undo.pop_all()
