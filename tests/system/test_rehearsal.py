@@ -16,8 +16,9 @@ from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import PASSWORD, RetryingClient
 from tests.system.line_clients import ErrorResponse
 from tests.system.probes import request
-from tests.system.test_mail import SMALL, engine, mail_section, smtp
-from tests.system.test_offsite import ENCRYPTION_KEY
+from tests.system.test_mail import SMALL, engine, mail_section, place_orders, smtp
+from tests.system.test_offsite import ENCRYPTION_KEY, folder_settings
+from tests.system.test_offsite_moves import wait_for_chains
 from tests.system.test_old_hosts import (
     BACKUP,
     buy,
@@ -139,6 +140,31 @@ def test_beside_a_live_shop(tmp_path, request, engine, stripe, smtp, outside):
             press_pay(open_page)
             shop.wait_for_status(unpaid, "placed")
         live.stop()
+
+
+def test_from_a_bucket_with_a_process_for_each_replica(tmp_path, outside):
+    address, extra = folder_settings(tmp_path)
+    with temporary_cluster(tmp_path / "live", SMALL, extra=extra) as live:
+        live.start_all()
+        wait_for_chains(live)
+        live.stop()
+    uploaded = set(tmp_path.glob("bucket/**/*"))
+
+    with temporary_cluster(
+        tmp_path / "copy", SMALL, console=True, extra=outside.ini
+    ) as copy:
+        assert NOTICE in succeed(copy, "restore", "--rehearsal", address)
+        copy.warnings.append(f"warning  {NOTICE}\n")
+        start(copy, "all", "--processes")
+        copy.wait_until_serving()
+        place_orders(copy, ADA)
+        assert "This is a rehearsal" in request(copy, "/")[1]
+        wait_seconds(copy, 3)
+        copy.stop()
+        assert copy.out("all").count(NOTICE) == 1
+
+    assert not outside.was_contacted()
+    assert set(tmp_path.glob("bucket/**/*")) == uploaded
 
 
 def test_on_three_hosts_with_the_same_configuration(hosts):
