@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, expect
 
-from cartnet.tools.backup.dropped import describe_dropped
+from cartnet.tools.backup.dropped import describe_losses, find_losses
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers, violations
 from tests.browser.operator_page import dialog, open_page
 from tests.system.clusters import temporary_cluster
@@ -59,7 +59,7 @@ def test_the_dropped_changes_are_listed(restored: Restored) -> None:
     _, orders, folder = restored
     first, second, third = (f"order {o['number']} ({o['id']})" for o in orders)
 
-    summary, *lines = describe_dropped(folder / "kept", folder / "latest")
+    summary, *lines = describe_losses(find_losses(folder / "kept", folder / "latest"))
 
     assert "drops 1 order, 1 payment and 1 shipment" in summary
     assert [line.partition(" UTC  ")[2] for line in lines] == [
@@ -67,7 +67,7 @@ def test_the_dropped_changes_are_listed(restored: Restored) -> None:
         f"payment of {first}, EUR 1.00, reference bank 7",
         f"shipment of {second}, tracking number T1",
     ]
-    (nothing,) = describe_dropped(folder / "latest", folder / "latest")
+    (nothing,) = describe_losses(find_losses(folder / "latest", folder / "latest"))
     assert "drops no orders" in nothing
 
 

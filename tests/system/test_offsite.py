@@ -304,7 +304,11 @@ def test_a_restore_warns_of_a_shard_that_did_not_answer(tmp_path):
         assert "off-site backup: s2 cannot be read" in old.logs()
 
     with temporary_cluster(tmp_path / "new", groups, extra=extra) as new:
-        assert "Warning: Shard s2 did not answer after " in restore(new, address)
+        report = restore(new, address)
+        (last,) = re.findall(r"Warning: Shard s2 did not answer after (\S+),", report)
+        report = new.tool("restore", "--data=x", f"--until={last}", address).stdout
+        assert "drops no orders" not in report
+        assert f"The orders of shard s2 after {last} cannot be listed" in report
         with operator(new) as staff:
             assert staff.item("A")["price"] == 77
 

@@ -26,23 +26,28 @@ S = TypeVar("S", bound=msgspec.Struct)
 _KINDS: Final = {"paid": "payment", "settled": "payment", "shipped": "shipment"}
 """The kind of loss that each order event stands for."""
 
-_Loss = tuple[int, str, str]
+Loss = tuple[int, str, str]
 """The time, the kind and the description of something that is dropped."""
 
 
-def describe_dropped(kept: Path, latest: Path) -> list[str]:
-    """Return a summary of what only ``latest`` holds, and then a line for each thing.
+def find_losses(kept: Path, latest: Path) -> set[Loss]:
+    """Return the orders, payments and shipments that only ``latest`` holds.
 
     :param kept: the backup that is restored.
-    :param latest: a later backup of the same shop.
+    :param latest: a later backup of the same shop, or of a restored copy of it.
     """
+    losses: set[Loss] = set()
     with open_backup(kept) as old, open_backup(latest) as new:
-        losses: list[_Loss] = []
         for group in new.contents.groups:
             if group.kind == "shard":
-                losses += _in_shard(old, new, group.name)
+                losses.update(_in_shard(old, new, group.name))
             elif group.kind == "inventory":
-                losses += _in_inventory(old, new, group.name)
+                losses.update(_in_inventory(old, new, group.name))
+    return losses
+
+
+def describe_losses(losses: set[Loss]) -> list[str]:
+    """Return a summary, and then a line for each loss."""
     if not losses:
         return ["This restore drops no orders, payments or shipments."]
     kinds = [kind for _, kind, _ in losses]
@@ -58,7 +63,7 @@ def describe_dropped(kept: Path, latest: Path) -> list[str]:
     ]
 
 
-def _in_shard(old: BackupReader, new: BackupReader, shard: str) -> Iterator[_Loss]:
+def _in_shard(old: BackupReader, new: BackupReader, shard: str) -> Iterator[Loss]:
     # A pending checkout counts as dropped: the restore may refuse or renumber it.
     placed = {row.log_index for row in _rows(old, shard, OrderRow) if row.placed_at}
     known = set(map(_identify, _events(old, shard)))
@@ -79,7 +84,7 @@ def _in_shard(old: BackupReader, new: BackupReader, shard: str) -> Iterator[_Los
             yield event.at, kind, text
 
 
-def _in_inventory(old: BackupReader, new: BackupReader, name: str) -> Iterator[_Loss]:
+def _in_inventory(old: BackupReader, new: BackupReader, name: str) -> Iterator[Loss]:
     known = {(p.order_id, p.reference) for p in _rows(old, name, UnmatchedPaymentRow)}
     for each in _rows(new, name, UnmatchedPaymentRow):
         if (each.order_id, each.reference) not in known:

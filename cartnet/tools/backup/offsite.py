@@ -21,7 +21,7 @@ from cartnet.ops.backups.offsite.replay import Replay
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
 from cartnet.server.command_reactor import run_reactor
-from cartnet.tools.backup.dropped import describe_dropped
+from cartnet.tools.backup.dropped import Loss, describe_losses, find_losses
 from cartnet.tools.backup.file_writer import writing_to
 from cartnet.tools.backup.own_shop import find_own_shop
 from cartnet.tools.backup.workspace import workspace
@@ -183,27 +183,48 @@ class _ChainDownloader:
         return replay.outcome
 
     def describe_dropped(self, kept: Path, chain: StoredChain, until: int) -> list[str]:
-        """Compare a file that was saved from ``chain`` with the shop's latest state."""
+        """Compare a file that was saved from ``chain`` with the shop's later states."""
         file = self.folder / "latest.backup"
+        losses: set[Loss] = set()
+        warnings = []
         try:
-            latest = self._find_latest(chain)
-            is_readable = latest.last_round is not None or not latest.rounds
-            if latest == chain and is_readable and latest.last_time < until:
-                return []
-            self.save(latest, None, file, pictures=False)
-            return describe_dropped(kept, file)
+            for shop in self._list_copies(chain):
+                latest = self.reader.choose(shop)
+                is_readable = latest.last_round is not None or not latest.rounds
+                if is_readable and latest.last_time < until:
+                    continue
+                outcome = self.save(latest, None, file, pictures=False)
+                losses |= find_losses(kept, file)
+                warnings += [
+                    f"Warning: The orders of shard {name} after {format_time(since)}"
+                    " cannot be listed, because it did not answer."
+                    for name, since in outcome.silent_since.items()
+                ]
         except ToolError as error:
             reason = re.split(r"(?<=\.)\s", str(error))[0]  # Its advice does not apply.
-            return [f"Warning: The orders after that time cannot be listed. {reason}"]
+            which = "Further" if losses else "The"
+            warnings.append(
+                f"Warning: {which} orders after that time cannot be listed. {reason}"
+            )
         finally:
             file.unlink(missing_ok=True)
+        if warnings and not losses:
+            return warnings
+        return describe_losses(losses) + warnings
 
-    def _find_latest(self, chain: StoredChain) -> StoredChain:
-        """Return the newest chain of the same shop, or of the one that replaced it."""
-        try:
-            return self.reader.choose()
-        except SeveralShops:
-            return self.reader.choose(chain.shop)
+    def _list_copies(self, chain: StoredChain) -> list[str]:
+        """Return a chain's shop, and then the other copies of that shop.
+
+        A restore gives the shop a new id, but its shards keep theirs.
+        """
+        assert chain.contents is not None
+        ids = chain.contents.group_ids.items()
+        shops = {
+            each.shop
+            for each in self.reader.chains()
+            if each.contents and each.contents.group_ids.items() & ids
+        }
+        return [chain.shop, *sorted(shops - {chain.shop})]
 
     @contextmanager
     def _replay(self, chain: StoredChain, until: int | None) -> Iterator[Replay]:
