@@ -13,6 +13,7 @@ from itertools import count
 
 import pytest
 
+from tests.released import LATEST, source
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
@@ -126,7 +127,8 @@ def test_a_signal_to_the_process_group_loses_no_acknowledged_write(tmp_path, opt
             assert staff.item("A")["price"] == prices[-1]
 
 
-def test_three_hosts_stop_in_turn(tmp_path):
+@pytest.mark.parametrize("hosts", ["210", "012"], ids=["leader last", "leader first"])
+def test_three_hosts_stop_in_turn(tmp_path, hosts):
     address, extra = folder_settings(tmp_path)
     extra = extra.replace("seconds = 1\n", SELDOM)
     with shop(tmp_path / "old", extra, {"lb": 3, "s1": 3, "it": 3}) as old:
@@ -137,15 +139,35 @@ def test_three_hosts_stop_in_turn(tmp_path):
         wait_for_chains(old)
         with RetryingClient("ada", old.balancers) as ada:
             ada.sign_up()
-            for host in "21":
+            for host in hosts[:2]:
                 buy(ada)
                 old.stop(host)
                 assert NOT_UPLOADED not in old.out(host)
         old.warnings.append(f"warning  {NOT_UPLOADED}.*\n")
-        old.stop("0")
+        old.stop(hosts[2])
 
-        assert NOT_UPLOADED in old.out("0")  # A minority cannot know what was written.
+        # A minority cannot know what was written.
+        assert NOT_UPLOADED in old.out(hosts[2])
         assert "2 orders" in old.tool("backup", "--verify", address).stdout
+
+
+def test_a_stop_waits_for_the_upload_of_the_last_release(tmp_path):
+    address, extra = folder_settings(tmp_path)
+    extra = extra.replace("seconds = 1\n", "seconds = 4\n")
+    with shop(tmp_path / "old", extra, {"lb": 1, "s1": 1, "it": 1}) as old:
+        old.environment = {"PYTHONPATH": str(source(LATEST))}
+        old.start_replica("it0")
+        old.environment = {}
+        old.start("new", "--replica=lb0", "--replica=s1r0", "--admin", "none")
+        wait_for_chains(old)
+        with RetryingClient("ada", old.balancers) as ada:
+            ada.sign_up()
+            buy(ada)
+        old.stop("new")
+        old.stop("it0")
+
+        assert NOT_UPLOADED not in old.out("new")
+        assert "1 order" in old.tool("backup", "--verify", address).stdout
 
 
 @needs_minio
@@ -176,15 +198,16 @@ def test_a_vanished_round_and_a_vanished_data_folder_are_noticed(tmp_path):
             buy(ada)
         wait_until_uploaded(cluster)
         (uploader,) = uploaders(cluster)
-        os.kill(uploader, signal.SIGSTOP)  # Otherwise it might be first to notice.
-        try:
-            (last := max(tmp_path.glob("bucket/*/0*/0*"))).unlink()
-            missing = f"/{last.name} is missing"
-            assert missing in doctor(cluster)
-            assert missing in cluster.tool("backup", "--verify", address).stderr
-        finally:
-            os.kill(uploader, signal.SIGCONT)
-        wait_for_chains(cluster, 2)
+        for chains, pattern in (2, "0*"), (3, "base/contents"):
+            os.kill(uploader, signal.SIGSTOP)  # Otherwise it might be first to notice.
+            try:
+                (last := max(tmp_path.glob(f"bucket/*/0*/{pattern}"))).unlink()
+                missing = f"/{last.name} is missing"
+                assert missing in doctor(cluster)
+                assert missing in cluster.tool("backup", "--verify", address).stderr
+            finally:
+                os.kill(uploader, signal.SIGCONT)
+            wait_for_chains(cluster, chains)
         cluster.stop()
         assert "1 order" in cluster.tool("backup", "--verify", address).stdout
 

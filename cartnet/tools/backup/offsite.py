@@ -132,6 +132,7 @@ def _choose_to_verify(
     is_own_bucket = reader.bucket.url == configuration.offsite.bucket
     uploads_here = is_own_bucket and not is_rehearsal(configuration)
     if uploads_here and (own := find_own_shop(configuration, run_reactor)):
+        own.require_chain(reader)
         chain = reader.choose(own.id)
         return replace(chain, rounds=max(chain.rounds, own.rounds.get(chain.path, 0)))
     latest = max(reader.chains(), key=lambda each: each.written_at, default=None)

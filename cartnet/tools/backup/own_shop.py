@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine
 
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.backups.offsite.listing import BucketReader
     from cartnet.replication.client.group import GroupClient
 
     Question = Callable[[Any], Coroutine[Any, Any, "OwnShop | None"]]
@@ -35,6 +36,15 @@ class OwnShop(NamedTuple):
 
     id: str
     rounds: dict[str, int]
+
+    def require_chain(self, reader: BucketReader) -> None:
+        """Raise UnreadableObject if the chain that the shop is writing has vanished.
+
+        An older chain would otherwise pass for the newest.
+        """
+        # A bucket without this shop may be one that it will use only after a restart.
+        if self.rounds and self.id in reader.shops():
+            reader.read_contents(max(self.rounds))
 
 
 def find_own_shop(

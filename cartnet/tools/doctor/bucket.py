@@ -67,7 +67,11 @@ def check_bucket(
             configuration, lambda ask: in_reactor(reactor, ask(reactor))
         )
     try:
+        if own is not None:
+            own.require_chain(reader)
         yield _check_newest(reader, settings.hours, own)
+    except UnreadableObject as error:
+        yield failed("backup", f"The newest backup cannot be read. {error}")
     except BucketError as error:
         if probed.level is Level.OK:
             yield failed("backup", str(error))
@@ -118,14 +122,15 @@ def _shares_disk(bucket: Bucket, data: Path) -> bool:
 
 
 def _check_newest(reader: BucketReader, hours: int, own: OwnShop | None) -> Finding:
-    """Check that the newest complete backup has all its objects, and decrypt two."""
+    """Check that the newest complete backup has all its objects, and decrypt two.
+
+    :raises UnreadableObject: if its table of contents cannot be read.
+    """
     shops = reader.shops()
     newest = sorted(_newest_chains(reader, [own.id] if own else shops))
     chains = reader.chains(newest[-1][1]) if newest else []
     if chains and chains[0].problem:
-        return failed(
-            "backup", f"The newest backup cannot be read. {chains[0].problem}"
-        )
+        raise chains[0].problem
     if not chains or chains[0].contents is None:
         whose = " of this shop" if own and shops else ""
         return warning(
