@@ -362,10 +362,14 @@ def start_on_small_disk(cluster):
 def test_suddenly_full_disk(shop, owner):
     """The inventory stops at its next write, so it has no leader to send the mail."""
     with shop() as cluster:
+        # The log is on that disk too, as on most servers.
+        ini = cluster.folder / "cartnet.ini"
+        ini.write_text(ini.read_text().replace("[cluster]", "[cluster]\nlogs = db/log"))
         inside = start_on_small_disk(cluster)
         owner.wait_for_ping()
 
-        (inside / "ballast").write_bytes(bytes(disk_usage(inside).free))
+        with pytest.raises(OSError, match="No space"):
+            (inside / "ballast").write_bytes(bytes(disk_usage(inside).total))
         cluster.admin_command("stock A 5")
         owner.expect_start("a disk is filling up", "MB of 67.1 MB free")
         (inside / "ballast").unlink()
