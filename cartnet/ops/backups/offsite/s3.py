@@ -111,7 +111,7 @@ class S3Bucket:
         data = None
         with self._translating_errors(), _ignoring_missing_object():
             data = bytes(self._store.get(name).bytes())
-        return data
+        return data  # noqa: RET504 (the block may be left early)
 
     def objects(self, folder: str) -> list[StoredObject]:
         with self._translating_errors():
