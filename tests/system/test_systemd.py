@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import fcntl
+import math
 import re
 import shutil
+import time
 from datetime import UTC, datetime
 
 import pytest
@@ -105,7 +107,9 @@ def test_opening_moving_and_restoring(internet, owner):
     # The bucket now has two shops, and the data folder is a mount point.
     orders |= sell(new)
     shop.wait_until_uploaded(new)
-    moment = datetime.now(UTC).isoformat()
+    second = math.ceil(time.time())  # The bucket's times are rounded up.
+    eventually(lambda: time.time() > second, "the next second")
+    moment = datetime.fromtimestamp(second, UTC).isoformat()
     dropped = sell(new)
     new.run(guide("Restoring on the same server"))
     new.run("systemctl start cartnet")
