@@ -112,7 +112,7 @@ class StopTests(SynchronousTestCase):
         self.console = FakePart("console", self.events)
         self.replicas = FakePart("replicas", self.events)
         self.replicas.ended = succeed(None)
-        configuration = SimpleNamespace(data=Path("db"))
+        configuration = SimpleNamespace(data=Path("db"), offsite=None)
         process = Process(
             cast("Any", SimpleNamespace(configuration=configuration)),
             None,
