@@ -5,10 +5,13 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, TypeVar
+from urllib.parse import urlsplit
 
 from cartnet.base.errors import ApiError
 from cartnet.ops import ctl
 from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.address import normalise_address
+from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.topology import INVENTORY
 
 if TYPE_CHECKING:
@@ -27,10 +30,12 @@ class OperatorPassword:
 
     :ivar configuration: names the admin port, which supplies a one-time code if the
         operator has a second factor.
+    :ivar url: the value of ``--url``, which may name another shop.
     """
 
     text: str = field(repr=False)
     configuration: Configuration | None = field(default=None, repr=False)
+    url: str | None = None
 
     @property
     def token(self) -> str | None:
@@ -50,10 +55,17 @@ class OperatorPassword:
     def fetch_arguments_with_code(self) -> dict[str, str]:
         """Return the arguments of ``login``, with a code from the admin port.
 
-        :raises ToolError: if the admin port gives no code.
+        :raises ToolError: if the URL is not this shop's, or the admin port gives no
+            code.
         """
         reply, succeeded = "none is configured", False
         if self.configuration is not None:
+            if self.url and not _is_own_url(self.configuration, self.url):
+                raise ToolError(
+                    f"The operator at {self.url} has a second factor, and login codes "
+                    "go only to this shop's own addresses ([console] listen and [shop] "
+                    "url). Use a --password-file that contains an API token."
+                )
             try:
                 reply, succeeded = ctl.run(self.configuration, ["login-code"], None)
             except ToolError as error:
@@ -79,3 +91,20 @@ class OperatorPassword:
 def needs_code(error: ApiError) -> bool:
     """Return whether a login failed only because it had no code."""
     return error.details.get("reason") == "code_required"
+
+
+def _is_own_url(configuration: Configuration, url: str) -> bool:
+    own = [configuration.shop.url]
+    listen = configuration.console_listen
+    if listen and (endpoint := parse_endpoint(listen)).port:
+        own.insert(0, endpoint.local_url(endpoint.port))
+    try:
+        return any(_origin(each) == _origin(url) for each in own if each)
+    except ValueError:
+        return False
+
+
+def _origin(url: str) -> tuple[str, str, int]:
+    parts = urlsplit(url)
+    port = parts.port or (443 if parts.scheme == "https" else 80)
+    return parts.scheme, *normalise_address(parts.hostname or "", port)

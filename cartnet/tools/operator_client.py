@@ -253,7 +253,7 @@ def run_as_operator(
     from cartnet.tools.line_client import LineConnection
 
     timeout = configuration.timing.request_timeout + 2
-    password = operator_password(password_file, configuration)
+    password = operator_password(password_file, configuration, url)
 
     def client_for(
         addresses: Sequence[str], connect: Callable[[str], ShopConnection]
@@ -307,18 +307,20 @@ def run_as_operator(
 
 
 def operator_password(
-    given: Path | None, configuration: Configuration
+    given: Path | None, configuration: Configuration, url: str | None
 ) -> OperatorPassword:
     """Return the password of the ``operator`` account.
 
     It is read from the file ``given``, if there is one. Otherwise it comes from the
     configuration or, failing that, from the password file that the shop generated.
+
+    :param url: the value of ``--url``, if the command was given one.
     """
     if given is None and configuration.operator_password is not None:
-        return OperatorPassword(configuration.operator_password, configuration)
+        return OperatorPassword(configuration.operator_password, configuration, url)
     path = given or configuration.operator_password_file
     try:
-        return OperatorPassword(path.read_text("utf-8-sig").strip(), configuration)
+        return OperatorPassword(path.read_text("utf-8-sig").strip(), configuration, url)
     except (OSError, UnicodeDecodeError) as error:
         reason = error.strerror if isinstance(error, OSError) else "expected UTF-8"
         hint = ""

@@ -46,7 +46,9 @@ def run_ctl(parsed: argparse.Namespace, configuration: Configuration) -> int:
             partial(
                 ctl_http.run_command,
                 url=parsed.url,
-                password=operator_password(parsed.password_file, configuration),
+                password=operator_password(
+                    parsed.password_file, configuration, parsed.url
+                ),
                 words=parsed.command,
                 timeout=ctl.REPLY_SECONDS_MAX,
             )
@@ -87,7 +89,7 @@ def _check_live(parsed: argparse.Namespace, configuration: Configuration) -> int
 
     return command.run(
         with_rehearsal(configuration),
-        operator_password(parsed.password_file, configuration),
+        operator_password(parsed.password_file, configuration, url=None),
         live_options.options(parsed),
         parsed.report,
         parsed.history,
@@ -339,7 +341,7 @@ def run_copy_pictures(parsed: argparse.Namespace, configuration: Configuration) 
     job = partial(
         command.run,
         url=parsed.url or console_url(configuration),
-        password=operator_password(parsed.password_file, configuration),
+        password=operator_password(parsed.password_file, configuration, parsed.url),
         show=_progress,
         warn=_warn,
         allow_private=parsed.allow_private,
@@ -385,7 +387,7 @@ def run_sample(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.tools import sample
 
     url = parsed.url or sample.console_url(configuration)
-    password = operator_password(parsed.password_file, configuration)
+    password = operator_password(parsed.password_file, configuration, parsed.url)
     job = partial(sample.run, url=url, password=password, remove=parsed.remove)
     print(command_reactor.run_reactor(job))
     return 0

@@ -93,6 +93,16 @@ def test_commands_log_in_through_the_admin_port_or_with_a_token(tmp_path: Path) 
         args = {"name": "script", "rights": ["catalogue", "cluster"]}
         token = call(cluster, "create_token", args, session=operator.session)["token"]
         (tmp_path / "token").write_text(token)
+        own_port, cluster.console_port = cluster.console_port, free_ports(1)[0]
+        cluster.configure()  # The URL now looks like another shop's.
+        for name, *words in (
+            ("ctl", "list"),
+            ("export-catalog", "other.csv"),
+            ("sample",),
+            ("copy-pictures",),
+        ):
+            assert "own addresses" in cluster.tool(name, *url, *words).stderr
+        cluster.console_port = own_port
         cluster.admin_port = free_ports(1)[0]  # Out of reach, as on another machine.
         cluster.configure()
         assert "API token" in cluster.tool("ctl", *url, "list").stderr
