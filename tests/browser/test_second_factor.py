@@ -33,7 +33,8 @@ def test_staff_set_up_a_required_factor(
     shop.operator.call("put_staff", {"user": user, "rights": ["orders"]})
     owner, page = open_page(browsers, shop, "people"), browsers.page(width=320)
     try:
-        expect(owner.get_by_role("rowheader", name=user)).to_be_visible()
+        row = owner.get_by_role("table", name="Staff").get_by_role("row", name=user)
+        expect(row.get_by_text("Not set up")).to_be_visible()
         owner.get_by_label("Require a second factor").check()
         expect(owner.get_by_text("Staff now need a second").first).to_be_visible()
         start_login(page, "/operator", user)
@@ -53,6 +54,8 @@ def test_staff_set_up_a_required_factor(
         recovery_codes = items.all_inner_texts()
         page.get_by_role("button", name="Done").click()
         expect(page.get_by_role("button", name="Log out")).to_be_visible()
+        owner.reload()
+        expect(row.get_by_text("On", exact=True)).to_be_visible()
 
         for path, code in (("/operator", second), ("/#/login", recovery_codes[0])):
             other = browsers.page(width=320)

@@ -221,14 +221,16 @@ export class Customers {
       );
       return;
     }
+    const factors = new Map(staff.map(({ user }) => [user, h("span", {}, "…")]));
     setChildren(
       this.staff,
       table(
         "Staff",
-        ["Username", "Permissions", ""],
+        ["Username", "Permissions", "Second factor", ""],
         staff.map(({ user, rights }) => [
           h("span", { class: "wrap-anywhere", dir: "auto" }, user),
           formatPermissions(rights),
+          factors.get(user),
           h(
             "div",
             { class: "row-s" },
@@ -256,6 +258,22 @@ export class Customers {
         ]),
       ),
     );
+    this.#showFactors(factors);
+  }
+
+  /** Show who has a second factor. Only each account's shard knows, and it may be down. */
+  async #showFactors(cells) {
+    for (const [user, cell] of cells) {
+      if (!this.staff.contains(cell)) return; // A newer list has replaced this one.
+      try {
+        const { totp } = await api("GET", `/account?${new URLSearchParams({ user })}`);
+        cell.className = totp ? "badge ok" : "badge warn";
+        cell.textContent = totp ? "On" : "Not set up";
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error;
+        cell.textContent = "Unknown";
+      }
+    }
   }
 
   /**
