@@ -28,7 +28,8 @@ CODE_DELAY_SECONDS_MAX: Final = 86_400
 _MESSAGES: Final = {
     "code_required": "This account has a second factor. Enter the code from your"
     " authenticator app, or a recovery code. Scripts need an API token.",
-    "code_wrong": "The code is wrong. Enter the current code from your app.",
+    "code_wrong": "The code is wrong or was already used. Enter the current code from"
+    " your app, or an unused recovery code if you have one.",
     "code_used": "This code has already been used. Wait for the next one.",
 }
 
