@@ -229,7 +229,13 @@ def run_restore(parsed: argparse.Namespace, configuration: Configuration) -> int
     with (
         _progress_cleared(),
         keeping_owners(configuration.data, configuration.logs),
-        audited(configuration.logs, _warn, "restore", file=parsed.file),
+        audited(
+            configuration.logs,
+            _warn,
+            "restore",
+            file=parsed.file,
+            rehearsal=parsed.rehearsal,
+        ),
         _backup_file(parsed, configuration) as (path, notes),
     ):
         # If the folder has replica files, the restore fails with a clearer error.

@@ -126,6 +126,13 @@ class MainTests(SynchronousTestCase):
             "cannot write to the audit log.*\n.*cannot read",
         )
 
+    def test_audit_marks_a_rehearsal(self) -> None:
+        file, log = str(self.folder / "shop.backup"), self.folder / "logs" / "audit.log"
+        self.run_tool("restore", "--rehearsal", file)
+        self.run_tool("restore", file)
+        acts = map(json.loads, log.read_text().splitlines())
+        self.assertEqual([act["args"]["rehearsal"] for act in acts], [True, False])
+
     def test_no_password(self) -> None:
         """If the password file was never created, the error explains how to get one."""
         status, out, err = self.run_tool("check", "--live")

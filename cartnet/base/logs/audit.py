@@ -20,6 +20,7 @@ class AuditRecord(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar session: identifies the login session, but cannot be used to authenticate.
     :ivar left_out: the number of audit records from the same port that were dropped
         between the last written record and this one.
+    :ivar reason: the ``reason`` of an error, or ``recovery_code`` for a login with one.
     """
 
     who: str | None
@@ -29,6 +30,7 @@ class AuditRecord(msgspec.Struct, frozen=True, omit_defaults=True):
     args: dict[str, Any] = {}
     session: str | None = None
     left_out: int = 0
+    reason: str | None = None
 
     def to_line(self, time: str, via: str) -> str:
         """Format the record as one line of JSON in printable ASCII."""

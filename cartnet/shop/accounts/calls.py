@@ -28,6 +28,7 @@ from cartnet.shop.accounts.results import (
     Tokens,
     Whoami,
 )
+from cartnet.shop.accounts.totp.codes import is_recovery_code
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.addresses.calls import check_email
 from cartnet.shop.addresses.mail_addresses import is_address
@@ -128,6 +129,10 @@ class LoginArgs(CredentialsArgs, frozen=True):
 
     retry_after: Annotated[Trusted[Total], Omittable(versions.V8)] | None = None
     code: Annotated[LoginCode, Omittable(versions.V9)] | None = None
+
+    @property
+    def has_recovery_code(self) -> bool:
+        return is_recovery_code(self.code or "")
 
 
 class ChangePasswordArgs(Arguments, frozen=True):

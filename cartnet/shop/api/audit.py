@@ -76,28 +76,36 @@ class Audit:
         else:
             # Look the user up first, because the call may end the session.
             user_lookup = Deferred.fromCoroutine(self._users.load(context))
-        outcome = "internal"
+        outcome, reason = "internal", None
         try:
             response: Any = await handler(context)
             outcome = "ok"
             if context.request.call == "login":
                 token = response["session"]
                 self._users.put(response["session"], context.args.username)
+                if context.args.has_recovery_code:
+                    reason = "recovery_code"
             return response
         except ApiError as error:
-            outcome = error.code
+            outcome, reason = error.code, error.details.get("reason")
             raise
         except CancelledError:
             outcome = "timeout"
             raise
         finally:
             if user_lookup is None:
-                self.log(context, token, outcome)
+                self.log(context, token, outcome, reason)
             else:
-                user_lookup.addCallback(lambda _: self.log(context, token, outcome))
+                user_lookup.addCallback(
+                    lambda _: self.log(context, token, outcome, reason)
+                )
 
     def log(
-        self, context: RequestContext[Any], token: str | None, outcome: str
+        self,
+        context: RequestContext[Any],
+        token: str | None,
+        outcome: str,
+        reason: str | None = None,
     ) -> None:
         """Log the outcome of a request that was made with the session ``token``."""
         call, user, args = (
@@ -132,7 +140,7 @@ class Audit:
         session = token and session_id(token)
         address = context.caller.address or None
         act = AuditRecord(
-            user, address, call, outcome, args, session, self._dropped_count
+            user, address, call, outcome, args, session, self._dropped_count, reason
         )
         self._dropped_count = 0
         self._logger.debug("{audit.what}: {audit.outcome}", audit=act)

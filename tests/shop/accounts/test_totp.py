@@ -185,6 +185,24 @@ class OperatorFactorTests(FactorCase):
         self.market.clock.advance(62)
         self.assertEqual(self.refusal(**second), {"reason": "code_wrong"})
 
+    def test_the_audit_log_gives_reasons_and_marks_recovery_codes(self) -> None:
+        recovery = self.confirm()[0]
+        self.refusal(password="wrong words")
+        self.refusal()
+        self.log_in(code=self.code(1))
+        self.log_in(**self.call_group("it", "create_login_code"))
+        self.log_in(code=recovery.replace("-", "  "))
+        self.refusal(code=recovery)
+        reasons = [act.reason for act in self.market.acts if act.what == "login"]
+        expected = [None, "code_required", None, None, "recovery_code", "code_wrong"]
+        self.assertEqual(reasons[-6:], expected)
+
+    def test_the_error_fits_a_used_recovery_code(self) -> None:
+        recovery = self.confirm()[0]
+        self.log_in(code=recovery)
+        error = self.assertRaises(ApiError, self.log_in, code=recovery)
+        self.assertIn("an unused recovery code", error.message)
+
     def test_clients_cannot_make_the_admin_calls(self) -> None:
         for call in ("create_login_code", "remove_totp"):
             self.assertEqual(self.refused(call, self.operator), "bad_request")

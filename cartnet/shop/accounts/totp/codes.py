@@ -34,8 +34,17 @@ def provisioning_uri(secret: str, username: str, issuer: str) -> str:
 
 def hash_code(code: str) -> str:
     """Hash a code as it was typed, ignoring case, spaces and hyphens."""
+    return hash_token(_fold(code))
+
+
+def is_recovery_code(code: str) -> bool:
+    """Return whether a code has a recovery code's length, which no other kind has."""
+    return len(_fold(code)) == ONE_TIME_CODE_BYTES * 8 // 5  # It is in base32.
+
+
+def _fold(code: str) -> str:
     folded = unicodedata.normalize("NFKC", code).lower().replace("-", "")
-    return hash_token("".join(folded.split()))
+    return "".join(folded.split())
 
 
 def find_step(secret: str, code_hash: str, wall_time: int) -> int | None:

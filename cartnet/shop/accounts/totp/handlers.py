@@ -82,7 +82,9 @@ class TotpHandlers:
         return {}
 
     async def _create_login_code(self, context: RequestContext) -> object:
-        code = codes.format_one_time_code(self._token_bytes(codes.ONE_TIME_CODE_BYTES))
+        random_bytes = self._token_bytes(codes.ONE_TIME_CODE_BYTES)
+        # The prefix keeps the audit log from taking this for a recovery code.
+        code = f"admin-{codes.format_one_time_code(random_bytes)}"
         await self._propose(context, CreateLoginCode(OPERATOR, codes.hash_code(code)))
         return {"code": code}
 
