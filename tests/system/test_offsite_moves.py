@@ -81,7 +81,14 @@ def test_a_shop_moves_and_its_old_server_returns(tmp_path):
         wait_for_chains(new)
         new.stop()
         assert "Another copy" not in new.logs()
-        assert "6 orders" in new.tool("restore", "--data", "third", BUCKET).stdout
+        latest = new.tool("restore", "--data", "third", BUCKET).stdout
+        assert "6 orders" in latest
+        assert "newer copy" not in latest
+        successor, first = re.findall(rf"{BUCKET}/((\w+)_\w+)/", latest)[0]
+        origin = f"restored from {first} at 2"
+        outdated = new.tool("restore", "--data", "first", f"{BUCKET}/{first}").stdout
+        assert f"Warning: {BUCKET}/{successor} is a newer copy" in outdated
+        assert origin in outdated
 
         new.start_all()
         old.start_all()
@@ -92,6 +99,7 @@ def test_a_shop_moves_and_its_old_server_returns(tmp_path):
         refused = new.tool("restore", "--data", "fourth", BUCKET).stderr
 
     assert "several shops" in refused
+    assert re.findall(rf"(\d) orders, .*{origin}", refused) == ["6"]
     assert sorted(re.findall(r"(\d) orders, last write at 2", refused)) == ["5", "6"]
 
 

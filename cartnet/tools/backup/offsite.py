@@ -55,14 +55,14 @@ class Download:
     A chain is a full backup and the changes that were uploaded after it.
 
     :ivar address: the chain's address.
-    :ivar until_notes: lines about the effect of ``until``.
+    :ivar loss_notes: lines about the effect of ``until``, and about newer copies.
     """
 
     file: Path
     address: str
     until: int | None
     outcome: Outcome
-    until_notes: list[str]
+    loss_notes: list[str]
 
     def notes(self) -> list[str]:
         """Return lines for the report of a restore."""
@@ -70,7 +70,7 @@ class Download:
         return [
             f"The shop is as it was at {format_time(self.outcome.time)}.",
             f"{self.address} has no later write{limit}.",
-            *self.until_notes,
+            *self.loss_notes,
             *(f"Warning: {each}" for each in self.outcome.warnings()),
         ]
 
@@ -117,11 +117,30 @@ def download(
             chain = _choose_to_verify(configuration, reader)
         else:
             chain = chains.choose(path, until)
+            notes += _warn_of_newer_copies(reader, chain.shop, until)
         file = folder / "shop.backup"
         outcome = chains.save(chain, until, file)
         if until is not None:
             notes += chains.describe_dropped(file, chain, until)
         yield Download(file, f"{reader.bucket.url}/{chain.path}", until, outcome, notes)
+
+
+def _warn_of_newer_copies(
+    reader: BucketReader, shop: str, until: int | None
+) -> Iterator[str]:
+    """Yield a warning for each copy of a shop that a later restore has made."""
+    restored_at = reader.read_origin(shop).restored_at
+    for other in reader.shops():
+        if layout.original_id(other) != layout.original_id(shop):
+            continue
+        origin = reader.read_origin(other)
+        is_newer = origin.predecessor == shop or origin.restored_at > restored_at
+        if is_newer and (until is None or origin.restored_at <= until):
+            yield (
+                f"Warning: {reader.bucket.url}/{other} is a newer copy of this shop,"
+                f" {reader.describe_origin(other)}. Any orders that it took are missing"
+                " here. If it was the real shop, restore that address instead."
+            )
 
 
 def _choose_to_verify(
@@ -165,7 +184,9 @@ class _ChainDownloader:
         with suppress(ToolError), self._replay(chain, None) as replay:
             total = sum(each.count_orders() for each in replay.groups.values())
             orders = count(total, "order")
-        return f"{orders}, last write at {format_time(chain.last_time)}"
+        summary = f"{orders}, last write at {format_time(chain.last_time)}"
+        origin = self.reader.describe_origin(chain.shop)
+        return f"{summary}, {origin}" if origin else summary
 
     def save(
         self,

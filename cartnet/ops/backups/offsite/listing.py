@@ -119,6 +119,13 @@ class BucketReader:
     def read_round(self, chain: str, number: int) -> Round:
         return self._decode(layout.round_name(chain, number), Round)
 
+    def read_origin(self, shop: str) -> Origin:
+        """Return a shop's origin, which is blank if its record cannot be read."""
+        try:
+            return self._decode(layout.origin_name(shop), Origin)
+        except UnreadableObject:
+            return Origin()
+
     def _decode(self, name: str, kind: type[T]) -> T:
         return msgspec.json.decode(self.read(name), type=kind)
 
@@ -183,6 +190,12 @@ class BucketReader:
         """Return one line for each backup chain: its address, then its description."""
         return [f"{self.bucket.url}/{each.path}  {each.describe()}" for each in chains]
 
+    def describe_origin(self, shop: str) -> str:
+        """Return "restored from SHOP at TIME", or "" if no restore is recorded."""
+        origin = self.read_origin(shop)
+        source, time = origin.predecessor, format_time(origin.restored_at)
+        return f"restored from {source} at {time}" if source else ""
+
     # --- Choosing --------------------------------------------------------------------
 
     def choose(self, path: str = "", until: int | None = None) -> StoredChain:
@@ -208,7 +221,7 @@ class BucketReader:
             shops = {each.shop for each in chains if each.may_begin_by(until)}
             chains = [each for each in chains if each.shop in shops] or chains
         if len(shops := {each.shop for each in chains}) > 1:
-            shops -= {self._find_replaced(each, listed) for each in shops}
+            shops -= {self.find_replaced(each, listed) for each in shops}
             if len(shops) != 1:
                 raise SeveralShops(chains)
             chains = [each for each in chains if each.shop in shops]
@@ -230,12 +243,9 @@ class BucketReader:
             "No backup goes back to that time. These backups exist:", chains
         )
 
-    def _find_replaced(self, shop: str, chains: Sequence[StoredChain]) -> str | None:
+    def find_replaced(self, shop: str, chains: Sequence[StoredChain]) -> str | None:
         """Return a shop's predecessor, unless that has uploaded since the restore."""
-        try:
-            origin = self._decode(layout.origin_name(shop), Origin)
-        except UnreadableObject:
-            return None
+        origin = self.read_origin(shop)
         began_at = self.began_at(shop) or 0.0
         # The hosts' clocks reveal uploads between the restore and the first start. A
         # chain's time is rounded up, and a restore's down.

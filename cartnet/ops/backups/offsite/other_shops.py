@@ -38,21 +38,43 @@ def find_warning(
             return (
                 f"Another copy of this shop uploaded to {reader.bucket.url}/{other} at"
                 f" {format_time(int(uploaded_at))}, so two servers may be taking"
-                " orders. Stop the one that is not the real shop. This warning ends"
-                f" {hours} hours after that copy's last upload."
+                f" orders. {_describe_origins(reader, shop, other)} Stop the one that"
+                f" is not the real shop. This warning ends {hours} hours after that"
+                " copy's last upload."
             )
     is_restored = shop != layout.original_id(shop)
     if began_at is None or is_restored or configuration.expect_data:
         return None
-    for other in others:
-        if _cluster_before(reader, other, began_at) == configuration.topology.cluster:
-            return (
-                "This shop started empty, although its cluster has backups in"
-                f" {reader.bucket.url}/{other}. If its data is missing, stop it, and"
-                " mount the data folder or restore that address. If you meant to start"
-                " anew, set [cluster] expect_data = yes and restart."
-            )
-    return None
+    earlier = {
+        layout.original_id(each)
+        for each in others
+        if _cluster_before(reader, each, began_at) == configuration.topology.cluster
+    }
+    if not earlier:
+        return None
+    copies = [each for each in others if layout.original_id(each) in earlier]
+    return (
+        "This shop started empty, although its cluster has backups. If its data is"
+        " missing, stop it. Then mount the data folder, or move the new data away and"
+        f" run {_suggest_restore(reader, copies)}. If you meant to start anew, set"
+        " [cluster] expect_data = yes and restart."
+    )
+
+
+def _describe_origins(reader: BucketReader, shop: str, other: str) -> str:
+    ours, theirs = reader.describe_origin(shop), reader.describe_origin(other)
+    text = f"This one is {shop}, and was {ours}." if ours else f"This one is {shop}."
+    return f"That copy was {theirs}. {text}" if theirs else text
+
+
+def _suggest_restore(reader: BucketReader, shops: list[str]) -> str:
+    """Return a command, which names a shop only if that has replaced all the others."""
+    chains = [chain for each in shops for chain in reader.chains(each)]
+    latest = {each.shop for each in chains if each.contents or each.problem}
+    latest -= {reader.find_replaced(each, chains) for each in latest}
+    if len(latest) == 1:
+        return f"`cartnet restore {reader.bucket.url}/{latest.pop()}`"
+    return f"`cartnet restore {reader.bucket.url}`, which lists the backups"
 
 
 def _first_upload(reader: BucketReader, shop: str) -> float:

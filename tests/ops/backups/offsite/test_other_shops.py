@@ -27,8 +27,24 @@ def test_two_copies_warn_of_each_other_until_one_has_stopped(tmp_path):
 
     assert f"/{SHOP} at 1970-01-01T00:05:00Z" in warning(chains, OTHER_SHOP, 300 + DAY)
     assert f"/{OTHER_SHOP} at " in warning(chains, SHOP, 310)
+    origin = f"was restored from {SHOP} at 1970-01-01T00:02:30Z"
+    assert f"That copy {origin}. This one is {SHOP}." in warning(chains, SHOP, 310)
+    assert f"one is {OTHER_SHOP}, and {origin}." in warning(chains, OTHER_SHOP, 310)
     assert warning(chains, OTHER_SHOP, 2 * DAY) is None
     assert warning(chains, SHOP, 2 * DAY) is None
+
+
+def test_an_empty_shop_names_a_backup_only_if_it_has_replaced_the_others(tmp_path):
+    chains = Chains(tmp_path)
+    chains.begin(SHOP, 100)
+    chains.begin(OTHER_SHOP, 200, SHOP)
+    chains.begin(EMPTY_SHOP, 300)
+    command = f"`cartnet restore {chains.bucket.url}"
+    assert f"{command}/{OTHER_SHOP}`." in warning(chains, EMPTY_SHOP, 310)
+
+    chains.add((250, 2))
+
+    assert f"{command}`, which lists" in warning(chains, EMPTY_SHOP, 310)
 
 
 def test_only_the_shop_that_started_empty_warns_of_that(tmp_path):
