@@ -72,7 +72,10 @@ def test_empty_folder_where_data_is_expected(cluster: ProcessCluster) -> None:
     cluster.wait_for_output("all", "create the file db/it.start-empty")
     for name in ("it0", "lb0"):
         wait_until_stopped(cluster, name, "[cluster] expect_data says")
-    assert "have stopped and need repair" in cluster.tool("doctor").stdout
+    found = " ".join(cluster.tool("doctor").stdout.split())
+    assert "have stopped and need repair" in found
+    assert "The group it has stopped: no replica has the group's data, but" in found
+    assert "operator's page says" not in found
     for group in ("it", "lb"):
         (cluster.folder / "db" / f"{group}.start-empty").touch()
     assert wait_for_stock(cluster) != 42

@@ -10,6 +10,7 @@ Read in this order::
     command.py   lists the checks, and prints their findings without secrets
     http.py      makes requests to one address of a web server
     shop.py      the shop on this machine, and the problems that it reports
+    groups.py    the reasons why its groups have stopped
     address.py   the public address: its name, its certificate and its shop
     proxy.py     the headers, WebSockets and metrics at that address
     services.py  the mail server, Stripe and the alerts

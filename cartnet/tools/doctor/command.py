@@ -59,7 +59,9 @@ def _list_checks(
     mail = partial(services.check_mail, configuration, reactor, mail_to, skip=no_mail)
     return [
         Check("config", partial(_check_configuration, configuration)),
-        Check("shop", partial(shop.check_shop, configuration), "Look at its log."),
+        Check(
+            "shop", partial(shop.check_shop, configuration, reactor), "Look at its log."
+        ),
         *storage.folder_checks(configuration),
         Check(
             "database",

@@ -7,7 +7,7 @@ import ssl
 from contextlib import suppress
 from functools import partial
 from http import HTTPStatus
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 from urllib.parse import urlsplit
 
 import msgspec
@@ -24,7 +24,9 @@ from cartnet.tools.doctor.findings import (
     skipped,
     warning,
 )
+from cartnet.tools.doctor.groups import find_stopped
 from cartnet.tools.doctor.http import WebServer, connect_tcp, connect_unix, describe
+from cartnet.tools.doctor.runner import in_reactor
 from cartnet.web.http.connection_info import CONNECTION, ConnectionInfo
 from cartnet.web.http.routes import PREFIX
 
@@ -90,7 +92,7 @@ def identify(server: WebServer) -> Identity | None:
     return None
 
 
-def check_shop(configuration: Configuration) -> Iterator[Finding]:
+def check_shop(configuration: Configuration, reactor: Any = None) -> Iterator[Finding]:
     server = local_server(configuration)
     if server is None:
         yield skipped("shop", "[console] listen names no web server on this machine.")
@@ -115,23 +117,28 @@ def check_shop(configuration: Configuration) -> Iterator[Finding]:
                 "If the shop's data went missing, a new shop with the demo products"
                 " would open in its place. Set [cluster] expect_data = yes.",
             )
+        yield from _list_problems(server, "The operator's page says what to do.")
     elif refusal := response.decode(ErrorResponse):
         yield failed(
             "shop",
             f"It is running, but not ready. {sentence(refusal.error.message)} Look at"
             f" the log in {configuration.logs}.",
         )
+        if reactor is not None and configuration.engine is None:
+            stopped = in_reactor(reactor, find_stopped(configuration, reactor))
+            for name, reason in sorted(stopped.items()):
+                yield failed("shop", f"The group {name} has stopped: {reason}.")
+        # Staff may be unable to log in to the operator's page.
+        yield from _list_problems(server, "See docs/monitoring.md.")
     else:
         yield failed(
             "shop",
             f"Another program answers at {server.host}. Stop it, or change [console]"
             " listen.",
         )
-        return
-    yield from _list_problems(server)
 
 
-def _list_problems(server: WebServer) -> Iterator[Finding]:
+def _list_problems(server: WebServer, advice: str) -> Iterator[Finding]:
     """Repeat the running shop's own list of problems, which covers all its hosts."""
     response = server.get("/metrics")
     is_open = response.status == HTTPStatus.OK
@@ -151,6 +158,4 @@ def _list_problems(server: WebServer) -> Iterator[Finding]:
         title = KINDS[kind].title if kind in KINDS else kind
         text = sentence(f"{title} ({subject})" if subject else title)
         is_mild = kind == "certificate" or kind.endswith("_warning")
-        yield (warning if is_mild else failed)(
-            "problems", f"{text} The operator's page says what to do."
-        )
+        yield (warning if is_mild else failed)("problems", f"{text} {advice}")

@@ -1,0 +1,41 @@
+"""Asks the replicas why their groups have stopped.
+
+The web server tells that only to staff, who cannot log in to a stopped shop.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import gather
+from cartnet.ops.errors import ToolError
+from cartnet.replication.replica.status import Status
+from cartnet.tools.backup.backup import connect
+
+if TYPE_CHECKING:
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.client.group import GroupClient
+
+_ANSWER_SECONDS_MAX: Final = 3.0
+
+
+async def find_stopped(configuration: Configuration, reactor: Any) -> dict[str, str]:
+    """Return the reason of each group that has stopped, by the group's name."""
+    reasons: dict[str, str] = {}
+
+    async def ask(client: GroupClient, member: str) -> None:
+        with suppress(ApiError):
+            reply = await client.call_member(
+                member, "supervise", {"command": "status"}, timeout=_ANSWER_SECONDS_MAX
+            )
+            if reason := msgspec.json.decode(reply, type=Status).stopped:
+                reasons[client.group.name] = reason
+
+    with suppress(ToolError), connect(configuration, reactor) as shop:
+        clients = shop.clients.values()
+        await gather(ask(each, name) for each in clients for name in each.group.names)
+    return reasons
