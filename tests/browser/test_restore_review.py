@@ -84,7 +84,8 @@ def test_the_notice_leads_to_the_review(chromium: Browser, restored: Restored) -
             expect(table.get_by_role("link")).to_contain_text([str(order["number"])])
         expect(page.get_by_role("table", name="Unmatched")).to_contain_text("bank 7")
         jump = re.compile(rf"jump from {unshipped['number']} to \d{{4,}}")
-        expect(page.get_by_text(jump)).to_be_visible()
+        expect(page.get_by_text(jump)).to_contain_text("does not mean")
+        expect(page.get_by_text("Any changes between")).to_contain_text("the restore")
         assert violations(page) == []
 
         page.get_by_role("button", name="Finish the review").click()

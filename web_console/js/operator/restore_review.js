@@ -108,13 +108,15 @@ export class RestoreReview {
     return h(
       "div",
       { class: "card card-pad stack-s" },
-      h("p", {}, "Changes from ", time("lost_since"), " to ", time("began_at"), " may be lost."),
+      h("p", {}, "Any changes between ", time("lost_since"), " and the restore may be lost."),
       next !== null &&
         h(
           "p",
           {},
-          `Order numbers jump ${last ? `from ${last} ` : ""}to ${next}. Any order with a skipped `,
-          "number is lost: look for such orders in your mailbox.",
+          `Order numbers jump ${last ? `from ${last} ` : ""}to ${next}. This keeps a number from `,
+          "being used twice, and does not mean that orders were lost. To find any that were, look ",
+          "for the skipped numbers in your emails and bank statements. You get no email about an ",
+          "unpaid order, so you may hear of it only when its customer pays.",
         ),
       h(
         "p",
