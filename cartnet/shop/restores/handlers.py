@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 from cartnet.base import versions
@@ -46,7 +47,11 @@ class ReviewFollower:
             return StoredReview(None)
         own = await dispatcher.read_linearizable(context, rules.latest)
         command = args.review and FollowRestoreReview(args.review, args.reported)
-        if command and rules.is_behind(own, command):
+        has_unheld = partial(rules.has_unheld_orders, wall_time=dispatcher.store.now())
+        if command and (
+            rules.is_behind(own, command)
+            or await dispatcher.store.read(has_unheld, stale=True)
+        ):
             await dispatcher.propose(command, context.deadline)
             own = await dispatcher.read_linearizable(context, rules.latest)
         # Compare the rows, because a proposal that timed out may have moved deadlines.

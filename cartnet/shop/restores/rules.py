@@ -128,15 +128,30 @@ def is_behind(own: ReviewRow | None, command: FollowRestoreReview) -> bool:
     return (own.began_at, own.is_finished) < (new.began_at, new.is_finished)
 
 
+def has_unheld_orders(tables: Tables, wall_time: int) -> bool:
+    """Return whether an order that is under review could still expire.
+
+    A recovery can lose the end of a checkout, and the payment after it. That order has
+    no deadline to move until it has been placed again.
+    """
+    own = latest(tables)
+    if own is None or not own.is_open(wall_time):
+        return False
+    unheld = "ends_at > 0 AND held_until = 0 AND log_index <= ? LIMIT 1"
+    return bool(tables.select(HoldRow, unheld, own.last_order))
+
+
 def follow(tables: Tables, now: int, command: FollowRestoreReview) -> None:
     """Adopt the inventory's review in a shard, unless the command is outdated."""
     own, review = latest(tables), command.review
+    wall_time = group.to_wall_time(tables, now)
     if not is_behind(own, command):
+        if own and has_unheld_orders(tables, wall_time):
+            _hold_orders(tables, own.last_order, now + own.ends_at - wall_time)
         return
     last = _last_order(tables, "placed_at < ?", review.began_at)
     last = max(last, own.last_order if own else 0)
     tables.put(replace(review, last_order=last))
-    wall_time = group.to_wall_time(tables, now)
     if review.is_open(wall_time):
         _hold_orders(tables, last, now + review.ends_at - wall_time)
     else:

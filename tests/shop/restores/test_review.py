@@ -6,9 +6,11 @@ from collections.abc import Iterator
 
 import pytest
 from msgspec.structs import replace
+from twisted.internet.defer import fail
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.shop.checkout.commands import AllocateStock
 from cartnet.shop.machines.owner_notices import OwnerNoticeRow
 from cartnet.shop.orders.tables import HoldRow
 from cartnet.shop.restores import queries, rules
@@ -97,6 +99,28 @@ def test_only_earlier_orders_wait_for_the_review(shop, groups):
     assert (shop.status(order), shop.stock()) == ("cancelled", 1000)
     assert shop.review() is None
     shop.finish()
+
+
+def test_a_checkout_whose_end_was_lost_waits_too(shop, monkeypatch):
+    """The shard hears of the review before it has placed the order again."""
+    propose = shop.groups["it"].propose
+
+    def refuse_allocations(member, command):
+        if isinstance(command, AllocateStock):
+            return fail(ApiError("unavailable", "not done"))
+        return propose(member, command)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(shop.groups["it"], "propose", refuse_allocations)
+        with pytest.raises(ApiError):
+            shop.buy()
+        shop.recover("s1")
+    shop.run(10)
+    (order,) = shop.listed("unpaid")
+    shop.skip(HOUR)
+    assert shop.status(order) == "unpaid"
+    shop.finish()
+    assert (shop.status(order), shop.review()) == ("cancelled", None)
 
 
 def test_a_review_ends_after_seven_days(shop):
