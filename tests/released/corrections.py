@@ -83,6 +83,15 @@ wrong. The test also fails if a listed difference no longer occurs.
 """
 
 
+def add_ignored_weight(export: dict[str, Any]) -> dict[str, Any]:
+    """Return a release's export with the weight that it ignored in ``own.csv``.
+
+    A listed difference would leave the rows after this one uncompared.
+    """
+    row = '"mug","Mug","4.50","7","","","","no","","","","","{}"'
+    return {**export, "out": export["out"].replace(row.format(""), row.format(300))}
+
+
 def hide_staff(released: Any, today: Any, *, for_customer: bool = False) -> Any:
     """Return a release's response with "staff" for the names that customers lose.
 

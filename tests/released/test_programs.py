@@ -24,7 +24,7 @@ from tests.released.conversation import (
     parse,
     read,
 )
-from tests.released.corrections import CORRECTED, hide_staff
+from tests.released.corrections import CORRECTED, add_ignored_weight, hide_staff
 from tests.released.player import Player, play, play_both
 
 STANDARD = {"0.7.0/selling", "0.1.0/http"}
@@ -93,6 +93,8 @@ def compare(release: Player, today: Player, requests: list[Request]) -> None:
         assert has_outcome(released[0], request.ends), (request.place, released[0])
         is_export = "export_guest" in request.text or "guests/export" in request.text
         corrected = hide_staff(released[1], current[1], for_customer=is_export)
+        if request.text == "$ cartnet export-catalog":
+            corrected = add_ignored_weight(corrected)
         found += differences(request.text, corrected, current[1])
     texts = {request.text for request in requests}
     expected = {each for each in CORRECTED[release.version] if each.request in texts}
