@@ -119,7 +119,8 @@ def test_overview_shows_database_health(
     """The overview reports whether the database responds, and hides Raft details."""
     browsers.allow_error("50[34].*/api/v1/(search|stock|categories)")
     overview, items = open_page(browsers, shop), open_page(browsers, shop, "items")
-    health, notice = overview.locator(".health"), items.locator(".notice.warn")
+    health = overview.locator(".health")
+    notice = items.locator(".notice.warn[role=status]")
     outage_text = "The database is not responding."
     expect(health).to_contain_text("The database is responding")
     expect(overview.get_by_text("leader")).to_be_hidden()
