@@ -85,10 +85,10 @@ def _(replace: Replace) -> None:
 
 @mutant("M137", "orders keep the settings that were saved first")
 def _(replace: Replace) -> None:
-    def save(tables: Any, command: Any) -> Any:
+    def save(tables: Any, now: int, command: Any) -> Any:
         if (first := settings.saved(tables)) is not None:
             command = changed(command, settings=msgspec.json.encode(first).decode())
-        return original(tables, command)
+        return original(tables, now, command)
 
     original = replace(settings, "save", save)
 
@@ -102,7 +102,7 @@ def _(replace: Replace) -> None:
 def _(replace: Replace) -> None:
     async def start_payment(self: Any, order_id: str) -> Any:
         state = await self._records.find_state(order_id)
-        if state.session is None or not self._is_payable(state.order):
+        if state.session is None or not self._is_payable(state):
             return await original(self, order_id)
         new = self._describe_session(state.order)
         return (await self.api.create_session(new)).url
