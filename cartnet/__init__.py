@@ -11,6 +11,7 @@ Each package may import only those below it::
     ops/           the admin line and scheduled backups
     supervisor/    starts, stops and pauses replicas
     postgres/      PostgreSQL in place of replicas
+    importer/      reads spreadsheets, and imports the catalogue from them
     shop/          one folder for each feature of the shop
     config/        cartnet.ini and the command line
     storage.py     keeps a documented import working

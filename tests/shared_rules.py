@@ -20,9 +20,9 @@ from cartnet.base.arithmetic import normalise_percent
 from cartnet.base.currencies import Currency
 from cartnet.base.limits import STOCK_MAX
 from cartnet.base.resources import resource
+from cartnet.importer.fields.cells import money
 from cartnet.shop.api.field_types import Email, is_valid
 from cartnet.shop.catalogue import gtin
-from cartnet.shop.catalogue.spreadsheets.fields import money
 from cartnet.shop.discounts.calls import Percent, normalise_code
 from cartnet.shop.search.text import category_path
 from cartnet.shop.settings.model import Settings

@@ -15,21 +15,21 @@ import msgspec
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_FILE_BYTES_MAX
-from cartnet.ops.errors import ToolError
-from cartnet.shop.catalogue.results import DescribedItems
-from cartnet.shop.catalogue.spreadsheets.comparison import SIMILAR_ID
-from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
-from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
-from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan
-from cartnet.shop.catalogue.spreadsheets.importer import Progress, read_plan
-from cartnet.shop.catalogue.spreadsheets.options import with_layout
-from cartnet.shop.catalogue.spreadsheets.report import (
+from cartnet.importer.fields.context import ImportOptions
+from cartnet.importer.fields.options import with_layout
+from cartnet.importer.importer import Progress, read_plan
+from cartnet.importer.plan.comparison import SIMILAR_ID
+from cartnet.importer.plan.import_plan import ImportPlan
+from cartnet.importer.plan.report import (
     Report,
     format_notice,
     format_remark,
     format_report,
 )
-from cartnet.shop.catalogue.spreadsheets.writer import CsvExport
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.writer import CsvExport
+from cartnet.ops.errors import ToolError
+from cartnet.shop.catalogue.results import DescribedItems
 from cartnet.tools.catalogue_upload import (
     UPGRADING_MESSAGE,
     CatalogueUpload,

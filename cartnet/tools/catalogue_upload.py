@@ -17,18 +17,18 @@ from typing_extensions import override
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
-from cartnet.ops.errors import ToolError
-from cartnet.shop.catalogue.commands import StagedItem
-from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Imported
-from cartnet.shop.catalogue.spreadsheets.comparison import Summary
-from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
-from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan
-from cartnet.shop.catalogue.spreadsheets.importer import (
+from cartnet.importer.importer import (
     Importer,
     ImportResult,
     PlanRunner,
     Progress,
 )
+from cartnet.importer.plan.comparison import Summary
+from cartnet.importer.plan.import_plan import ImportPlan
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.ops.errors import ToolError
+from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Imported
 from cartnet.tools.operator_client import (
     CallResult,
     OperatorClient,
@@ -132,7 +132,7 @@ def probe_currency(configuration: Configuration) -> Currency | None:
 
 
 class _BlockingShop:
-    """Implements :class:`~cartnet.shop.catalogue.spreadsheets.importer.Shop`."""
+    """Implements :class:`~cartnet.importer.importer.Shop`."""
 
     def __init__(self, client: OperatorClient) -> None:
         self._client = client

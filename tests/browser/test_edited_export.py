@@ -13,7 +13,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from tests.browser.browsers import ShopHelper, open_browsers, violations
 from tests.browser.operator_page import open_page
-from tests.shop.catalogue.spreadsheets.files import csv_text
+from tests.importer.files import csv_text
 from tests.system.clusters import temporary_cluster
 from tests.system.customers import RetryingClient
 

@@ -7,7 +7,7 @@ from playwright.sync_api import expect
 
 from tests.browser.browsers import violations
 from tests.browser.operator_page import open_page
-from tests.shop.catalogue.spreadsheets.files import workbook
+from tests.importer.files import workbook
 
 TITLES = ["Nummer", "Ware", "Netto", "Brutto"]
 

@@ -10,16 +10,16 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.currencies import Currency
 from cartnet.base.limits import STAGED_ITEMS_MAX
-from cartnet.ops.errors import ToolError
-from cartnet.ops.operator_login import OperatorPassword
-from cartnet.shop.catalogue.spreadsheets import importer
-from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
-from cartnet.shop.catalogue.spreadsheets.importer import (
+from cartnet.importer import importer
+from cartnet.importer.fields.context import ImportOptions
+from cartnet.importer.importer import (
     ImportResult,
     Progress,
     read_plan,
 )
-from cartnet.shop.catalogue.spreadsheets.report import Report
+from cartnet.importer.plan.report import Report
+from cartnet.ops.errors import ToolError
+from cartnet.ops.operator_login import OperatorPassword
 from cartnet.tools.catalogue_upload import (
     IMPORT_WINDOW_ITEMS,
     CatalogueUpload,
@@ -33,7 +33,7 @@ from cartnet.tools.operator_client import (
     OperatorClient,
 )
 from cartnet.web.files.plan_runners import PlanHost
-from tests.shop.catalogue.spreadsheets.files import TODAY
+from tests.importer.files import TODAY
 from tests.tools.balancers import FakeBalancer, FakeShop, error
 
 RESPONSE_SECONDS_MAX = 30.0

@@ -20,9 +20,9 @@ from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import STAGED_ITEMS_MAX
+from cartnet.importer.importer import ImportResult
 from cartnet.ops.errors import ToolError
 from cartnet.ops.operator_login import OperatorPassword
-from cartnet.shop.catalogue.spreadsheets.importer import ImportResult
 from cartnet.tools.http_client import ConsoleSession, HttpConnection
 from cartnet.tools.operator_client import (
     RETRY_PAUSE_SECONDS,

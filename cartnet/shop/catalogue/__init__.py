@@ -28,5 +28,4 @@ Read in this order::
     cache_tracker.py    fetches uncached items, and follows those that callers need
     cache_item_feed.py  serves watch_items
     routes.py           routes catalogue calls at a balancer
-    spreadsheets/       reads and writes catalogue files
 """

@@ -20,9 +20,9 @@ from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import STOCK_MAX
 from cartnet.base.timeouts import gather, pause
+from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.shop.assembly.shop_info import ShopLocale
 from cartnet.shop.catalogue.results import DescribedItems
-from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.web.files.downloads import ResponseStream
 from cartnet.web.files.retry import call_with_retry
 from cartnet.web.http.errors import body_of
@@ -36,9 +36,9 @@ if TYPE_CHECKING:
     from twisted.web.server import Request
 
     from cartnet.base.environment import Environment
-    from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
-    from cartnet.shop.catalogue.spreadsheets.importer import Progress
-    from cartnet.shop.catalogue.spreadsheets.report import Report
+    from cartnet.importer.fields.context import ImportOptions
+    from cartnet.importer.importer import Progress
+    from cartnet.importer.plan.report import Report
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
@@ -118,7 +118,7 @@ class CatalogueFileHandlers:
 
     async def import_own_file(self, request: HttpRequest, file: IO[bytes]) -> Report:
         """Import a server-made file. The caller must check the user's permission."""
-        from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
+        from cartnet.importer.fields.context import ImportOptions
 
         status = _ImportStatus(request, self._environment.clock, needs_client=False)
         return await self._import(request, file, "the file", ImportOptions(), status)
@@ -133,8 +133,8 @@ class CatalogueFileHandlers:
         check: bool = False,
         replace: bool = False,
     ) -> Report:
-        from cartnet.shop.catalogue.spreadsheets.importer import Importer, read_plan
-        from cartnet.shop.catalogue.spreadsheets.report import format_remark
+        from cartnet.importer.importer import Importer, read_plan
+        from cartnet.importer.plan.report import format_remark
         from cartnet.web.files.plan_runners import PlanHost, needs_child
 
         environment = self._environment
@@ -175,7 +175,7 @@ class CatalogueFileHandlers:
             connection, so that the client cannot mistake a partial file for a complete
             one.
         """
-        from cartnet.shop.catalogue.spreadsheets.writer import (
+        from cartnet.importer.writer import (
             DECIMALS,
             SEPARATORS,
             CsvExport,
@@ -237,7 +237,7 @@ class _ImportStatus:
     def __init__(
         self, request: HttpRequest, clock: IReactorTime, *, needs_client: bool
     ) -> None:
-        from cartnet.shop.catalogue.spreadsheets.importer import Progress
+        from cartnet.importer.importer import Progress
 
         self._request = request
         self._needs_client = needs_client
@@ -267,7 +267,7 @@ class _ImportStatus:
 class StaffShop:
     """Calls the shop with the session of a request whose permission has been checked.
 
-    Implements :class:`~cartnet.shop.catalogue.spreadsheets.importer.Shop`.
+    Implements :class:`~cartnet.importer.importer.Shop`.
     """
 
     def __init__(
@@ -335,12 +335,12 @@ async def require_catalogue_permission(
 
 
 def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
-    from cartnet.shop.catalogue.spreadsheets.fields.context import (
+    from cartnet.importer.fields.cells.money import PriceReading
+    from cartnet.importer.fields.context import (
         ImportOptions,
         WeightUnit,
     )
-    from cartnet.shop.catalogue.spreadsheets.fields.money import PriceReading
-    from cartnet.shop.catalogue.spreadsheets.options import with_layout
+    from cartnet.importer.fields.options import with_layout
 
     stock = query.get("stock")
     prices: Any = None

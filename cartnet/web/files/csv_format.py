@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
-from cartnet.shop.catalogue.spreadsheets.text import escape_cell as escape_text
+from cartnet.importer.rows.text import escape_cell as escape_text
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence

@@ -19,9 +19,9 @@ from contextlib import suppress
 from typing import IO, TYPE_CHECKING, Any, Concatenate, Final, ParamSpec, TypeVar
 
 from cartnet.base.child_process import limit_memory, start_child
-from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
-from cartnet.shop.catalogue.spreadsheets.formats.workbooks import is_workbook
-from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan
+from cartnet.importer.plan.import_plan import ImportPlan
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.rows.workbooks import is_workbook
 
 if TYPE_CHECKING:
     import subprocess
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from datetime import date
 
     from cartnet.base.currencies import Currency
-    from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
+    from cartnet.importer.fields.context import ImportOptions
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -58,7 +58,7 @@ def needs_child(file: IO[bytes]) -> bool:
 class PlanHost:
     """Holds the import plan for one file, in this process or in a child process.
 
-    Implements :class:`~cartnet.shop.catalogue.spreadsheets.importer.PlanRunner`.
+    Implements :class:`~cartnet.importer.importer.PlanRunner`.
 
     :param file: the file to import. It must stay open, and be a file on disk if
         :func:`needs_child` is true.

@@ -9,8 +9,8 @@ import msgspec
 
 from cartnet.base.child_process import limit_memory
 from cartnet.base.worker_process import serve_calls
-from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
-from cartnet.shop.catalogue.spreadsheets.text import printable, shorten
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.rows.text import printable, shorten
 from cartnet.shop.redirects.lookup import REDIRECT_CHAIN_MAX
 from cartnet.shop.redirects.paths import (
     digest_of,

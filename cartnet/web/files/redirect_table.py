@@ -7,8 +7,8 @@ from io import BytesIO
 from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
-from cartnet.shop.catalogue.spreadsheets.formats.file_types import Row, read_sheets
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.rows.file_types import Row, read_sheets
 from cartnet.shop.redirects.calls import REDIRECT_CHARACTERS_MAX
 from cartnet.shop.redirects.paths import digest_of, to_ascii
 from cartnet.shop.redirects.rules import REDIRECTS_MAX

@@ -12,7 +12,7 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_PART_BYTES_MAX
 from cartnet.base.worker_process import TookTooLong, WorkerProcess
-from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.shop.redirects.paths import path_of
 from cartnet.shop.redirects.results import MissingTargets, Redirect, RedirectList
 from cartnet.shop.redirects.rules import REDIRECTS_MAX, REDIRECTS_PER_CALL_MAX, TOO_MANY

@@ -10,11 +10,11 @@ from cartnet.base.limits import (
     STOCK_MAX,
     UPLOADED_PICTURE_BYTES_MAX,
 )
-from cartnet.shop.catalogue.spreadsheets.columns.column_names import FIELDS
-from cartnet.shop.catalogue.spreadsheets.formats.encodings import COMMON_ENCODING_NAMES
-from cartnet.shop.catalogue.spreadsheets.options import IMPORT_HEADER_ROW_MAX
-from cartnet.shop.catalogue.spreadsheets.report import Report
-from cartnet.shop.catalogue.spreadsheets.writer import DECIMALS, SEPARATORS
+from cartnet.importer.fields.columns.column_names import FIELDS
+from cartnet.importer.fields.options import IMPORT_HEADER_ROW_MAX
+from cartnet.importer.plan.report import Report
+from cartnet.importer.rows.encodings import COMMON_ENCODING_NAMES
+from cartnet.importer.writer import DECIMALS, SEPARATORS
 from cartnet.shop.pictures.library import Uploaded
 from cartnet.shop.pictures.names import TYPES
 from cartnet.web.files import books_export, csv_format

@@ -68,7 +68,7 @@ class SampleHandlers:
 
     async def load(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Import the sample items in the shop's language, skipping ids in use."""
-        from cartnet.shop.catalogue.spreadsheets.writer import CsvExport
+        from cartnet.importer.writer import CsvExport
 
         shop, taken, samples = await self._look_up(request)
         info = msgspec.json.decode(await shop.call("get_shop", {}), type=ShopLocale)

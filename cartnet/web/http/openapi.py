@@ -19,9 +19,9 @@ from cartnet.base.limits import (
     PASSWORD_CHARACTERS_MIN,
     USERNAME_CHARACTERS_MAX,
 )
+from cartnet.importer.plan.report import Report
 from cartnet.shop.carts.results import PricedCart, PricedLine
 from cartnet.shop.catalogue.calls import CHANGE_ITEMS
-from cartnet.shop.catalogue.spreadsheets.report import Report
 from cartnet.shop.checkout.commands import Shortage
 from cartnet.shop.documents.pdf.renderer import PDF_TYPE
 from cartnet.web.files.catalogue import PROGRESS_TYPE

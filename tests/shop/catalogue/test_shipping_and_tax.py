@@ -12,15 +12,15 @@ from hypothesis import strategies as st
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.importer.fields.context import ImportOptions
 from cartnet.shop.api.field_types import WEIGHT_GRAMS_MAX
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import PutItem, StagedItem
 from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.catalogue.size import CatalogueSize
-from cartnet.shop.catalogue.spreadsheets.fields.context import ImportOptions
 from cartnet.shop.catalogue.tables import ItemRow
 from tests import examples
-from tests.shop.catalogue.spreadsheets.files import (
+from tests.importer.files import (
     changes,
     export_csv,
     items,

@@ -13,12 +13,12 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import HTTP_BODY_BYTES_MAX, IMPORT_FILE_BYTES_MAX
 from cartnet.config.shop import ShopConfig
+from cartnet.importer import importer, writer
 from cartnet.shop.catalogue import handlers
-from cartnet.shop.catalogue.spreadsheets import importer, writer
 from cartnet.web.files import catalogue, upload_limits
 from cartnet.web.files.upload_limits import HTTP_UPLOADS_MAX
 from cartnet.web.http import channel
-from tests.shop.catalogue.spreadsheets.files import excel
+from tests.importer.files import excel
 from tests.web.http_harness import (
     ConsoleHarness,
     HttpConnection,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.shop.catalogue.spreadsheets.files import workbook
+from tests.importer.files import workbook
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from tests.shop.catalogue.spreadsheets.files import csv_text, workbook
+from tests.importer.files import csv_text, workbook
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
 Rows = list[dict[str, str]]

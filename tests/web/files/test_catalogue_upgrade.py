@@ -10,7 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.shop.catalogue.spreadsheets import importer
+from cartnet.importer import importer
 from cartnet.web.files.catalogue import StaffShop
 from tests.web.http_harness import ConsoleHarness, asset_folder
 

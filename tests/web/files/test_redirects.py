@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.shop.redirects import rules
 from cartnet.shop.redirects.results import Redirect
 from cartnet.web.files import redirects
 from cartnet.web.files.redirect_plan import plan_upload
-from tests.shop.catalogue.spreadsheets.files import excel
+from tests.importer.files import excel
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
 PATH = "/api/v1/redirects.csv"

@@ -12,7 +12,7 @@ import pytest
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.tools.main import main
 from cartnet.web.files.plan_runners import WORKBOOK_MEMORY_BYTES_MAX
-from tests.shop.catalogue.spreadsheets.files import excel, libreoffice
+from tests.importer.files import excel, libreoffice
 from tests.system.clusters import free_ports
 from tests.web.http_harness import ConsoleHarness, asset_folder
 

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, get_args
 import pytest
 
 from cartnet.base.resources import resource
+from cartnet.importer.fields.columns import column_names
 from cartnet.shop.api.field_types import Delivery
-from cartnet.shop.catalogue.spreadsheets.columns import column_names
 from cartnet.shop.sessions.users import RIGHTS
 from cartnet.shop.settings.model import PaymentMethodId
 from cartnet.shop.shards.tables import State

@@ -1,5 +1,5 @@
 // Parsing and normalisation of text that users type or paste. Numbers follow the rules for imported
-// files (cartnet/shop/catalogue/spreadsheets/fields/money.py), but are never rounded, because the user can
+// files (cartnet/importer/fields/money.py), but are never rounded, because the user can
 // be asked to correct them.
 
 const INVISIBLE = /[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]/g;

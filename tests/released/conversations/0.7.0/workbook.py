@@ -6,7 +6,7 @@ import io
 import sys
 from zipfile import ZipFile
 
-from tests.shop.catalogue.spreadsheets.files import workbook
+from tests.importer.files import workbook
 
 TITLES = ["SKU", "Name", "Price"]
 SHEETS = {

@@ -1,0 +1,348 @@
+"""Runs an import, for both the command line and the web server.
+
+It reads the file, compares it with the shop, and uploads the changes: as a small import
+if that suffices, and otherwise as an import job. Both kinds are atomic.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from itertools import count
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    Concatenate,
+    Final,
+    Literal,
+    NamedTuple,
+    ParamSpec,
+    Protocol,
+    TypeVar,
+)
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
+from cartnet.importer.plan.comparison import Query, Summary
+from cartnet.importer.plan.import_plan import ImportPlan
+from cartnet.shop.catalogue.results import Imported, ImportStatus, ShownItem
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping, Sequence
+
+    from cartnet.importer.plan.report import Report
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+IMPORT_WINDOW_PARTS: Final = 2
+"""The most parts of an import in flight. A shopper's checkout may wait behind them."""
+
+IMPORT_WAIT_SECONDS: Final = 1.0
+"""The interval at which an import asks whether an earlier import job has finished."""
+
+_RUNNING: Final = ("staging", "merging")
+
+
+class Progress(msgspec.Struct, frozen=True):
+    """The progress of an import.
+
+    :ivar step: the current step. The value ``waiting`` means that an earlier import is
+        still running.
+    :ivar total: the amount of work in this step, or 0 if it is unknown.
+    """
+
+    step: Literal["waiting", "reading", "comparing", "uploading"]
+    done: int = 0
+    total: int = 0
+
+
+class Shop(Protocol):
+    """Calls the shop as a member of staff, and retries transient errors."""
+
+    async def call_all(
+        self, call: str, arguments: Sequence[Mapping[str, Any]], *, waits: bool = True
+    ) -> list[bytes | ApiError]:
+        """Make a call several times at once; return the responses in any order.
+
+        :param waits: whether to wait and retry if the shop is still being upgraded.
+        """
+
+    async def pause(self, seconds: float) -> None: ...
+
+
+class PlanRunner(Protocol):
+    """Runs the steps of an :class:`ImportPlan`, for example in another process."""
+
+    async def run(
+        self,
+        step: Callable[Concatenate[ImportPlan, P], T],
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> T:
+        """Call a method of the plan."""
+
+
+class ImportResult(NamedTuple):
+    """The result of an import or a dry run. Nothing changed if the report has errors.
+
+    :ivar is_first: whether the file replaces the demo items.
+    :ivar revision: the inventory's revision after an import, or 0 if it is unknown.
+    """
+
+    report: Report
+    item_count: int = 0
+    is_first: bool = False
+    revision: int = 0
+
+
+class Importer:
+    """Imports one file.
+
+    :param run_id: a random text that makes the names of its batches unique.
+    :param progress: is called between steps. It may raise an exception to stop.
+    :ivar is_committing: whether the commit has begun, so that after a failure it is
+        unknown whether the import took effect.
+    """
+
+    def __init__(
+        self,
+        shop: Shop,
+        plan: PlanRunner,
+        run_id: str,
+        progress: Callable[[Progress], object],
+    ) -> None:
+        self.is_committing = False
+        self._shop = shop
+        self._plan = plan
+        self._batches = (f"{run_id}-{number}" for number in count(1))
+        self._progress = progress
+
+    async def run(self, name: str, *, replace: bool, dry_run: bool) -> ImportResult:
+        """Import the file, which :func:`read_plan` must have read.
+
+        :param name: the file's name, for the report.
+        :raises UnreadableFile: if the catalogue would become too large.
+        :raises ApiError: if the shop rejects the import, or stays unavailable.
+        """
+        await self._find_picture_copies()
+        while True:
+            await self._compare(replace, dry_run)
+            if await self._plan.run(ImportPlan.revise_prices):
+                await read_plan(self._plan, self._progress)
+                continue
+            report = await self._plan.run(ImportPlan.report, name)
+            if report.errors_count:
+                return ImportResult(report)
+            summary = await self._plan.run(ImportPlan.summary)
+            try:
+                counts = summary.counts if dry_run else await self._upload(summary)
+                break
+            except ApiError as error:
+                if error.details.get("state") not in _RUNNING:
+                    raise
+            # The other job may change the catalogue, so compare again afterwards.
+            await self._wait_for_other_job()
+        expected = summary.counts
+        item_count = expected.added + expected.changed + expected.unchanged
+        report = msgspec.structs.replace(
+            await self._plan.run(ImportPlan.report, name),
+            added=counts.added,
+            changed=counts.changed,
+            unchanged=counts.unchanged
+            + (0 if dry_run else item_count - summary.to_send),
+            removed=counts.removed,
+            imported=not dry_run,
+        )
+        return ImportResult(report, item_count, summary.is_first, counts.revision)
+
+    # --- Comparing ---
+
+    async def _find_picture_copies(self) -> None:
+        copies: dict[str, str] = {}
+        while urls := await self._plan.run(ImportPlan.next_links, copies):
+            self._progress(Progress("comparing"))
+            try:
+                args = {"urls": urls}
+                found = await self._call("find_picture_copies", args, waits=False)
+            except ApiError as error:
+                is_unknown = error.code in ("bad_request", "not_found")
+                if is_unknown or "upgrading" in error.details:
+                    # The shop still has processes of an older release, so it has not
+                    # copied any pictures.
+                    return
+                raise
+            copies = msgspec.json.decode(found)["copies"]
+
+    async def _compare(self, replace: bool, dry_run: bool) -> None:
+        plan = self._plan
+        query: Query | None
+        classes = await self._fetch_tax_classes()
+        query, total = await plan.run(
+            ImportPlan.begin_comparison, replace, dry_run, classes
+        )
+        while query is not None:
+            self._progress(Progress("comparing", query.compared, total))
+            if query.is_past_end:
+                query = await plan.run(ImportPlan.compare_rest)
+            elif query.ids and (found := await self._look_up(query.ids)) is not None:
+                query = await plan.run(ImportPlan.compare_items, found)
+            else:
+                page = await self._list_items(query.after)
+                query = await plan.run(ImportPlan.compare_page, page)
+
+    async def _fetch_tax_classes(self) -> list[str]:
+        """Return the classes for which the shop has a rate, if the file names any."""
+        if not await self._plan.run(ImportPlan.has_tax_classes):
+            return []
+        try:
+            shop = msgspec.json.decode(await self._call("get_shop", {}))
+        except ApiError as error:
+            if error.code not in ("bad_request", "not_found"):
+                raise
+            return []  # Release 0.1.0 lacks this call.
+        return [rate["class"] for rate in shop.get("tax_rates", ())]
+
+    async def _list_items(self, after: str | None) -> bytes:
+        return await self._call("list_items", {} if after is None else {"after": after})
+
+    async def _look_up(self, ids: Sequence[str]) -> list[bytes] | None:
+        """Fetch items from the shop by id, and return those that exist.
+
+        Return None if any of the shop's responses may be out of date.
+        """
+        arguments = [{"item": item, "all": True} for item in ids]
+        found = []
+        for response in await self._shop.call_all("get_item", arguments):
+            if not isinstance(response, ApiError):
+                if msgspec.json.decode(response, type=ShownItem).stale:
+                    return None
+                found.append(response)
+            elif response.code != "not_found":
+                raise response
+        return found
+
+    async def _wait_for_other_job(self) -> None:
+        while True:
+            job = msgspec.json.decode(
+                await self._call("get_import", {}), type=ImportStatus
+            )
+            if job.state not in _RUNNING:
+                return
+            self._progress(Progress("waiting", job.merged, job.staged))
+            await self._shop.pause(IMPORT_WAIT_SECONDS)
+
+    # --- Uploading ---
+
+    async def _upload(self, summary: Summary) -> Imported:
+        """Upload the changes, without the fields that the shop cannot store yet."""
+        while True:
+            try:
+                return await self._upload_once(summary)
+            except ApiError as error:
+                if not (summary.field_versions and _is_too_new(error)):
+                    raise
+            *older, newest = summary.field_versions
+            await self._plan.run(ImportPlan.drop_fields, newest)
+            summary = summary._replace(field_versions=tuple(older))
+
+    async def _upload_once(self, summary: Summary) -> Imported:
+        if summary.to_send > SMALL_CATALOGUE_ITEMS_MAX:
+            return await self._run_job(summary)
+        try:
+            return await self._import_small(summary)
+        except ApiError as error:
+            if error.code != "too_large" or not summary.replaces:
+                raise
+            too_large = error
+        # Only a job can replace a large catalogue.
+        try:
+            return await self._run_job(summary)
+        except ApiError as rejection:
+            is_older_release = rejection.code == "bad_request"
+            raise too_large if is_older_release else rejection from None
+
+    async def _import_small(self, summary: Summary) -> Imported:
+        batch = next(self._batches)
+        parts = await self._send_parts("stage_items", batch, summary)
+        args = {"batch": batch, "parts": parts, "replace": summary.replaces}
+        response = await self._commit("import_items", {**args, "check": False})
+        return msgspec.json.decode(response, type=Imported)
+
+    async def _run_job(self, summary: Summary) -> Imported:
+        batch, total = next(self._batches), summary.to_send
+        begin = {"batch": batch, "replace": summary.replaces, "total": total}
+        await self._call("begin_import", begin, waits=False)
+        try:
+            await self._send_parts("add_import_items", batch, summary)
+            response = await self._commit(
+                "commit_import", {"batch": batch, "count": total}
+            )
+        except GeneratorExit:
+            raise
+        except BaseException:
+            # If this fails too, the job expires. A committed job cannot be cancelled.
+            with suppress(ApiError, OSError):
+                await self._call("cancel_import", {"batch": batch})
+                self.is_committing = False
+            raise
+        job = msgspec.json.decode(response, type=ImportStatus)
+        return Imported(0, job.added, job.changed, job.unchanged, job.removed)
+
+    async def _send_parts(self, call: str, batch: str, summary: Summary) -> int:
+        """Upload all changes, and return the number of parts."""
+        await self._plan.run(ImportPlan.begin_parts, call == "add_import_items")
+        numbers, sent = count(), 0
+        while parts := await self._plan.run(ImportPlan.next_parts, IMPORT_WINDOW_PARTS):
+            arguments = [
+                {
+                    "batch": batch,
+                    "part": next(numbers),
+                    "items": msgspec.Raw(part.items),
+                }
+                for part in parts
+            ]
+            waits = not summary.field_versions
+            for response in await self._shop.call_all(call, arguments, waits=waits):
+                if isinstance(response, ApiError):
+                    raise response
+            sent += sum(part.size for part in parts)
+            self._progress(Progress("uploading", sent, summary.to_send))
+        return next(numbers)
+
+    async def _commit(self, call: str, args: Mapping[str, Any]) -> bytes:
+        self.is_committing = True
+        try:
+            return await self._call(call, args)
+        except ApiError:
+            self.is_committing = False
+            raise
+
+    async def _call(
+        self, call: str, args: Mapping[str, Any], *, waits: bool = True
+    ) -> bytes:
+        (response,) = await self._shop.call_all(call, [args], waits=waits)
+        if isinstance(response, ApiError):
+            raise response
+        return response
+
+
+def _is_too_new(error: ApiError) -> bool:
+    """Return whether an upload failed because a process has an older release."""
+    # An older process does not set "upgrading" in its error, so its refusal can only be
+    # recognised by the message.
+    return "upgrading" in error.details or (
+        error.code == "bad_request" and "has no field" in error.message
+    )
+
+
+async def read_plan(plan: PlanRunner, progress: Callable[[Progress], object]) -> None:
+    """Read a plan's file to its end.
+
+    :raises UnreadableFile: if the file is not a catalogue.
+    """
+    fraction: float | None = 0.0
+    while fraction is not None:
+        progress(Progress("reading", int(1000 * fraction), 1000))
+        fraction = await plan.run(ImportPlan.read)

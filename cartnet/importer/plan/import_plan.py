@@ -1,0 +1,363 @@
+"""The local steps of an import: reading, comparing, and splitting the changes."""
+
+from __future__ import annotations
+
+from itertools import islice
+from typing import IO, TYPE_CHECKING, Final, NamedTuple
+
+import msgspec
+
+from cartnet.base.limits import (
+    IMPORT_JOB_PART_ITEMS_MAX,
+    IMPORT_PART_BYTES_MAX,
+    IMPORT_PART_DELIMITERS_MAX,
+    JSON_DELIMITERS_MAX,
+    STAGED_ITEMS_MAX,
+)
+from cartnet.importer.fields.preview import Preview, build_preview
+from cartnet.importer.plan.comparison import Comparison, Query, Summary
+from cartnet.importer.plan.copied_pictures import CopiedPictures
+from cartnet.importer.plan.newer_fields import (
+    fields_since,
+    left_out_notice,
+)
+from cartnet.importer.plan.report import (
+    Notice,
+    Outcome,
+    Remark,
+    Report,
+    Sample,
+)
+from cartnet.importer.products.parsed_file import (
+    IMPORT_ERRORS_SHOWN_MAX,
+    ParsedFile,
+)
+from cartnet.importer.products.reader import FileReader
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.rows.text import quoted
+from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator, Sequence
+    from datetime import date
+    from sqlite3 import Connection
+
+    from cartnet.base.currencies import Currency
+    from cartnet.importer.fields.context import ImportOptions
+
+_JSON_DELIMITERS: Final = b'",[]{}'
+_JOB_PART_DELIMITERS_MAX: Final = JSON_DELIMITERS_MAX - 100
+
+_encode = msgspec.json.Encoder().encode
+_decode_page = msgspec.json.Decoder(DescribedItems).decode
+_decode_item = msgspec.json.Decoder(DescribedItem).decode
+
+
+class Part(NamedTuple):
+    """A JSON array of the items to upload in one request, and a count of them."""
+
+    items: bytes
+    size: int
+
+
+class ImportPlan:
+    """The work of an import that needs no network, in short steps.
+
+    The steps are to read the file, to compare it with pages of the catalogue, and to
+    hand out the changes in parts. All data that grows with the size of the file is kept
+    in ``scratch``. Arguments and results are small, so that the plan can live in
+    another process.
+
+    :param today: the date that decides which sales are running.
+    :param scratch: an empty database.
+    """
+
+    parsed: ParsedFile
+    _reader: FileReader
+    _comparison: Comparison
+
+    def __init__(
+        self,
+        file: IO[bytes],
+        options: ImportOptions,
+        currency: Currency,
+        today: date,
+        scratch: Connection,
+    ) -> None:
+        self._options = options
+        self._decimals = currency.decimals
+        self._scratch = scratch
+        self._copies = CopiedPictures(scratch)
+        self._steps = self._read(file, currency, today)
+        self._notices: list[Notice] = []
+        self._preview: Preview | None = None
+        self._has_compared = False
+        self._parts: Iterator[Part] = iter(())
+        self._dropped_fields: dict[str, None] = {}
+
+    def read(self) -> float | None:
+        """Read the next rows. Return the fraction done, or None at the file's end.
+
+        :raises UnreadableFile: if the file is not a catalogue.
+        """
+        return next(self._steps, None)
+
+    def _read(
+        self, file: IO[bytes], currency: Currency, today: date
+    ) -> Iterator[float]:
+        reader = FileReader(file, self._options, currency, today, self._scratch)
+        self._reader = reader
+        yield from self._read_sheets()
+
+    def _read_sheets(self) -> Iterator[float]:
+        try:
+            yield from self._reader.steps()
+        except UnreadableFile as error:
+            error.preview = self._build_preview()
+            raise
+        self.parsed = self._reader.parsed
+        self._preview = self._preview or self._build_preview()
+
+    def _build_preview(self) -> Preview | None:
+        if not self._options.preview:
+            return None
+        return build_preview(self._reader.tables, self._reader.chosen)
+
+    def revise_prices(self) -> bool:
+        """Return whether the shop's prices show that the file's were misread.
+
+        If so, the caller must read and compare the file again.
+        """
+        if readings := self._comparison.prices.better_readings():
+            self._reader.use_readings(readings)
+            self._steps = self._read_sheets()
+        return bool(readings)
+
+    def has_tax_classes(self) -> bool:
+        return self.parsed.has_tax_classes
+
+    def next_links(self, copies: dict[str, str]) -> list[str]:
+        """Return the next batch of the file's picture links to look up in the shop.
+
+        ``copies`` maps the links of the previous batch to the shop's copies of them.
+        """
+        return self._copies.next_links(self.parsed.table, copies)
+
+    def begin_comparison(
+        self, replace: bool, dry_run: bool, tax_classes: Sequence[str] = ()
+    ) -> tuple[Query, int]:
+        """Start comparing afresh. Return the first query and the number of items.
+
+        :param tax_classes: the classes for which the shop has a rate.
+        """
+        reader = self._reader
+        self._parts = iter(())
+        self._has_compared = True
+        self._comparison = Comparison(
+            self.parsed,
+            self._copies.apply(self.parsed.table.items()),
+            self._scratch,
+            self._options.stock,
+            self._decimals,
+            replaces=replace,
+            reads_all=replace and dry_run,
+            tax_classes=tax_classes,
+            protected_ids=reader.skipped_ids if replace and reader.skipped else None,
+        )
+        return Query(), self.parsed.item_count
+
+    def compare_page(self, page: bytes) -> Query | None:
+        """Compare a page from ``list_items``, and return the next query, if any."""
+        return self._comparison.add_page(_decode_page(page))
+
+    def compare_items(self, found: list[bytes]) -> Query | None:
+        """Compare the items found for a query's ``ids``. Return the next query."""
+        return self._comparison.add_items([_decode_item(each) for each in found])
+
+    def compare_rest(self) -> Query | None:
+        """Compare the file's last items, whose ids sort after all of the shop's."""
+        return self._comparison.add_rest()
+
+    def summary(self) -> Summary:
+        """Return the result of the comparison.
+
+        :raises UnreadableFile: if the catalogue would become too large.
+        """
+        return self._comparison.summary()
+
+    def drop_fields(self, version: int) -> None:
+        """Leave out the fields of a format version that the shop does not have yet."""
+        self._dropped_fields |= dict.fromkeys(fields_since(version))
+        if (notice := left_out_notice(version)) not in self._notices:
+            self._notices.insert(0, notice)
+
+    def begin_parts(self, for_job: bool) -> None:
+        """Start splitting the changed items into parts, one for each upload request.
+
+        :param for_job: whether the parts are for an import job, not a small import.
+        """
+        changes = self._comparison.changes()
+        if self._dropped_fields:
+            items = (msgspec.json.decode(each, type=StagedItem) for each in changes)
+            changes = (
+                _encode(msgspec.structs.replace(item, **self._dropped_fields))
+                for item in items
+            )
+        self._parts = (
+            _split(changes, IMPORT_JOB_PART_ITEMS_MAX, _JOB_PART_DELIMITERS_MAX)
+            if for_job
+            else _split(changes, STAGED_ITEMS_MAX, IMPORT_PART_DELIMITERS_MAX)
+        )
+
+    def next_parts(self, limit: int) -> list[Part]:
+        return list(islice(self._parts, limit))
+
+    def report(self, name: str) -> Report:
+        """Build the report on the file ``name``, without the counts of its changes."""
+        parsed = self.parsed
+        bad_rows, notices = parsed.errors, [*parsed.notices, *self._notices]
+        if self._has_compared:
+            bad_rows = bad_rows.joined(self._comparison.errors)
+        obstacle = self._obstacle_to_skipping() if bad_rows.count else None
+        errors, skipped = bad_rows, Sample[Remark]()
+        if (missing := self._missing_columns()) is not None:
+            errors = Sample[Remark]()
+            errors.add(0, missing[0])
+            notices.append(missing[1])
+        elif file_error := parsed.file_error or self._removal_error():
+            errors = bad_rows.joined(Sample[Remark]())
+            errors.add(0, file_error)
+        elif obstacle is not None:
+            notices += [Notice(obstacle)] if self._options.skip_bad_rows else []
+        elif self._options.skip_bad_rows:
+            errors, skipped = skipped, errors
+        elif bad_rows.count:
+            if self._lacks_columns():
+                notices.append(self._request_for_columns())
+            text = "You can skip the rows with errors, and import the others."
+            notices.append(Notice(text, {"skip_bad_rows": "true"}))
+        if parsed.has_repeated_ids:
+            text = (
+                "If rows with the same SKU are different products, you can import them"
+                " as separate products."
+            )
+            notices.append(Notice(text, {"keep_repeats": "true"}))
+        outcomes: Sequence[Outcome] = ()
+        if self._has_compared:
+            notices += self._copies.notices()
+            notices[:0] = self._removal_notices()
+            notices += self._comparison.notices(has_errors=bool(errors.count))
+            if self._options.preview or not errors.count:
+                outcomes = self._comparison.outcomes.first
+        return Report(
+            name,
+            parsed.format,
+            parsed.sheet.encoding,
+            parsed.header.source,
+            parsed.columns,
+            parsed.columns_left_out,
+            tuple(parsed.left_out.first),
+            parsed.left_out.count,
+            tuple(errors.first[:IMPORT_ERRORS_SHOWN_MAX]),
+            errors.count,
+            tuple(sorted(notices, key=lambda notice: not notice.warning)),
+            tuple(outcomes),
+            bad_rows=tuple(skipped.first),
+            bad_rows_count=skipped.count,
+            preview=self._preview or msgspec.UNSET,
+        )
+
+    def _removal_error(self) -> Remark | None:
+        """Return an error if skipping a sheet would remove an item that it lists."""
+        if not (self._has_compared and self._comparison.wrongly_removed):
+            return None
+        item_id, sheet = self._comparison.wrongly_removed
+        reason = (
+            "this sheet has other values for SKUs of an earlier sheet, but leaving it"
+            f" out would remove {item_id} from the shop: correct it, or choose the"
+            " sheets to import"
+        )
+        return Remark(1, None, reason, sheet)
+
+    def _removal_notices(self) -> Iterator[Notice]:
+        left_out = self._reader.left_out
+        names = [quoted(each.sheet.name) for each in left_out if each.may_list_products]
+        if names and self._comparison.replaces:
+            yield Notice(
+                "Products that are only in these sheets will be removed from the shop,"
+                f" because the sheets are not imported: {', '.join(names)}",
+                warning=True,
+            )
+
+    def _missing_columns(self) -> tuple[Remark, Notice] | None:
+        """Return an error if a file has only new items, but no name or price column.
+
+        Such a file could update existing items, but cannot create any.
+        """
+        parsed = self.parsed
+        if not self._lacks_columns() or self._comparison.valid_rows:
+            return None
+        header = parsed.header
+        reason = (
+            f"no {' or '.join(header.missing_fields)} column was found, and the shop"
+            " does not have these items yet"
+        )
+        position = parsed.position(0, header.row or 1)
+        return parsed.remark(position, None, reason), self._request_for_columns()
+
+    def _lacks_columns(self) -> bool:
+        """Return whether a name or price column is missing, and most rows need it.
+
+        Only the rows of new items need these columns.
+        """
+        header = self.parsed.header
+        return (
+            self._has_compared
+            and bool(header.missing_fields)
+            # Shopify's inventory export has no column of prices that the user could
+            # choose.
+            and header.platform.structure != "locations"
+            and self._comparison.errors.count > self._comparison.valid_rows
+        )
+
+    def _request_for_columns(self) -> Notice:
+        missing = self.parsed.header.missing_fields
+        columns = ",".join(f"{name}=TITLE" for name in missing)
+        return Notice(
+            "New items need a name and a price, so choose the columns that hold them.",
+            {"columns": columns},
+        )
+
+    def _obstacle_to_skipping(self) -> str | None:
+        """Return the reason why the rows with errors cannot be skipped, if any."""
+        parsed = self.parsed
+        comparison = self._comparison if self._has_compared else None
+        if not (comparison.valid_rows if comparison else parsed.table.has_valid_item()):
+            return "Nothing would be left to import without the rows with errors."
+        if comparison and comparison.replaces and parsed.has_unknown_ids:
+            return (
+                "The rows with errors cannot be skipped while the file replaces the"
+                " catalogue: their ids cannot be read, so their items would be removed."
+            )
+        return None
+
+
+def _split(items: Iterable[bytes], size: int, delimiters_max: int) -> Iterator[Part]:
+    """Group encoded items into parts that each fit within the limits of one request."""
+    part: list[bytes] = []
+    length = delimiters = 0
+    for item in items:
+        count = len(item) - len(item.translate(None, _JSON_DELIMITERS))
+        if part and (
+            len(part) == size
+            or length + len(item) > IMPORT_PART_BYTES_MAX
+            or delimiters + count > delimiters_max
+        ):
+            yield Part(b"[%b]" % b",".join(part), len(part))
+            part, length, delimiters = [], 0, 0
+        part.append(item)
+        length += len(item) + 1
+        delimiters += count + 1
+    if part:
+        yield Part(b"[%b]" % b",".join(part), len(part))

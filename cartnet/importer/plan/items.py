@@ -1,0 +1,201 @@
+"""Adapts a file's items to the shop's, and warns of changes that may be accidents."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+from msgspec.structs import replace
+
+from cartnet.importer.fields.rows import Note
+from cartnet.importer.plan.damage import is_damaged
+from cartnet.importer.products.edits import merge_edits
+from cartnet.importer.products.findings import Findings
+from cartnet.importer.rows.text import quoted
+from cartnet.shop.settings.model import STANDARD_CLASS
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Mapping
+
+    from cartnet.importer.fields.columns.headers import Header
+    from cartnet.importer.products.parsed_file import ParsedFile
+    from cartnet.shop.catalogue.commands import StagedItem
+    from cartnet.shop.catalogue.results import DescribedItem
+
+_KEPT: Final = Note(
+    "Only the cells that you edited are imported. What has changed in the shop since"
+    " the export is kept for {items}",
+    option=("all_cells", "true"),
+)
+_KEPT_PRICE: Final = Note(
+    "Prices or tax have changed since this export. To change them back, import the"
+    " unedited cells too, and keep the current stock. Otherwise the old values are not"
+    " imported for {items}",
+    is_warning=True,
+)
+_CONFLICT: Final = Note(
+    "Cells that you edited have also changed in the shop since the export. The file"
+    " overwrites those changes for {items}",
+    is_warning=True,
+    option=("all_cells", "true"),
+)
+_NO_DIGEST: Final = Note(
+    "Even unedited cells are imported for {items}, whose export_digest is missing,"
+    " damaged or from another row",
+    is_warning=True,
+)
+_RESTOCKED: Final = Note(
+    "Units that were sold since this export may be sold again, unless you ignore its"
+    " stock column. It raises the stock of {items}",
+    is_warning=True,
+)
+_SHOWN: Final = Note("This export shows {items} that you have hidden", is_warning=True)
+_UNTAXED: Final = Note(
+    "The old shop charged no tax on {items}, whose tax rate is therefore set to 0 %",
+    is_warning=True,
+    option=("ignore_tax", "true"),
+)
+_CLASSIFIED: Final = _UNTAXED._replace(
+    text="The tax on {items} will follow the tax class from the old shop"
+)
+_NO_RATE: Final = Note(
+    "The tax class of {items} has no rate, so the standard rate applies. In Settings,"
+    " under Tax, enter a rate for each class in brackets. Use Add tax class if the"
+    " class is not listed there",
+    is_warning=True,
+)
+_NO_ZERO_RATE: Final = _NO_RATE._replace(
+    text="The standard rate applies to {items} that should have 0 % tax. In Settings,"
+    ' under Tax, add the tax class "zero-rate" and enter 0 as its rate'
+)
+_SALE_ENDED: Final = Note(
+    "The price of {items} is no longer below the compare-at price. Raise that too if"
+    " the sale should go on",
+    is_warning=True,
+)
+_DAMAGED: Final = Note(
+    "Some cells of {items} look damaged by a spreadsheet. Correct them or ignore their"
+    " columns, so that they do not replace the shop's values",
+    is_warning=True,
+)
+_CLEARED: Final = Note(
+    "Cells that are empty, or show an error such as #N/A, clear values of {items}",
+    is_warning=True,
+)
+_DEARER: Final = Note(
+    "A sale price that is higher replaces the regular price of {items}", is_warning=True
+)
+_FREE: Final = Note(
+    "The price of {items} becomes 0",
+    is_warning=True,
+    option=("omit_zero_prices", "true"),
+)
+
+
+class ItemReview:
+    """Reviews each item of a file. ``old`` is always the shop's item, if it has one.
+
+    :param tax_classes: the classes for which the shop has a rate.
+    """
+
+    def __init__(self, parsed: ParsedFile, tax_classes: Collection[str]) -> None:
+        self.findings = Findings(parsed)
+        self._parsed = parsed
+        self._tax_classes = {STANDARD_CLASS, *tax_classes}
+
+    def adapt(
+        self, row: int, old: DescribedItem | None, item: StagedItem
+    ) -> StagedItem:
+        """Return the values that a row asks for, given what the shop has."""
+        header = self._header(row)
+        if old is not None and header.has_only_sale_prices:
+            item = _apply_sale(old, item)
+            if not item.compare_at_price and (item.price or 0) > _regular_price(old):
+                self.findings.add(_DEARER, row)
+        if old is not None and header.is_own_export:
+            item = self._merge_export(row, old, item)
+        if (name := item.tax_class) and name not in self._tax_classes:
+            if header.is_platform_export and name == "reduced-rate":
+                name = "reduced"  # The name that the shop's settings suggest.
+                item = replace(item, tax_class=name)
+            own_rate = old.tax if old and item.tax is None else item.tax
+            if name not in self._tax_classes and not own_rate:
+                note = _NO_ZERO_RATE if name == "zero-rate" else _NO_RATE
+                self.findings.add(note, row, name)
+        return item
+
+    def _merge_export(
+        self, row: int, old: DescribedItem, item: StagedItem
+    ) -> StagedItem:
+        header, add = self._header(row), self.findings.add
+        if header.digest_column is not None and not self._parsed.options.all_cells:
+            if (edits := self._parsed.edits.get(str(row))) is not None:
+                item, kept, overwritten = merge_edits(edits, item, old, header)
+                for note, names in ((_KEPT, kept), (_CONFLICT, overwritten)):
+                    if names:
+                        add(note, row, ", ".join(names))
+                # A cell that was changed back after an import looks unedited.
+                if {"price", "tax", "tax_class"}.intersection(kept):
+                    add(_KEPT_PRICE, row)
+                return item
+            add(_NO_DIGEST, row)
+        if old.tax and self._parsed.small_rates.get(str(row)) == old.tax:
+            item = replace(item, tax=None)
+        if old.track_stock and item.track_stock is False:
+            add(_RESTOCKED, row, f"{old.stock} to unlimited")
+        elif (item.stock or 0) > old.stock:
+            add(_RESTOCKED, row, f"{old.stock} to {item.stock}")
+        if old.hidden and item.hidden is False:
+            add(_SHOWN, row)
+        return item
+
+    def check(
+        self, row: int, old: DescribedItem | None, changes: Mapping[str, Any]
+    ) -> None:
+        """Warn of the doubtful ones among the changes that a row makes."""
+        header, add = self._header(row), self.findings.add
+        if changes.get("tax") == "0" and "taxable" in header.positions:
+            add(_UNTAXED, row)
+        if "tax_class" in changes and "tax class" in header.positions:
+            add(_CLASSIFIED, row, changes["tax_class"])
+        # For other files, the reader has already warned of every price of 0.
+        if changes.get("price") == 0 and (
+            header.has_only_sale_prices or (old and header.is_own_export)
+        ):
+            add(_FREE, row)
+        if old is None:
+            return
+        regular = changes.get("compare_at_price", old.compare_at_price) or 0
+        if old.price < regular <= changes.get("price", 0):
+            add(_SALE_ENDED, row)
+        texts = {
+            name: str(value)
+            for name, value in changes.items()
+            if isinstance(value, str | dict) and getattr(old, name)
+        }
+        if damaged := [
+            f"{name} {quoted(text)}"
+            for name, text in texts.items()
+            if is_damaged(name, str(getattr(old, name)), text)
+        ]:
+            add(_DAMAGED, row, ", ".join(damaged))
+        # The reader of workbooks returns a formula's error as an empty cell.
+        if header.is_workbook and header.is_own_export and "" in texts.values():
+            add(_CLEARED, row, ", ".join(name for name in texts if not texts[name]))
+
+    def _header(self, row: int) -> Header:
+        return self._parsed.tables[self._parsed.sheet_index(row)].header
+
+
+def _regular_price(item: DescribedItem) -> int:
+    return max(item.price, item.compare_at_price or 0)
+
+
+def _apply_sale(old: DescribedItem, item: StagedItem) -> StagedItem:
+    """Keep an item's regular price beside its sale price. 0 ends the sale."""
+    if item.price is None:
+        return item
+    regular = item.compare_at_price or _regular_price(old)
+    price = item.price or regular
+    return replace(
+        item, price=price, compare_at_price=regular if price < regular else 0
+    )

@@ -1,0 +1,36 @@
+"""The item fields that an import leaves out while the shop is being upgraded."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from cartnet.base import versions
+from cartnet.importer.plan.report import Notice
+from cartnet.shop.catalogue.details import SALES_DETAILS
+
+FIELD_VERSIONS: Final = {
+    **{each.name: each.since for each in SALES_DETAILS},
+    "description_markdown": versions.PRODUCT_FIELDS.since,
+}
+"""The format version of each field that release 0.5.0 lacks."""
+
+_DESCRIPTIONS: Final = {
+    versions.SALES_FIELDS.since: "Weights, tax classes, compare-at prices, named"
+    " options, further pictures, and whether items need shipping or stock",
+    versions.PRODUCT_FIELDS.since: "Product titles, brands, GTINs, net contents, old"
+    " addresses and the formatting of descriptions",
+}
+
+
+def fields_since(version: int) -> list[str]:
+    """Return the fields that a format version or a later one added."""
+    return [name for name, since in FIELD_VERSIONS.items() if since >= version]
+
+
+def left_out_notice(version: int) -> Notice:
+    """Return the warning that the fields of a format version were left out."""
+    return Notice(
+        f"{_DESCRIPTIONS[version]} were left out, because the shop is still being"
+        " upgraded. Import the file again when that has finished.",
+        warning=True,
+    )

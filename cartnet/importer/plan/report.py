@@ -1,0 +1,249 @@
+"""The report on a catalogue import, for the terminal and the operator's web page."""
+
+from __future__ import annotations
+
+import shlex
+from bisect import insort
+from collections.abc import Iterable, Iterator
+from itertools import groupby, islice
+from operator import itemgetter
+from typing import Final, Generic, Literal, TypeVar
+
+import msgspec
+
+from cartnet.base.limits import IMPORT_SHOWN_ITEMS_MAX
+from cartnet.importer.fields.preview import Preview
+from cartnet.importer.rows.text import printable, quoted
+
+T = TypeVar("T")
+
+_NAMES_SHOWN: Final = 5
+_LEAD_INS: Final = {
+    "prices": "if so",
+    "sheet": "to read only one sheet",
+    "all_cells": "to apply the unedited cells too",
+    "ignore_tax": "to ignore the file's tax",
+    "encoding": "if so",
+    "skip_bad_rows": "to do so",
+    "keep_repeats": "to give them ids from their names",
+    "omit_zero_prices": "to leave them out",
+    "omit_hidden_rows": "to leave them out",
+    "omit_rows": "to leave them out",
+    "merge_repeats": "to import each product once",
+    "heading_categories": "to use headings as categories",
+    "heading_names": "to put headings before the names",
+}
+"""For each import option, the words that introduce it at the end of a notice."""
+
+
+class Column(msgspec.Struct, frozen=True):
+    """A spreadsheet column that the import used.
+
+    :ivar field: the item field that it sets, such as ``name``.
+    :ivar title: its title in the file, such as ``Bezeichnung``.
+    """
+
+    field: str
+    title: str
+
+
+class Remark(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The reason why a row is invalid or was skipped.
+
+    :ivar row: the row's number in the spreadsheet, counting from 1.
+    :ivar column: the title of the column at fault, or null for the whole row.
+    :ivar sheet: the name of the row's sheet, if several sheets were read.
+    """
+
+    row: int
+    column: str | None
+    reason: str
+    sheet: str | None = None
+
+    @property
+    def place(self) -> str:
+        """The row's location for use in a message, such as "row 5"."""
+        sheet = "" if self.sheet is None else f" of sheet {quoted(self.sheet)}"
+        return f"row {self.row}{sheet}"
+
+
+class Notice(msgspec.Struct, frozen=True):
+    """Something that the user should check before importing the file.
+
+    :ivar options: if the file can be read in two ways, the import options that select
+        the way that was not used.
+    :ivar warning: whether it concerns prices or what is for sale, and may need action.
+    :ivar confirm: true if the import page asks the user to confirm it.
+    """
+
+    text: str
+    options: dict[str, str] = {}
+    warning: bool = False
+    confirm: bool | msgspec.UnsetType = msgspec.UNSET
+
+
+class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An item that the import adds or changes.
+
+    :ivar price: the price in major units, such as ``49.90``.
+    :ivar hidden: whether the item is not for sale.
+    :ivar stock_before: the item's present stock, if the import changes it.
+    :ivar price_before: the item's present price, if the import changes it.
+    :ivar compare_at_price: the regular price, if the item is on sale.
+    """
+
+    id: str
+    name: str
+    price: str
+    stock: int
+    change: Literal["added", "changed"]
+    hidden: bool = False
+    stock_before: int | None = None
+    price_before: str | None = None
+    compare_at_price: str | None = None
+    category: str | None = None
+
+
+class Report(msgspec.Struct, frozen=True):
+    """A file's format and columns, and the changes that its import made or would make.
+
+    :ivar name: the name of the file.
+    :ivar format: the file's format, such as ``CSV with semicolons`` or ``workbook``.
+    :ivar encoding: the text encoding, or null for a workbook.
+    :ivar source: the shop software that exported the file, if known.
+    :ivar columns: the columns that were used.
+    :ivar columns_left_out: the titles of the columns that were ignored.
+    :ivar rows_left_out: the first few skipped rows. ``rows_left_out_count`` is the
+        total.
+    :ivar errors: the first few errors, any of which prevents the import.
+        ``errors_count`` is the total.
+    :ivar notices: the decisions that the import made, with the warnings first.
+    :ivar bad_rows: the first 1,000 invalid rows, if the user chose to skip them.
+        ``bad_rows_count`` is the total.
+    :ivar items: the first few new or changed items.
+    :ivar imported: whether the changes have been applied.
+    :ivar preview: the file's first rows, if the request asked for them.
+    """
+
+    name: str
+    format: str
+    encoding: str | None
+    source: str | None
+    columns: tuple[Column, ...]
+    columns_left_out: tuple[str, ...]
+    rows_left_out: tuple[Remark, ...]
+    rows_left_out_count: int
+    errors: tuple[Remark, ...]
+    errors_count: int
+    notices: tuple[Notice, ...]
+    items: tuple[Outcome, ...] = ()
+    added: int = 0
+    changed: int = 0
+    unchanged: int = 0
+    removed: int = 0
+    imported: bool = False
+    bad_rows: tuple[Remark, ...] = ()
+    bad_rows_count: int = 0
+    preview: Preview | msgspec.UnsetType = msgspec.UNSET
+
+
+class Sample(Generic[T]):
+    """Counts the rows that have some property, and keeps a value for the first few."""
+
+    def __init__(self, size: int = IMPORT_SHOWN_ITEMS_MAX) -> None:
+        self.count = 0
+        self._size = size
+        self._kept: list[tuple[int, T]] = []
+
+    @property
+    def first(self) -> list[T]:
+        return [value for _, value in self._kept]
+
+    def has_room_for(self, row: int) -> bool:
+        return len(self._kept) < self._size or row < self._kept[-1][0]
+
+    def add(self, row: int, value: T) -> None:
+        self.count += 1
+        if self.has_room_for(row):
+            insort(self._kept, (row, value), key=itemgetter(0))
+            del self._kept[self._size :]
+
+    def joined(self, other: Sample[T]) -> Sample[T]:
+        both = Sample[T](self._size)
+        for row, value in (*self._kept, *other._kept):
+            both.add(row, value)
+        both.count = self.count + other.count
+        return both
+
+
+def abbreviate(names: Iterable[str], count: int) -> str:
+    """Join the first few of ``count`` names, and say how many more there are."""
+    shown = list(islice(names, _NAMES_SHOWN))
+    more = f" and {count - len(shown)} more" if count > len(shown) else ""
+    return f"{', '.join(shown)}{more}"
+
+
+def format_remark(remark: Remark) -> str:
+    column = f", {remark.column}" if remark.column else ""
+    return printable(f"{remark.place}{column}: {remark.reason}")
+
+
+def format_report(report: Report) -> Iterator[str]:
+    """Yield the lines of a report for the terminal."""
+    counts = {
+        "new": report.added,
+        "changed": report.changed,
+        "unchanged": report.unchanged,
+        "removed": report.removed,
+    }
+    if any(counts.values()):
+        yield ", ".join(f"{count} {name}" for name, count in counts.items() if count)
+    for item in () if report.imported else report.items:
+        sign = "+" if item.change == "added" else " "
+        line = f"{sign} {item.id}  {item.name}  {item.price}  stock {item.stock}"
+        yield f"{line}  hidden" if item.hidden else line
+    kind = ", ".join(filter(None, (report.format, report.encoding)))
+    source = f", from {report.source}" if report.source else ""
+    titles: dict[str, list[str]] = {}
+    for column in report.columns:
+        titles.setdefault(column.field, []).append(column.title)
+    columns = ", ".join(
+        name
+        if [title.lower() for title in found] == [name]
+        else f"{name} ({abbreviate(found, len(found))})"
+        for name, found in titles.items()
+    )
+    yield printable(f"read as {kind}{source}: {columns}")
+    if report.columns_left_out:
+        yield printable(f"columns left out: {', '.join(report.columns_left_out)}")
+    left_out = sorted(report.rows_left_out, key=_sheet_and_reason)
+    for (sheet, reason), remarks in groupby(left_out, key=_sheet_and_reason):
+        rows = ", ".join(str(each.row) for each in remarks)
+        of_sheet = sheet and f" of sheet {quoted(sheet)}"
+        yield f"rows left out: {rows}{of_sheet}: {reason}"
+    if report.rows_left_out_count > len(left_out):
+        yield f"rows left out: {report.rows_left_out_count} in all"
+    # The warnings come last, so that they are still on the screen after a long report.
+    for notice in sorted(report.notices, key=lambda each: each.warning):
+        yield from format_notice(notice)
+    yield from (f"skipped {format_remark(each)}" for each in report.bad_rows)
+    if count := report.bad_rows_count:
+        rows = "1 row with an error" if count == 1 else f"{count} rows with errors"
+        yield f"WARNING: {rows} {'not imported' if report.imported else 'to skip'}"
+
+
+def _sheet_and_reason(remark: Remark) -> tuple[str, str]:
+    return remark.sheet or "", remark.reason
+
+
+def format_notice(notice: Notice) -> Iterator[str]:
+    yield printable(f"WARNING: {notice.text}" if notice.warning else notice.text)
+    if notice.options:
+        options = " ".join(
+            f"--{name.replace('_', '-')} {shlex.quote(value)}".removesuffix(" true")
+            for name, value in notice.options.items()
+        )
+        lead_in = _LEAD_INS.get(next(iter(notice.options)), "to change this")
+        if "prices" in notice.options and not notice.text.endswith("?"):
+            lead_in = "if that is wrong"
+        yield printable(f"  {lead_in}, import the file with {options}")

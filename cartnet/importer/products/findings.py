@@ -1,0 +1,34 @@
+"""Collects the rows that each notice of a comparison lists."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from typing import TYPE_CHECKING
+
+from cartnet.importer.plan.report import Notice, Sample, abbreviate
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from cartnet.importer.fields.rows import Note
+    from cartnet.importer.products.parsed_file import ParsedFile
+
+
+class Findings:
+    """The rows for each note. In a note's text, ``{items}`` stands for their count."""
+
+    def __init__(self, parsed: ParsedFile) -> None:
+        self._parsed = parsed
+        self._rows: dict[Note, Sample[tuple[int, str]]] = defaultdict(Sample)
+
+    def add(self, note: Note, row: int, detail: str = "") -> None:
+        self._rows[note].add(row, (row, detail and f" ({detail})"))
+
+    def notices(self) -> Iterator[Notice]:
+        for note, rows in self._rows.items():
+            text = note.text.format(items=f"{rows.count} item{'s' * (rows.count > 1)}")
+            names = (self._parsed.label(row) + detail for row, detail in rows.first)
+            options = dict([note.option]) if note.option else {}
+            yield Notice(
+                f"{text}: {abbreviate(names, rows.count)}", options, note.is_warning
+            )

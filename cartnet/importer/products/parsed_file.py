@@ -1,0 +1,221 @@
+"""The result of reading a file: its items, errors and notices."""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX
+from cartnet.importer.fields.cells.money import OtherReading
+from cartnet.importer.fields.columns.column_names import (
+    FIELD_OF,
+    mapped_field,
+)
+from cartnet.importer.plan.report import (
+    Column,
+    Notice,
+    Remark,
+    Sample,
+    abbreviate,
+)
+from cartnet.importer.products.edits import Edits
+from cartnet.importer.products.item_table import ItemTable
+from cartnet.importer.rows.file_types import IMPORT_ROWS_MAX
+from cartnet.importer.rows.scratch import DiskMap
+from cartnet.importer.rows.text import quoted, shorten
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+    from sqlite3 import Connection
+
+    from cartnet.importer.fields.columns.headers import Header
+    from cartnet.importer.fields.rows import Note
+    from cartnet.importer.fields.sheets import Table
+
+IMPORT_ERRORS_SHOWN_MAX: Final = 20
+"""The most invalid rows that an import lists. Further ones are only counted."""
+
+IMPORT_BAD_ROWS_SHOWN_MAX: Final = 1_000
+"""The most invalid rows that an import lists when it skips them."""
+
+_NOTES_MAX: Final = 100
+"""The most distinct notes that are kept for one file.
+
+Only notes that quote a cell can vary enough to reach this limit.
+"""
+
+_ROWS_PER_SHEET: Final = IMPORT_ROWS_MAX + 1
+
+_EXAMPLE: Final = re.compile(r' \("[^"]*" in row \d+\)')
+"""Matches the example that a notice gives, which differs from sheet to sheet."""
+
+_COLUMN_OF: Final = {"item": "id", "pictures": "more_pictures"}
+"""Maps an item's field to the name of its column, where the two names differ."""
+
+
+class ParsedFile:
+    """A file that has been read.
+
+    A row is identified by its *position* in the file. In the first sheet, the position
+    is normally the row number. If rows have several prices, each price has a position
+    of its own.
+
+    :ivar tables: the sheets that were read.
+    :ivar header: the header of the first of them.
+    :ivar item_rows: the number of rows that describe an item, valid or not.
+    :ivar errors: the invalid rows, which the user may choose to skip.
+    :ivar file_error: an error that concerns all rows, if there is one.
+    :ivar has_unknown_ids: whether it is unclear which item an invalid row describes.
+    :ivar has_repeated_ids: whether rows are invalid because they share an id.
+    :ivar edits: the edits in each row that has a valid digest, by position.
+    :ivar other_readings: for each sheet, the other ways to read its prices.
+    :ivar contradicted: for each sheet, the indexes of the earlier sheets to whose SKUs
+        it gives other values.
+    """
+
+    def __init__(
+        self, tables: Sequence[Table], table: ItemTable, scratch: Connection
+    ) -> None:
+        self.tables = tables
+        self.sheet = tables[0].sheet
+        self.header = tables[0].header
+        self.options = tables[0].options
+        self.table = table
+        self.edits = DiskMap[Edits](scratch, "edits")
+        # An export's tax cells such as 0.15, which may mean 0.15 % or 15 %.
+        self.small_rates = DiskMap[str](scratch, "small_rates")
+        self.other_readings: list[list[OtherReading]] = [[] for _ in tables]
+        self.contradicted: list[set[int]] = [set() for _ in tables]
+        self.has_tax_classes = False
+        self.item_rows = 0
+        self.item_count = 0
+        self.left_out = Sample[Remark](IMPORT_ERRORS_SHOWN_MAX)
+        self.errors = Sample[Remark](IMPORT_BAD_ROWS_SHOWN_MAX)
+        self.file_error: Remark | None = None
+        self.has_unknown_ids = False
+        self.has_repeated_ids = False
+        self._prices_per_row = max(1, *(len(each.header.variants) for each in tables))
+        self._notices: list[Notice] = []
+        self._sheet_notices: dict[object, tuple[Notice, list[str]]] = {}
+        self._notes: dict[Note, Sample[tuple[int, str]]] = {}
+
+    def position(self, index: int, row: int, variant: int = 0) -> int:
+        """Convert a row number in sheet ``index`` to a position in the whole file."""
+        return (index * _ROWS_PER_SHEET + row) * self._prices_per_row + variant
+
+    def sheet_index(self, position: int) -> int:
+        return position // self._prices_per_row // _ROWS_PER_SHEET
+
+    def remark(self, position: int, name: str | None, reason: str) -> Remark:
+        """Build the report's remark on the row at a position.
+
+        :param name: the item field or the column role at fault, if there is one.
+        """
+        line, variant = divmod(position, self._prices_per_row)
+        index, row = divmod(line, _ROWS_PER_SHEET)
+        table = self.tables[index]
+        sheet = table.sheet.name if len(self.tables) > 1 else None
+        if name == "price" and table.header.variants:
+            return Remark(row, table.header.variants[variant], reason, sheet)
+        return Remark(row, name and _title_of(table.header, name), reason, sheet)
+
+    def place(self, position: int) -> str:
+        """Return a row's location for use in a message, such as "row 5"."""
+        return self.remark(position, None, "").place
+
+    def label(self, position: int, name: str = "") -> str:
+        """Name a row's item for a notice: by its SKU, or else by its name and its row.
+
+        On the import page, a SKU from a price list is followed by its name.
+
+        :param name: the name of a row that has no item.
+        """
+        derived_from = (
+            None if self.header.source else self.table.name_behind_id(position)
+        )
+        if not derived_from and (item_id := self.table.id_of(position)):
+            is_for_page = self.options.preview
+            item = self.table.find(item_id) if is_for_page else None
+            if item and item.name and not self.header.source:
+                return f"{item_id} ({shorten(item.name, ITEM_ID_CHARACTERS_MAX)})"
+            return item_id
+        name = shorten(derived_from or name, ITEM_ID_CHARACTERS_MAX)
+        return f"{name} ({self.place(position)})" if name else self.place(position)
+
+    def add_error(self, position: int, name: str | None, reason: str) -> None:
+        """Record an error in a row. ``name`` is an item field or a column role."""
+        self.errors.add(position, self.remark(position, name, reason))
+
+    def add_notices(self, *notices: Notice) -> None:
+        self._notices += notices
+
+    def add_sheet_notices(self, table: Table, notices: Iterable[Notice]) -> None:
+        """Record a sheet's notices. A notice that several sheets share is kept once."""
+        for notice in notices:
+            if len(self.tables) == 1:
+                self._notices.append(notice)
+                continue
+            key = notice.options.get("prices") or _EXAMPLE.sub("", notice.text)
+            _, names = self._sheet_notices.setdefault(key, (notice, []))
+            names.append(quoted(table.sheet.name))
+
+    def add_note(self, note: Note, position: int, name: str = "") -> None:
+        """Add the row at ``position`` to those that the report lists under a note.
+
+        :param name: the text to list the row by, if it produced no item.
+        """
+        if note not in self._notes and len(self._notes) < _NOTES_MAX:
+            self._notes[note] = Sample()
+        if note in self._notes:
+            self._notes[note].add(position, (position, name))
+
+    @property
+    def notices(self) -> list[Notice]:
+        notices = self._notices.copy()
+        for notice, sheets in self._sheet_notices.values():
+            lead = f"Sheet{'s' * (len(sheets) > 1)} {abbreviate(sheets, len(sheets))}"
+            notices.append(
+                Notice(f"{lead}: {notice.text}", notice.options, notice.warning)
+            )
+        for note, rows in self._notes.items():
+            names = (self.label(position, name) for position, name in rows.first)
+            options = dict([note.option]) if note.option else {}
+            text = f"{note.text}: {abbreviate(names, rows.count)}"
+            notices.append(Notice(text, options, note.is_warning))
+        return notices
+
+    @property
+    def format(self) -> str:
+        """The file's format, with the names of the sheets that were read."""
+        names = [each.sheet.name for each in self.tables if each.sheet.name is not None]
+        if not names:
+            return self.sheet.format
+        return f"{self.sheet.format}, sheet{'s' * (len(names) > 1)} {', '.join(names)}"
+
+    @property
+    def columns(self) -> tuple[Column, ...]:
+        """The columns that are used, in the form that the report lists them.
+
+        Each column is listed under a field name that release 0.6.0 knows, unless the
+        user's column mapping names a newer field.
+        """
+        columns = (
+            Column(mapped_field(role, table.options.columns), table.header.titles[at])
+            for table in self.tables
+            for role, positions in table.header.positions.items()
+            for at in positions
+        )
+        return tuple(dict.fromkeys(columns))
+
+    @property
+    def columns_left_out(self) -> tuple[str, ...]:
+        """The titles of the columns that are ignored."""
+        titles = (title for table in self.tables for title in table.header.left_out)
+        return tuple(dict.fromkeys(titles))
+
+
+def _title_of(header: Header, name: str) -> str | None:
+    column = _COLUMN_OF.get(name, name)
+    roles = [role for role in header.positions if FIELD_OF[role] == column]
+    wanted = "sku" if name == "item" else name
+    return header.title_of(wanted) or next(map(header.title_of, roles), None)

@@ -1,0 +1,79 @@
+"""Compares a file's prices with the shop's, to find a column that was misread."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.base.currencies import format_amount
+from cartnet.importer.fields.rows import Note
+from cartnet.importer.plan.report import Notice
+from cartnet.importer.products.findings import Findings
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from cartnet.importer.fields.cells.money import OtherReading
+    from cartnet.importer.products.parsed_file import ParsedFile
+
+_NEARLY_ALL: Final = 0.9
+_TENFOLD: Final = Note(
+    "The price of {items} rises or falls tenfold or more", is_warning=True
+)
+_MEANINGS: Final = {
+    "whole": "Prices without decimals were read as whole amounts, not as cents",
+    "cents": "Prices without decimals were read as cents, not as whole amounts",
+    "decimals": "In prices such as 1.279, the last three digits were read as decimals",
+}
+
+
+class PriceChanges:
+    """Counts tenfold changes, and those that another reading of the file avoids."""
+
+    def __init__(self, parsed: ParsedFile, decimals: int) -> None:
+        self._parsed = parsed
+        self._decimals = decimals
+        self._findings = Findings(parsed)
+        self._affected: Counter[tuple[int, OtherReading]] = Counter()
+        self._explained: Counter[tuple[int, OtherReading]] = Counter()
+
+    def add(self, row: int, old: int, new: int) -> None:
+        """Compare an item's price in the shop with its price in the file."""
+        is_tenfold = max(old, new) >= 10 * min(old, new)
+        if is_tenfold:
+            amounts = (format_amount(each, self._decimals) for each in (old, new))
+            self._findings.add(_TENFOLD, row, " to ".join(amounts))
+        sheet = self._parsed.sheet_index(row)
+        for reading in self._parsed.other_readings[sheet]:
+            if new >= reading.lowest_price:
+                self._affected[sheet, reading] += 1
+                if is_tenfold and old / 2 <= new * reading.factor <= old * 2:
+                    self._explained[sheet, reading] += 1
+
+    def better_readings(self) -> dict[int, OtherReading]:
+        """Return the readings that the shop's prices call for, by sheet index."""
+        return {
+            sheet: reading
+            for (sheet, reading), count in self._explained.items()
+            if count
+            >= max(reading.items_min, _NEARLY_ALL * self._affected[sheet, reading])
+        }
+
+    def notices(self) -> Iterator[Notice]:
+        options: dict[str, str] = {}
+        for (_, reading), _ in self._explained.most_common(1):
+            options["prices"] = reading.option
+        for notice in self._findings.notices():
+            yield replace(notice, options=options, confirm=True)
+
+
+def explain_reading(reading: OtherReading) -> Notice:
+    """Return the warning that a column was not read in the usual way."""
+    return Notice(
+        f"{_MEANINGS[reading.option]}, because otherwise the shop's prices would change"
+        " tenfold or more. Did you mean such a change?",
+        {"prices": reading.instead_of},
+        warning=True,
+    )

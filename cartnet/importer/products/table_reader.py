@@ -1,0 +1,434 @@
+"""Reads one sheet into the table of items, and collects its errors and notices.
+
+The meaning of a row can depend on later ones, such as its parent or a price with
+decimals. So a first pass surveys the rows and stores them, and a second converts them.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from cartnet.base.limits import (
+    CATALOGUE_ITEMS_MAX,
+    ITEM_ID_CHARACTERS_MAX,
+)
+from cartnet.importer.fields.columns.column_contents import ColumnContents
+from cartnet.importer.fields.columns.known_platforms import PRICE_LIST
+from cartnet.importer.fields.columns.matrices import explain_matrix
+from cartnet.importer.fields.columns.titles import is_number
+from cartnet.importer.fields.columns.unknown_columns import UnknownColumns
+from cartnet.importer.fields.context import Context
+from cartnet.importer.fields.rows import (
+    Note,
+    ProductRow,
+    parse_rows,
+)
+from cartnet.importer.plan.report import Notice
+from cartnet.importer.products.completion import (
+    ItemRow,
+    RowCompleter,
+)
+from cartnet.importer.products.edits import (
+    find_edits,
+    is_exported_rate,
+    warn_of_empty_cells,
+)
+from cartnet.importer.products.list_rows import ListRows
+from cartnet.importer.products.parsed_file import ParsedFile
+from cartnet.importer.products.values.prices import PriceReader
+from cartnet.importer.products.values.values import read_fields
+from cartnet.importer.rows.errors import (
+    TOO_MANY_ITEMS,
+    InvalidCell,
+    UnreadableFile,
+)
+from cartnet.importer.rows.file_types import (
+    Row,
+)
+from cartnet.importer.rows.scratch import DiskList
+from cartnet.importer.rows.text import SCIENTIFIC_ID, quoted, shorten
+from cartnet.shop.api.field_types import ItemId, is_valid
+from cartnet.shop.catalogue.commands import StagedItem
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from datetime import date
+    from sqlite3 import Connection
+
+    from cartnet.base.currencies import Currency
+
+_ROWS_PER_STEP: Final = 2_000
+_SMALL_RATE: Final = re.compile(r"0\.[0-9]{1,2}")
+_NUMBER: Final = re.compile(r"\d+(\.\d+)?")
+
+_COPY: Final = Note("Listed more than once, and imported once")
+_INEXACT_COPY: Final = Note(
+    "These products are listed more than once with the same SKU, and were imported"
+    " once, although their rows differ in ignored columns. If they are different"
+    " products, add such a column to the name, and then import the rows with the same"
+    " SKU as separate products",
+    is_warning=True,
+    option=("columns", "name_suffix=TITLE"),
+)
+_MERGEABLE: Final = Note(
+    "These rows repeat the name and the price of an earlier row. They are imported as"
+    " products of their own, because their heading or an ignored column differs",
+    is_warning=True,
+    option=("merge_repeats", "true"),
+)
+_REPEATED_SHEET: Final = Note(
+    "If the sheets are versions of one list, such as for different regions, import only"
+    " one sheet. These SKUs are in several sheets",
+    is_warning=True,
+)
+_FREE: Final = Note(
+    "The price of these items is 0",
+    is_warning=True,
+    option=("omit_zero_prices", "true"),
+)
+_FREE_OMITTED: Final = Note(
+    "These products were left out, because their price is 0. If they are already in"
+    " the shop, they keep their price, or are removed if the file replaces the"
+    " catalogue",
+    is_warning=True,
+)
+_GROUP_WITHOUT_OPTION: Final = Note(
+    "Items of one group are shown as one product, but these have no size or colour. If"
+    " the groups are categories, import their column as the category instead",
+    is_warning=True,
+    option=("columns", "category=TITLE"),
+)
+_HIDDEN: Final = Note(
+    "Imported, although their rows are hidden in the workbook",
+    is_warning=True,
+    option=("omit_hidden_rows", "true"),
+)
+_STRUCK: Final = Note(
+    "These products were imported, although their name or price is struck out in the"
+    " workbook. If they are not for sale, leave out their rows",
+    is_warning=True,
+    option=("omit_rows", "N"),
+)
+_ABOVE_HEADER: Final = Note(
+    "These rows were left out, because they are above the header row. If they are"
+    " products, choose another header row",
+    is_warning=True,
+)
+
+
+class TableReader:
+    """Reads one of a file's tables in short steps.
+
+    :param parsed: the result to which the items, errors and notices are added.
+    :param index: the index of this table in ``parsed.tables``.
+    :param today: the date that decides which sales are running.
+    """
+
+    def __init__(
+        self,
+        parsed: ParsedFile,
+        index: int,
+        currency: Currency,
+        today: date,
+        scratch: Connection,
+    ) -> None:
+        self._parsed = parsed
+        self._table = table = parsed.tables[index]
+        self._header = header = table.header
+        self._index = index
+        self._sheet_name = parsed.remark(parsed.position(index, 0), None, "").sheet
+        self._context = Context(header, table.options, currency, today)
+        self._rows = DiskList[ProductRow](scratch, "surveyed_rows")
+        self._completer = RowCompleter(header, scratch)
+        self._prices = PriceReader(self._context, table.sheet)
+        self._unknown_columns = UnknownColumns(
+            header, table.options.columns, ignore_tax=table.options.ignore_tax
+        )
+        self._contents = ColumnContents(header, table.options.columns)
+        self._hidden_rows = table.sheet.hidden_rows()
+        self._struck_rows = table.sheet.struck_rows(
+            [at for role in ("name", "price") for at in header.positions.get(role, ())]
+        )
+        self._list_rows: ListRows | None = None
+        if header.platform is PRICE_LIST:
+            self._list_rows = ListRows(
+                table, self._sheet_name or "", self._reason_to_omit
+            )
+        # Without SKUs, two rows with the same name may be different products.
+        self._renames_repeats = (
+            header.is_platform_export
+            or table.options.keep_repeats
+            or header.positions.keys().isdisjoint(("id", "sku"))
+        )
+        self._has_guessed_groups = (
+            header.platform is PRICE_LIST and "group" not in table.options.columns
+        )
+        # Whether all ids end in ".0", which shows that a program wrote them as floats.
+        self._has_float_ids = not header.is_own_export
+        self._first_number: str | None = None
+
+    def steps(self) -> Iterator[float]:
+        """Read the table, and yield the fraction that is done after each step.
+
+        :raises UnreadableFile: if it cannot be read to its end.
+        """
+        rows = self._rows
+        self._check_rows_above_header()
+        for count, row in enumerate(self._parse_rows(), 1):
+            self._survey(row)
+            if count % _ROWS_PER_STEP == 0:
+                yield self._table.sheet.fraction_read() / 2
+        for count, row in enumerate(rows, 1):
+            self._convert(row)
+            if count % _ROWS_PER_STEP == 0:
+                yield (1 + count / len(rows)) / 2
+        rows.clear()
+        parsed = self._parsed
+        if not parsed.file_error and (error := self._prices.currency_error()):
+            parsed.file_error = msgspec.structs.replace(error, sheet=self._sheet_name)
+        parsed.other_readings[self._index] += self._prices.other_readings()
+        parsed.add_sheet_notices(self._table, self._notices())
+        yield 1
+
+    def _notices(self) -> Iterator[Notice]:
+        if self._header.variants:
+            yield Notice(
+                "Each price in a row becomes a variant of that row's product, named"
+                " after its column. Stock, GTINs and sale prices are not read, because"
+                " a row does not say which variant they belong to."
+            )
+        elif self._header.source is None and (text := explain_matrix(self._table.top)):
+            yield Notice(f"The sheet {text}.", warning=True)
+        if self._list_rows and self._list_rows.legend:
+            yield self._list_rows.legend
+        explained: set[int] = set()
+        for notice, columns in self._contents.warnings():
+            explained |= columns
+            yield notice
+        yield from self._prices.notices()
+        yield from self._unknown_columns.notices(explained)
+        has_weights = self._header.positions.keys() & {"weight", "weight_grams"}
+        if self._table.options.weights and not has_weights:
+            text = "No weights were read. Choose the column that holds them."
+            yield Notice(text, {"columns": "weight_grams=TITLE"}, warning=True)
+        if self._hidden_rows is None:
+            yield Notice(
+                "This workbook does not reveal which rows are hidden, so all of them"
+                " were read. To check for hidden rows, save it as .xlsx.",
+                warning=True,
+            )
+        if self._has_float_ids and (first := self._first_number):
+            text = f'The id "{first}" was read as {first.removesuffix(".0")}'
+            yield Notice(f"{text}, and other ids were shortened in the same way.")
+
+    def _position(self, row: ProductRow) -> int:
+        return self._parsed.position(self._index, row.row, row.variant or 0)
+
+    def _reason_to_omit(self, number: int) -> str:
+        """Return why the user's options leave out a row, or an empty string."""
+        options = self._table.options
+        if options.omits_row(number):
+            return "you chose to leave it out"
+        if options.omit_hidden_rows and number in (self._hidden_rows or ()):
+            return "it is hidden in the workbook"
+        return ""
+
+    def _check_rows_above_header(self) -> None:
+        above = [each for each in self._table.top if each[0] < self._header.row]
+        for _, cells in above:
+            self._prices.survey_preamble(cells)
+        for row in parse_rows(self._header, above):
+            is_product = row.text("name") and is_number(row.number("price"))
+            if is_product and not self._reason_to_omit(row.row):
+                position = self._position(row)
+                self._parsed.add_note(_ABOVE_HEADER, position, _label(row))
+
+    def _parse_rows(self) -> Iterator[ProductRow]:
+        if self._list_rows is None:
+            return parse_rows(self._header, self._watched_cells())
+        return self._list_rows.parse(self._watched_cells())
+
+    def _watched_cells(self) -> Iterator[tuple[int, Row]]:
+        for number, cells in self._table.rows():
+            if not self._reason_to_omit(number):
+                self._unknown_columns.survey(number, cells)
+                self._contents.survey(number, cells)
+            yield number, cells
+
+    def _survey(self, row: ProductRow) -> None:
+        if reason := self._reason_to_omit(row.row):
+            if not (row.skip_reason or row.error):
+                # The row is omitted, but other variants may inherit its cells.
+                self._completer.survey(row)
+            row.skip_reason, row.notes = reason, []
+        if row.skip_reason:
+            self._leave_out(row)
+            return
+        self._completer.survey(row)
+        self._rows.append(row)
+        if row.error:
+            self._parsed.add_error(self._position(row), None, row.error)
+            self._parsed.has_unknown_ids = True
+            return
+        self._prices.survey(row)
+        item_id = row.own_id
+        if self._has_float_ids and _NUMBER.fullmatch(item_id):
+            self._has_float_ids = item_id.endswith(".0")
+            self._first_number = self._first_number or item_id
+
+    def _leave_out(self, row: ProductRow) -> None:
+        parsed, position = self._parsed, self._position(row)
+        # If only one variant of a row is skipped, the others may be imported, so the
+        # row is not listed as left out.
+        if row.variant is None:
+            remark = parsed.remark(position, None, row.skip_reason)
+            parsed.left_out.add(position, remark)
+        for note in dict.fromkeys(row.notes):
+            parsed.add_note(note, position, _label(row))
+
+    def _convert(self, row: ProductRow) -> None:
+        parsed = self._parsed
+        item_row = self._completer.complete(row)
+        if item_row is None:
+            if not row.error:
+                self._leave_out(row)
+            return
+        if self._has_float_ids and _NUMBER.fullmatch(item_row.id):
+            item_row.id = item_row.id.removesuffix(".0")
+        if self._header.is_own_export and _SMALL_RATE.fullmatch(
+            rate := row.text("tax")
+        ):
+            parsed.small_rates[str(self._position(row))] = rate.ljust(4, "0")
+            if is_exported_rate(row.text("digest"), rate):
+                row.texts["tax"] += "%"
+        # A malformed row still reserves its id, so that correcting it later changes no
+        # other row's id.
+        item = None if row.error else self._item(item_row)
+        if item and item.price == 0 and self._context.options.omit_zero_prices:
+            row.skip_reason, row.notes = "its price is 0", [_FREE_OMITTED]
+            self._leave_out(row)
+            return
+        parsed.item_rows += 1
+        if parsed.item_rows > CATALOGUE_ITEMS_MAX:
+            raise UnreadableFile(TOO_MANY_ITEMS)
+        if item is None and not _is_usable_id(item_row.id):
+            parsed.has_unknown_ids = True
+            return
+        if row.row in (self._hidden_rows or ()):
+            row.notes.append(_HIDDEN)
+        if row.row in self._struck_rows:
+            row.notes.append(_STRUCK)
+        # The table of items knows a row by its position in the whole file.
+        row.row = position = self._position(row)
+        first = parsed.table.add(item_row, item)
+        if first is not None and (copy := self._find_copy(item_row, item, first)):
+            parsed.table.invalidate(position)
+            parsed.add_note(*copy)
+        elif first is not None and not self._renames_repeats:
+            self._reject_repeat(item_row.id, item, position, first)
+        elif item is not None:
+            parsed.has_tax_classes |= bool(item.tax_class)
+            if digest := row.text("digest"):
+                edits = find_edits(digest, item, self._header)
+                if edits is not None:
+                    parsed.edits[str(position)] = edits
+                    warn_of_empty_cells(digest, row, item)
+            for note in dict.fromkeys(row.notes):
+                parsed.add_note(note, position, item_row.id)
+
+    def _find_copy(
+        self, item_row: ItemRow, item: StagedItem | None, first: int
+    ) -> tuple[Note, int] | None:
+        """Check whether a row of a price list is only a copy of an earlier row.
+
+        If it is, return a note for the report and the position of that earlier row.
+
+        :param first: the position of the first row with the same id.
+        """
+        if item is None or self._header.source is not None:
+            return None
+        table, row = self._parsed.table, item_row.row
+        original, token, ignored_hash = table.item_at(first)
+        if (
+            original is not None
+            and token == item_row.token
+            and original == msgspec.structs.replace(item, category=original.category)
+        ):
+            if ignored_hash == row.ignored_hash:
+                return _COPY, first
+            if row.own_id:
+                return _INEXACT_COPY, first
+        if (twin := table.earlier_copy(row.row, is_exact=True)) is not None:
+            return _COPY, twin
+        twin = (
+            first if original == item else table.earlier_copy(row.row, is_exact=False)
+        )
+        if twin is not None and self._context.options.merge_repeats:
+            return _COPY, twin
+        if twin is not None and item.price is not None:
+            row.notes.append(_MERGEABLE)
+        return None
+
+    def _reject_repeat(
+        self, item_id: str, item: StagedItem | None, position: int, first: int
+    ) -> None:
+        """Reject a row that has the id of the row at the position ``first``."""
+        parsed = self._parsed
+        parsed.table.invalidate(position)
+        # Either of the two rows may be the wrong one. So if the user chose to skip
+        # invalid rows, both are skipped.
+        if item is not None:
+            reason = f"{item_id} is already used in {parsed.place(first)}"
+            if self._context.options.skip_bad_rows:
+                reason += ", so both rows are skipped"
+            parsed.add_error(position, "item", reason)
+            parsed.has_repeated_ids = True
+            if first < parsed.position(self._index, 0):
+                parsed.add_note(_REPEATED_SHEET, first)
+                parsed.contradicted[self._index].add(parsed.sheet_index(first))
+                if not self._context.options.skip_bad_rows:
+                    return  # Further sheets are compared with the first row too.
+        parsed.table.invalidate(first)
+
+    def _item(self, item_row: ItemRow) -> StagedItem | None:
+        """Convert a row, or else record its error."""
+        try:
+            if broken := next((each for each in item_row.parents if each.error), None):
+                raise InvalidCell("", f"its product's row {broken.row} cannot be read")
+            if not (item_row.id or item_row.name):
+                raise InvalidCell("", "it has no SKU and no name")
+            if not item_row.id and self._header.is_own_export:
+                raise InvalidCell("item", "every row of an export needs an id (SKU)")
+            if not item_row.id:
+                raise InvalidCell(
+                    "name",
+                    f"{quoted(item_row.name)} has no letters or digits to make an id"
+                    " from; give the row a SKU or another name",
+                )
+            price, former_price = self._prices.convert(item_row)
+            fields = read_fields(item_row, self._context)
+        except InvalidCell as error:
+            position = self._position(item_row.row)
+            self._parsed.add_error(position, error.role or None, str(error))
+            return None
+        header = self._header
+        if price == 0 and not (header.is_own_export or header.has_only_sale_prices):
+            item_row.row.notes.append(_FREE)
+        has_option = item_row.label or fields.get("options")
+        if self._has_guessed_groups and item_row.group and not has_option:
+            item_row.row.notes.append(_GROUP_WITHOUT_OPTION)
+        return StagedItem(price=price, compare_at_price=former_price, **fields)
+
+
+def _label(row: ProductRow) -> str:
+    """Return the text by which the report refers to a row that produced no item."""
+    name = row.full_name or row.text("sku")
+    variant = "" if row.variant is None else f" - {row.text('option')}"
+    return shorten(name + variant, ITEM_ID_CHARACTERS_MAX)
+
+
+def _is_usable_id(item_id: str) -> bool:
+    return is_valid(item_id, ItemId) and not SCIENTIFIC_ID.fullmatch(item_id)

@@ -1,0 +1,15 @@
+"""Converts the fields of a row to an item's values.
+
+Read in this order::
+
+    values.py       converts and validates an item's fields
+    prices.py       reads the price columns, and checks their unit and currency
+    sales.py        decides from its dates whether a sale is running
+    taxes.py        reads the tax rate and the tax class
+    stock.py        reads the stock, and decides whether it is tracked
+    visibility.py   decides which items are hidden
+    pictures.py     reads the addresses of pictures
+    shipping.py     reads the weight, and whether an item needs shipping
+    packaging.py    reads the GTIN and the net content
+    descriptions.py reads the description, with the help of the next four files
+"""

@@ -1,0 +1,67 @@
+"""Reads an item's tax rate and its tax class."""
+
+from __future__ import annotations
+
+import re
+from decimal import Decimal
+from typing import TYPE_CHECKING, Final
+
+from cartnet.importer.fields.cells.flags import yes_or_no
+from cartnet.importer.fields.columns.column_names import normalise_title
+from cartnet.importer.rows.text import quoted
+from cartnet.shop.api.field_types import Tax, TaxClassOrEmpty, is_valid
+
+if TYPE_CHECKING:
+    from cartnet.importer.fields.columns.headers import Header
+    from cartnet.importer.fields.context import Context
+    from cartnet.importer.fields.rows import ProductRow
+    from cartnet.importer.products.completion import ItemRow
+
+_UNTAXED: Final = ("none", "shipping")
+"""WooCommerce's statuses of untaxed goods. "shipping" taxes only their delivery."""
+
+
+def tax_fields(item: ItemRow, context: Context) -> dict[str, str]:
+    """Return ``tax`` and ``tax_class``, which are empty if the file does not say."""
+    if context.options.ignore_tax:
+        return {}
+    row = item.row
+    # In WooCommerce, a variation always has the tax status of its product.
+    product = item.parents[0] if item.parents and row.kind == "variant" else row
+    status = product.word("taxable") or row.word("taxable")
+    is_untaxed = status and (status in _UNTAXED or yes_or_no(status) is False)
+    return {
+        "tax": _rate(row, context.header) or ("0" if is_untaxed else ""),
+        "tax_class": row.text("tax_class").strip().lower()
+        or _platform_class(row, product),
+    }
+
+
+def _platform_class(row: ProductRow, product: ProductRow) -> str:
+    text = row.word("tax class")
+    if text == "parent":
+        text = "" if product is row else product.word("tax class")
+    if not text or is_valid(text, TaxClassOrEmpty):
+        return text
+    name = normalise_title(text).replace(" ", "-")
+    if is_valid(name, TaxClassOrEmpty):
+        return name
+    row.note(
+        f"The tax class {quoted(text)} was left out, because its name is too long or"
+        " is not in Latin letters. Correct it to one of the shop's classes",
+        is_warning=True,
+    )
+    return ""
+
+
+def _rate(row: ProductRow, header: Header) -> str:
+    """Return a tax rate as a percentage. Workbooks store 19% as 0.19."""
+    text = row.text("tax")
+    rate = text.replace("%", "").strip()
+    if rate and re.fullmatch(r"0\.[0-9]{1,4}", rate) and "%" not in text:
+        rate = format((Decimal(rate) * 100).normalize(), "f")
+    if rate and header.is_platform_export and not is_valid(rate, Tax):
+        text = f"Tax rates in {header.title_of('tax')} were not understood"
+        row.note(f"{text}, so the shop's rate applies", is_warning=True)
+        return ""
+    return rate

@@ -1,0 +1,241 @@
+"""Converts a row to an item's fields, and validates them."""
+
+from __future__ import annotations
+
+import re
+from functools import lru_cache
+from typing import TYPE_CHECKING, Any, Final
+from urllib.parse import unquote
+
+import msgspec
+
+from cartnet.base.limits import (
+    CATEGORY_CHARACTERS_MAX,
+    DESCRIPTION_CHARACTERS_MAX,
+    ITEM_NAME_CHARACTERS_MAX,
+    ITEM_OPTIONS_MAX,
+    LABEL_CHARACTERS_MAX,
+)
+from cartnet.importer.fields.cells.flags import yes_or_no
+from cartnet.importer.fields.cells.html_text import plain_line
+from cartnet.importer.products.options import parse_options
+from cartnet.importer.products.values.descriptions import description_fields
+from cartnet.importer.products.values.packaging import (
+    read_gtin,
+    read_net_content,
+)
+from cartnet.importer.products.values.pictures import picture_fields
+from cartnet.importer.products.values.shipping import (
+    read_weight,
+    requires_shipping,
+)
+from cartnet.importer.products.values.stock import read_stock
+from cartnet.importer.products.values.taxes import tax_fields
+from cartnet.importer.products.values.visibility import is_hidden
+from cartnet.importer.rows.errors import InvalidCell
+from cartnet.importer.rows.text import (
+    SCIENTIFIC_ID,
+    one_line,
+    quoted,
+    shorten,
+)
+from cartnet.shop.api.arguments import describe_type
+from cartnet.shop.api.field_types import is_valid
+from cartnet.shop.catalogue.calls import StagedItemArgs
+from cartnet.shop.catalogue.commands import StagedItem
+
+if TYPE_CHECKING:
+    from cartnet.importer.fields.columns.headers import Header
+    from cartnet.importer.fields.columns.platforms import Categories
+    from cartnet.importer.fields.context import Context
+    from cartnet.importer.fields.rows import ProductRow
+    from cartnet.importer.products.completion import ItemRow
+
+_CLEARABLE_FIELDS: Final = frozenset(
+    (
+        *("description", "category", "picture", "tax", "group", "option", "tax_class"),
+        *("title", "brand", "gtin", "net_content", "handle", "description_markdown"),
+    )
+)
+"""The fields that an empty cell clears, in a file that cartnet exported."""
+
+_TEXT_LIMITS: Final = (
+    ("name", "Names", ITEM_NAME_CHARACTERS_MAX),
+    ("description", "Descriptions", DESCRIPTION_CHARACTERS_MAX),
+    ("category", "Categories", CATEGORY_CHARACTERS_MAX),
+    ("option", "Options", LABEL_CHARACTERS_MAX),
+    ("title", "Titles", ITEM_NAME_CHARACTERS_MAX),
+    ("brand", "Brands", LABEL_CHARACTERS_MAX),
+)
+_CATEGORY_CELL_CHARACTERS_MAX: Final = 2_000
+_DIGITAL: Final = ("digital", "d")
+
+_TYPES: Final = {
+    each.name: each.type for each in msgspec.structs.fields(StagedItemArgs)
+}
+
+_ValidItem: Final = msgspec.defstruct(
+    "_ValidItem",
+    [(name, _TYPES[name], None) for name in StagedItem.__struct_fields__],
+)
+"""Validates all fields of an item at once, which is much faster than one by one."""
+
+
+def read_fields(item: ItemRow, context: Context) -> dict[str, Any]:
+    """Return an item's fields, except for its prices.
+
+    :raises InvalidCell: if a value is invalid.
+    """
+    row, header = item.row, context.header
+    stock = read_stock(item, context)
+    fields: dict[str, Any] = {
+        "item": item.id,
+        "name": item.name,
+        "hidden": is_hidden(item, header),
+        "stock": stock.units,
+        "track_stock": stock.is_tracked,
+        **description_fields(row, header),
+        "category": _category(row, header),
+        **picture_fields(item, header),
+        **tax_fields(item, context),
+        "group": item.group,
+        "option": item.label,
+        "options": _options(item, header),
+        "weight_grams": read_weight(row, context),
+        "requires_shipping": requires_shipping(row, context),
+        "title": _line(row.text("title"), header) or item.title or "",
+        "brand": _brand(row, header),
+        "gtin": read_gtin(row, header),
+        "net_content": read_net_content(row, header),
+        "handle": _handle(item, header),
+    }
+    if yes_or_no(row.text("gift card")):
+        text = "These are gift cards, but cartnet does not issue codes for them"
+        row.note(text, is_warning=True)
+    if "downloadable" in row.word("kind") or row.word("product type") in _DIGITAL:
+        text = (
+            "The files of these downloads were left out. cartnet delivers no files, so"
+            " you must send them to each buyer"
+        )
+        row.note(text, is_warning=True)
+    for name, plural, limit in () if header.is_own_export else _TEXT_LIMITS:
+        if len(fields[name]) > limit:
+            # Keep the suffix when shortening a name, because it may be all that
+            # distinguishes the item from the next one.
+            end = f" {one_line(row.name_suffix)}"
+            if not (name == "name" and item.name.endswith(end)) or 2 * len(end) > limit:
+                end = ""
+            fields[name] = shorten(fields[name], limit - len(end)) + end
+            row.note(f"{plural} were shortened to {limit} characters")
+    clearable = _CLEARABLE_FIELDS & row.texts.keys() if header.is_own_export else ()
+    values = {
+        name: value
+        for name, value in fields.items()
+        if value is not None and (value != "" or name == "item" or name in clearable)
+    }
+    if item.title is not None:
+        # The group itself serves as the heading, so clear any title that the shop has.
+        values.setdefault("title", "")
+    if values.get("options") and not item.label:
+        # The shop derives ``option`` from the named options.
+        values.pop("option", None)
+    if not is_valid(values, _ValidItem):
+        for name, value in values.items():
+            _validate(name, value)
+    if SCIENTIFIC_ID.fullmatch(item.id):
+        raise InvalidCell(
+            "item",
+            f"{quoted(item.id)} is a long number that a spreadsheet has shortened:"
+            " format the column as Text, and enter the number again",
+        )
+    return values
+
+
+def _options(item: ItemRow, header: Header) -> dict[str, str] | None:
+    """Return the named options. An empty cell in cartnet's export clears them."""
+    if "options" in item.row.texts:
+        try:
+            options = parse_options(item.row.text("options"))
+        except ValueError as error:
+            raise InvalidCell("options", str(error)) from None
+        return options if options or header.is_own_export else None
+    options = {
+        shorten(name, LABEL_CHARACTERS_MAX): shorten(value, LABEL_CHARACTERS_MAX)
+        for name, value in item.options
+    }
+    if not item.label or "" in options or len(options) < len(item.options):
+        return None
+    if len(options) > ITEM_OPTIONS_MAX:
+        item.row.note(
+            f"These items have more than {ITEM_OPTIONS_MAX} options (such as size or"
+            " colour), so their options were joined into one"
+        )
+        return None
+    return options or None
+
+
+def _line(text: str, header: Header) -> str:
+    return plain_line(text) if text and not header.is_own_export else text
+
+
+def _brand(row: ProductRow, header: Header) -> str:
+    text = row.text("brand")
+    # WooCommerce writes brands in the same notation as categories.
+    if text and header.source == "WooCommerce":
+        return "".join(_category_levels(text, header.platform.categories)[-1:])
+    return _line(text, header)
+
+
+def _handle(item: ItemRow, header: Header) -> str:
+    """Return the product's handle, which named its page in the old shop's URLs."""
+    handle = item.row.text("handle")
+    if not handle or header.is_own_export:
+        return handle
+    if not header.platform.has_addresses:
+        return ""
+    # WordPress percent-encodes non-Latin letters, and some exports give the whole URL.
+    handle = unquote(handle.partition("?")[0].rstrip("/").rpartition("/")[2])
+    return handle if is_valid(handle, _TYPES["handle"]) else ""
+
+
+def _category(row: ProductRow, header: Header) -> str:
+    """Return the main category, since an item can have only one."""
+    text = row.text("category")
+    if not header.is_platform_export:
+        return text if header.is_own_export else one_line(text)
+    if "category levels" in row.lists:
+        # A file in several languages repeats the levels, so stop at the first gap.
+        cells = [*row.lists["category levels"], ""]
+        levels = tuple(map(plain_line, cells[: cells.index("")]))
+    else:
+        levels = _category_levels(text, header.platform.categories)
+        if not levels and text[:1].isdigit():
+            row.note("Categories that the file gives only as numbers were left out")
+    category = " > ".join(levels)
+    if len(category) > CATEGORY_CHARACTERS_MAX:
+        category = levels[-1]
+    return category or plain_line(re.split("[,;]", row.text("tags"), maxsplit=1)[0])
+
+
+# Cached, because the variants of a product all repeat the same cells.
+@lru_cache(maxsize=16)
+def _category_levels(text: str, notation: Categories) -> tuple[str, ...]:
+    """Pick the main category from a cell's categories, and split it into its levels."""
+    text = plain_line(text[:_CATEGORY_CELL_CHARACTERS_MAX])
+    paths = []
+    for category in re.split(notation.separator, text):
+        levels = re.split(notation.levels, re.sub(notation.noise, "", category.strip()))
+        names = (re.sub(r"\\([,/>])", r"\1", level).strip() for level in levels)
+        if path := tuple(filter(None, names)):
+            paths.append(path)
+    return paths[notation.position] if paths else ()
+
+
+def _validate(name: str, value: object) -> None:
+    if not is_valid(value, _TYPES[name]):
+        expected = describe_type(_TYPES[name])
+        shown = " ".join(value) if isinstance(value, tuple) else value
+        reason = f"it must be {expected}, not {quoted(shown)}"
+        if name == "tax":
+            reason += "; to use the shop's rate, ignore this column"
+        raise InvalidCell(name, reason)

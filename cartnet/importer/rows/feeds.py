@@ -1,0 +1,133 @@
+"""Reads a product feed for Google or Meta, in RSS or Atom, as rows of cells."""
+
+from __future__ import annotations
+
+import codecs
+import re
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import IO, Final, NoReturn
+from xml.parsers import expat
+
+from cartnet.base.limits import IMPORT_COLUMNS_MAX, IMPORT_ROW_CHARACTERS_MAX
+from cartnet.importer.rows.encodings import decode
+from cartnet.importer.rows.errors import UnreadableFile
+
+_ROOT: Final = re.compile(r"<(\w+:)?(rss|feed|RDF|channel)[\s>]")
+_DECLARED_ENCODING: Final = re.compile(r"<\?xml[^<>]*encoding=[\"']([\w-]+)")
+_FORBIDDEN: Final = re.compile("[\x01-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
+"""The characters that XML does not allow, but that find their way into descriptions."""
+
+_PRODUCT_ELEMENTS: Final = ("item", "entry")
+_LIST_ELEMENT: Final = "additional_image_link"
+_DEPTH_MAX: Final = 100
+
+
+def is_feed(head: str) -> bool:
+    """Return whether the beginning of an XML or HTML file is that of a feed."""
+    return _ROOT.search(head) is not None and "<html" not in head[:1_000].lower()
+
+
+def feed_encoding(head: str, detected: str) -> str | None:
+    """Return the encoding that a feed declares, unless Unicode has been detected."""
+    declared = _DECLARED_ENCODING.search(head[:1_000])
+    if declared and not detected.startswith("utf"):
+        with suppress(LookupError):
+            name = codecs.lookup(declared[1]).name
+            if name.startswith(
+                ("cp", "iso8859-", "koi8", "gb", "shift", "euc", "big5")
+            ):
+                return "cp1252" if name == "iso8859-1" else name
+    return None
+
+
+def read_feed(file: IO[bytes], encoding: str) -> Iterator[tuple[int, list[str]]]:
+    """Yield the names of the products' elements as row 0, and then each product.
+
+    :raises UnreadableFile: if the feed is malformed or has no products.
+    """
+    titles: dict[str, None] = {}
+    for product in _products(file, encoding):
+        titles |= dict.fromkeys(product)
+        if len(titles) > IMPORT_COLUMNS_MAX:
+            raise UnreadableFile(f"expected at most {IMPORT_COLUMNS_MAX} attributes")
+    if not titles:
+        raise UnreadableFile("the feed has no products")
+    yield 0, list(titles)
+    for number, product in enumerate(_products(file, encoding), 1):
+        yield number, [product.get(title, "") for title in titles]
+
+
+def _products(file: IO[bytes], encoding: str) -> Iterator[dict[str, str]]:
+    parser = expat.ParserCreate()
+    collector = _ProductCollector()
+    parser.buffer_text = True
+    parser.StartElementHandler = collector.start
+    parser.EndElementHandler = collector.end
+    parser.CharacterDataHandler = collector.add_text
+    parser.EntityDeclHandler = _reject_entity
+    pending = 0
+    try:
+        for number, chunk in enumerate(decode(file, encoding)):
+            parser.Parse(_FORBIDDEN.sub(" ", chunk if number else chunk.lstrip()))
+            # Count the characters read since the last complete product. A limit on them
+            # keeps the parser's buffer small.
+            pending = 0 if collector.products else pending + len(chunk)
+            if pending > IMPORT_ROW_CHARACTERS_MAX:
+                raise UnreadableFile(
+                    f"line {parser.CurrentLineNumber}: expected at most"
+                    f" {IMPORT_ROW_CHARACTERS_MAX} characters for one product"
+                )
+            yield from collector.products
+            collector.products.clear()
+        parser.Parse("", True)
+    except expat.ExpatError as error:
+        raise UnreadableFile(
+            f"line {error.lineno}, column {error.offset + 1}: the feed is not valid XML"
+            f" ({expat.ErrorString(error.code)}); it may be cut off, or have & in place"
+            " of &amp;"
+        ) from None
+    yield from collector.products
+
+
+def _reject_entity(*_: object) -> NoReturn:
+    raise UnreadableFile("a feed must not declare entities")
+
+
+class _ProductCollector:
+    """Collects the texts of the elements directly inside each product's element."""
+
+    def __init__(self) -> None:
+        self.products: list[dict[str, str]] = []
+        self._product: dict[str, str] = {}
+        self._depth = 0  # The product's own element has the depth 1.
+        self._parts: list[str] = []
+
+    def start(self, name: str, _: dict[str, str]) -> None:
+        if self._depth or name.rpartition(":")[2] in _PRODUCT_ELEMENTS:
+            self._depth += 1
+        if self._depth > _DEPTH_MAX:
+            raise UnreadableFile(f"expected at most {_DEPTH_MAX} nested elements")
+        self._parts = [] if self._depth <= 2 else self._parts
+        self._parts.append(" ")
+
+    def add_text(self, text: str) -> None:
+        if self._depth > 1:
+            self._parts.append(text)
+
+    def end(self, name: str) -> None:
+        if self._depth == 1:
+            self.products.append(self._product)
+            self._product = {}
+        elif self._depth == 2:
+            prefix, _, title = name.rpartition(":")
+            text, before = "".join(self._parts).strip(), self._product.get(title)
+            if before and title == _LIST_ELEMENT:
+                self._product[title] = f"{before} {text}"
+            elif title == "published":
+                pass  # In Atom this is a date, and does not say what is for sale.
+            elif not before or (text and prefix and title == "id"):
+                # Atom has an id element of its own, so prefer the product's id, which
+                # has a prefix.
+                self._product[title] = text
+        self._depth = max(0, self._depth - 1)

@@ -1,0 +1,214 @@
+"""Detects a file's format, and reads it as rows of cells."""
+
+from __future__ import annotations
+
+import io
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from decimal import Decimal
+from functools import partial
+from itertools import chain
+from operator import length_hint
+from typing import IO, Final
+
+from cartnet.base.limits import (
+    IMPORT_COLUMNS_MAX,
+    IMPORT_FILE_BYTES_MAX,
+    IMPORT_ROW_CHARACTERS_MAX,
+)
+from cartnet.importer.rows.appearance import (
+    struck_xls_rows,
+    xls_shows_three_decimals,
+)
+from cartnet.importer.rows.csv_rows import (
+    SEPARATORS,
+    detect_separator,
+    read_csv,
+)
+from cartnet.importer.rows.encodings import (
+    EncodingDoubt,
+    choose_encoding,
+    decode,
+    display_name,
+    read_chunks,
+)
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.rows.feeds import (
+    feed_encoding,
+    is_feed,
+    read_feed,
+)
+from cartnet.importer.rows.old_excel import OldWorkbook
+from cartnet.importer.rows.workbooks import (
+    MergedCells,
+    Workbook,
+    is_old_excel,
+    is_workbook,
+    read_workbook_bytes,
+)
+
+IMPORT_ROWS_MAX: Final = 5_000_000
+"""The most rows in a CSV file, including those that are not items."""
+
+Cell = str | Decimal
+"""A cell's value: a Decimal if the file stores it as a number, and otherwise text."""
+
+Row = Sequence[Cell]
+
+FILE_TOO_LARGE: Final = (
+    f"the file is too large: expected at most {IMPORT_FILE_BYTES_MAX // 1024**2} MiB"
+)
+
+
+@dataclass(frozen=True)
+class Sheet:
+    """One table: a CSV file, a product feed, or a sheet of a workbook.
+
+    :ivar format: a description of the file's format, for the report.
+    :ivar encoding: the name of the text encoding, or None for a workbook that is
+        newer than Excel 4.
+    :ivar name: the name of a workbook's sheet, and otherwise None.
+    :ivar hidden_rows: returns the numbers of the hidden rows, or None if unknown.
+    :ivar struck_rows: returns the rows with struck-out text in any of the given
+        columns.
+    :ivar shows_three_decimals: tells whether a column shows 1.25 as 1.250.
+    :ivar fraction_read: tells how far the rows have been read.
+    """
+
+    format: str
+    encoding: str | None
+    _read: Callable[[], Iterator[tuple[int, Row]]]
+    name: str | None = None
+    is_feed: bool = False
+    is_hidden: bool = False
+    encoding_doubt: EncodingDoubt | None = None
+    merged_cells: Callable[[], MergedCells] = dict
+    hidden_rows: Callable[[], frozenset[int] | None] = frozenset
+    struck_rows: Callable[[Sequence[int]], frozenset[int]] = field(
+        default=lambda _: frozenset()
+    )
+    shows_three_decimals: Callable[[int], bool] = field(default=lambda _: False)
+    fraction_read: Callable[[], float] = float
+
+    def rows(self) -> Iterator[tuple[int, Row]]:
+        """Yield each row with its number, counting from 1.
+
+        :raises UnreadableFile: if a row cannot be read.
+        """
+        return _check_limits(self._read())
+
+
+def read_sheets(
+    file: IO[bytes],
+    encoding: str | None = None,
+    is_omitted: Callable[[int], bool] = lambda _: False,
+) -> Iterator[Sheet]:
+    """Yield each sheet of a workbook, or the single table of a text file.
+
+    :param encoding: the codec for text or Excel 2 to 4, if the user has chosen one.
+    :param is_omitted: tells by its number whether the user leaves out a CSV row.
+    :raises UnreadableFile: if the file cannot be read.
+    """
+    size = file.seek(0, io.SEEK_END)
+    if size > IMPORT_FILE_BYTES_MAX:
+        raise UnreadableFile(FILE_TOO_LARGE)
+    if not any(chunk.strip(b"\0 \r\n\t") for chunk in read_chunks(file)):
+        raise UnreadableFile("the file is empty")
+    if not is_workbook(file):
+        sheet = _text_sheet(file, encoding, is_omitted)
+        yield replace(sheet, fraction_read=lambda: file.tell() / size)
+        return
+    if is_old_excel(file):
+        yield from _old_excel_sheets(read_workbook_bytes(file), encoding)
+        return
+    workbook = Workbook(file)
+    for name, is_hidden in workbook.sheets():
+        yield Sheet(
+            "workbook",
+            None,
+            partial(workbook.rows, name),
+            name,
+            is_hidden=is_hidden,
+            shows_three_decimals=partial(workbook.shows_three_decimals, name),
+            merged_cells=partial(workbook.merged_cells, name),
+            struck_rows=partial(workbook.struck_rows, name),
+            hidden_rows=partial(workbook.hidden_rows, name),
+        )
+
+
+def _old_excel_sheets(data: bytes, chosen: str | None) -> Iterator[Sheet]:
+    workbook = OldWorkbook(data, chosen)
+    for name in workbook.sheet_names():
+        yield Sheet(
+            "workbook",
+            display_name(workbook.encoding),
+            partial(workbook.rows, name),
+            name,
+            encoding_doubt=workbook.encoding_doubt,
+            shows_three_decimals=partial(xls_shows_three_decimals, data, name),
+            struck_rows=partial(struck_xls_rows, data, name),
+            hidden_rows=partial(workbook.hidden_rows, name),
+        )
+
+
+def _text_sheet(
+    file: IO[bytes], chosen: str | None, is_omitted: Callable[[int], bool]
+) -> Sheet:
+    encoding, doubt = choose_encoding(file, chosen)
+    text = ""
+    # A wrong encoding is reported later, when the rows are read.
+    with suppress(UnreadableFile):
+        text = next(decode(file, encoding))
+    if text.lstrip()[:1] == "<":
+        if not is_feed(text):
+            raise UnreadableFile(
+                "the file is a web page or an XML document, not a table or a product"
+                " feed: save it as CSV or as a workbook"
+            )
+        if declared := not chosen and feed_encoding(text, encoding):
+            encoding, doubt = declared, None
+        read = partial(read_feed, file, encoding)
+        name = display_name(encoding)
+        return Sheet("XML", name, read, is_feed=True, encoding_doubt=doubt)
+    first = text.partition("\n")[0]
+    # A first line such as "sep=;" sets the separator, as it does in Excel.
+    is_declared = first.strip().lower().startswith("sep=") and len(first.strip()) <= 5
+    separator = (
+        first.strip("\r\n ")[4:] or "\t" if is_declared else detect_separator(text)
+    )
+
+    def read_rows() -> Iterator[tuple[int, Row]]:
+        chunks = decode(file, encoding)
+        if is_declared:
+            chunks = chain([next(chunks).partition("\n")[2]], chunks)
+        rows = read_csv(chunks, separator, lambda row: is_omitted(row + is_declared))
+        return enumerate(rows, 1 + is_declared)
+
+    kind = SEPARATORS.get(separator, repr(separator))
+    return Sheet(
+        f"CSV with {kind}", display_name(encoding), read_rows, encoding_doubt=doubt
+    )
+
+
+def count_lines(file: IO[bytes]) -> int:
+    """Count the lines of a text file, which is much faster than parsing it."""
+    return 1 + sum(
+        chunk.count(b"\n") or chunk.count(b"\r") for chunk in read_chunks(file)
+    )
+
+
+def _check_limits(rows: Iterator[tuple[int, Row]]) -> Iterator[tuple[int, Row]]:
+    for number, row in rows:
+        if number > IMPORT_ROWS_MAX:
+            raise UnreadableFile(f"expected at most {IMPORT_ROWS_MAX} rows")
+        if len(row) > IMPORT_COLUMNS_MAX:
+            raise UnreadableFile(
+                f"row {number}: expected at most {IMPORT_COLUMNS_MAX} columns"
+            )
+        if sum(map(length_hint, row)) > IMPORT_ROW_CHARACTERS_MAX:
+            raise UnreadableFile(
+                f"row {number}: expected at most {IMPORT_ROW_CHARACTERS_MAX}"
+                " characters in a row"
+            )
+        yield number, row

@@ -1,0 +1,139 @@
+"""Exports the catalogue as a CSV file that can be imported again without loss."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base.currencies import format_amount
+from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
+from cartnet.importer.fields.columns.column_names import (
+    DIGEST_TITLE,
+    EXPORTED_FIELDS,
+)
+from cartnet.importer.products.edits import make_digest
+from cartnet.importer.products.options import format_options
+from cartnet.importer.rows.text import escape_cell
+from cartnet.shop.catalogue.results import DescribedItem
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.shop.catalogue.results import DescribedItems
+
+SEPARATORS: Final = (",", ";", "\t")
+DECIMALS: Final = (".", ",")
+
+_BYTE_ORDER_MARK: Final = "\ufeff"
+"""Spreadsheet programs need a byte order mark to recognise UTF-8."""
+
+_WIDTHS: Final = (
+    EXPORTED_FIELDS.index("tax_class"),
+    EXPORTED_FIELDS.index("title"),
+    len(EXPORTED_FIELDS),
+)
+"""The number of columns in an export, for each of format versions 6, 7 and 8."""
+
+
+class CsvExport:
+    """Formats the pages of the catalogue as the consecutive parts of a CSV file.
+
+    Every part but the last ends inside a quoted cell. A file that was cut off after any
+    part is therefore invalid, and cannot be imported in place of the whole catalogue.
+
+    For a small catalogue, the columns of a newer format version are left out unless
+    some item uses one of them. Pages are held back until it is known which columns are
+    needed.
+
+    :param for_editing: whether to add a column of digests, by which an import finds
+        the edited cells.
+    """
+
+    def __init__(
+        self,
+        decimals: int,
+        separator: str = ",",
+        decimal: str = ".",
+        *,
+        for_editing: bool = False,
+    ) -> None:
+        self._for_editing = for_editing
+        self._decimals = decimals
+        self._separator = separator
+        self._decimal = decimal
+        self._held: list[DescribedItem] = []
+        self._needed = self._columns = 0
+
+    def format(self, page: DescribedItems) -> bytes:
+        """Return the next part of the file, which may be empty."""
+        items, self._held = [*self._held, *page.items], []
+        text = ""
+        if not self._columns:
+            self._needed = max(self._needed, self._width_for(page.items))
+            if len(items) > SMALL_CATALOGUE_ITEMS_MAX:
+                self._needed = _WIDTHS[-1]
+            if self._needed < _WIDTHS[-1] and page.next is not None:
+                self._held = items
+                return b""
+            self._columns = self._needed
+            text = _BYTE_ORDER_MARK + self._open_row(None)
+        text += "".join(f'"\r\n{self._open_row(item)}' for item in items)
+        return (f'{text}"\r\n' if page.next is None else text).encode()
+
+    def _width_for(self, items: Sequence[DescribedItem]) -> int:
+        """Return the fewest columns in ``_WIDTHS`` that hold all the items' data."""
+        blank = self._cells(DescribedItem("", "", 0, 0))
+        rows = [self._cells(item) for item in items]
+        return next(
+            width
+            for width in _WIDTHS
+            if all(row[width:] == blank[width:] for row in rows)
+        )
+
+    def _open_row(self, item: DescribedItem | None) -> str:
+        """Return an item's row, or the header, without its closing quotation mark."""
+        cells = self._cells(item) if item else EXPORTED_FIELDS
+        # Quoting every cell preserves leading spaces.
+        escaped = [cell.replace('"', '""') for cell in cells[: self._columns]]
+        if self._for_editing:
+            escaped.append(make_digest(item) if item else DIGEST_TITLE)
+        return '"' + f'"{self._separator}"'.join(escaped)
+
+    def _cells(self, item: DescribedItem) -> tuple[str, ...]:
+        """Return an item's cells in the order of ``EXPORTED_FIELDS``."""
+        return (
+            _text(item.id),
+            _text(item.name),
+            self._amount(item.price),
+            str(item.stock) if item.track_stock else "",
+            _text(item.description),
+            _text(item.category),
+            _text(item.picture),
+            _flag(item.hidden),
+            _text(item.tax),
+            _text(item.group),
+            _text(item.option),
+            _text(item.tax_class),
+            str(item.weight_grams or ""),
+            _flag(item.requires_shipping),
+            self._amount(item.compare_at_price) if item.compare_at_price else "",
+            _flag(item.track_stock),
+            _text(format_options(item.options or {})),
+            _text(" ".join((item.pictures or ())[1:])),
+            _text(item.title),
+            _text(item.brand),
+            _text(item.gtin),
+            _text(item.net_content),
+            _text(item.handle),
+            _text(item.description_markdown),
+        )
+
+    def _amount(self, amount: int) -> str:
+        return format_amount(amount, self._decimals, self._decimal)
+
+
+def _text(text: str | None) -> str:
+    return escape_cell(text) if text else ""
+
+
+def _flag(value: bool) -> str:
+    return "yes" if value else "no"
