@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from cartnet.shop.notifications.mail import Mailer
 from cartnet.shop.notifications.ping import Ping, UrlProbe
+from cartnet.shop.notifications.sending.mail import Mailer
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.supervisor.alerts.disk_watchdog import DiskWatchdog
 from cartnet.supervisor.alerts.job import AlertJob

@@ -15,7 +15,7 @@ from cartnet.shop.api.leader_tasks import TaskGroup
 from cartnet.shop.books.job import BooksJob
 from cartnet.shop.documents.pdf.renderer import PdfRenderer
 from cartnet.shop.notifications.document_job import DocumentMailJob
-from cartnet.shop.notifications.mail_logo import LogoCache
+from cartnet.shop.notifications.mails.mail_logo import LogoCache
 from cartnet.shop.notifications.notice_job import NoticeJob, Owner
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.restores.job import ReviewJob
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
     from cartnet.shop.accounts.handlers import MailLink
     from cartnet.shop.api.leader_tasks import LeaderTask
-    from cartnet.shop.notifications.mail_layout import MailMessage
+    from cartnet.shop.notifications.mails.mail_layout import MailMessage
     from cartnet.shop.payments.stripe.job import StripeJob
     from cartnet.shop.pictures.store import PictureStore
     from cartnet.shop.settings.cache import SettingsCache
@@ -70,8 +70,8 @@ def make_reset_mailer(
     if configuration.mail is None or not configuration.can_mail_links:
         return None
     # Imported here because they are slow to import.
-    from cartnet.shop.notifications.mail import Mailer
-    from cartnet.shop.notifications.reset_mail import ResetMailer
+    from cartnet.shop.notifications.mails.reset_mail import ResetMailer
+    from cartnet.shop.notifications.sending.mail import Mailer
 
     logos = LogoCache(pictures, environment, logger)
     mailer = Mailer(configuration.mail, reactor, environment.clock, logos)
@@ -151,7 +151,7 @@ def _find_owner(
     if mail is None or not (to := mail.owner or configuration.alerts.mail):
         return None
     # Imported here because it is slow to import.
-    from cartnet.shop.notifications.mail import Mailer
+    from cartnet.shop.notifications.sending.mail import Mailer
 
     return Owner(to, Mailer(replace(mail, owner=to), reactor, environment.clock).send)
 
@@ -166,7 +166,7 @@ def _make_mail_sender(
     if configuration.mail is None:
         return None
     # Imported here because it is slow to import.
-    from cartnet.shop.notifications.mail import Mailer
+    from cartnet.shop.notifications.sending.mail import Mailer
 
     logos = LogoCache(pictures, environment, logger)
     mailer = Mailer(configuration.mail, reactor, environment.clock, logos)

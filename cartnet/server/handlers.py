@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.catalogue.cache import CatalogueCache
-    from cartnet.shop.notifications.mail_check import MailChecker
+    from cartnet.shop.notifications.sending.mail_check import MailChecker
     from cartnet.shop.pictures.replica import PictureReplica
     from cartnet.shop.search.schema import Index
     from cartnet.shop.settings.cache import SettingsCache
@@ -145,6 +145,6 @@ def _make_mail_checker(
     if configuration.mail is None:
         return None
     # Imported here because it is slow to import.
-    from cartnet.shop.notifications.mail_check import MailChecker
+    from cartnet.shop.notifications.sending.mail_check import MailChecker
 
     return MailChecker(configuration.mail, settings, reactor, environment)

@@ -15,7 +15,7 @@ from cartnet.replication.storage.owner import StartError
 from cartnet.shop.assembly.router import Router
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.documents.pdf.renderer import PdfRenderer
-from cartnet.shop.notifications.mail_logo import LogoCache
+from cartnet.shop.notifications.mails.mail_logo import LogoCache
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.cluster_rights import ClusterAuthorizer
 from cartnet.web.dispatcher import ConsoleDispatcher

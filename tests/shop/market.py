@@ -24,7 +24,7 @@ from cartnet.shop.assembly.inventory_handlers import InventoryHandlers
 from cartnet.shop.assembly.router import Router
 from cartnet.shop.assembly.shard_handlers import ShardHandlers
 from cartnet.shop.catalogue.cache import CatalogueCache
-from cartnet.shop.notifications.mail_check import MailChecker
+from cartnet.shop.notifications.sending.mail_check import MailChecker
 from cartnet.shop.search.sqlite_index import SqliteIndex
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.api.groups_fixture import STRANGER, FakePasswordFile

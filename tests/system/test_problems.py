@@ -31,7 +31,7 @@ __all__ = ["engine"]
 HURRY = """
 import runpy, sys
 from cartnet.ops.backups import schedule
-from cartnet.shop.notifications import mail_retries
+from cartnet.shop.notifications.sending import mail_retries
 from cartnet.supervisor import disk_space, health
 from cartnet.supervisor.alerts import deliveries, job
 job.CHECK_SECONDS = 0.2

@@ -51,7 +51,7 @@ from cartnet.shop.machines import common
 from cartnet.shop.notifications import calls as notifications_calls
 from cartnet.shop.notifications import machine as notifications_machine
 from cartnet.shop.notifications.handlers import SubscriberHandlers
-from cartnet.shop.notifications.mail_check_handler import MailCheckHandler
+from cartnet.shop.notifications.sending.mail_check_handler import MailCheckHandler
 from cartnet.shop.orders import calls as orders_calls
 from cartnet.shop.orders import machine as orders_machine
 from cartnet.shop.orders.feed_handlers import OffsetHandlers

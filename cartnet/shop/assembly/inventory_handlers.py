@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.operator import InitialPasswordStore
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.api.leader_tasks import LeaderTask
-    from cartnet.shop.notifications.mail_check import MailChecker
+    from cartnet.shop.notifications.sending.mail_check import MailChecker
     from cartnet.shop.pictures.replica import PictureReplica
     from cartnet.shop.search.schema import Index
 

@@ -25,8 +25,8 @@ from cartnet.shop.notifications.errors import (
     Undelivered,
     describe_error,
 )
-from cartnet.shop.notifications.mail import MailSubscriber
-from cartnet.shop.notifications.mail_queue import MailQueue
+from cartnet.shop.notifications.sending.mail import MailSubscriber
+from cartnet.shop.notifications.sending.mail_queue import MailQueue
 from cartnet.shop.notifications.tables import SubscriberRow
 
 if TYPE_CHECKING:

@@ -18,8 +18,8 @@ from cartnet.shop.documents.results import Document
 from cartnet.shop.notifications import document_rules
 from cartnet.shop.notifications.commands import DeferDocumentMail, RemoveDocumentMail
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mail_retries import after_failure
 from cartnet.shop.notifications.results import Recipient
+from cartnet.shop.notifications.sending.mail_retries import after_failure
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.store import Store
     from cartnet.shop.documents.pdf.renderer import PdfRenderer
-    from cartnet.shop.notifications.mail_layout import MailMessage
+    from cartnet.shop.notifications.mails.mail_layout import MailMessage
     from cartnet.shop.notifications.tables import DocumentMailRow
     from cartnet.shop.orders.shard_ids import ShardIds
     from cartnet.shop.settings.cache import SettingsCache
@@ -187,7 +187,7 @@ class DocumentMailJob:
 
     async def _send(self, mail: DocumentMailRow, renderer: PdfRenderer) -> None:
         # Imported here because it is slow to import.
-        from cartnet.shop.notifications.document_mail import document_mail
+        from cartnet.shop.notifications.mails.document_mail import document_mail
 
         document = await self._numbered(mail)
         # Ask for the order's current e-mail address. The one in the document may have

@@ -15,7 +15,7 @@ from cartnet.shop.api.errors import timed_out
 from cartnet.shop.machines import owner_notices
 from cartnet.shop.machines.owner_notices import OwnerNoticeRow, RemoveOwnerNotices
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mail_retries import after_failure
+from cartnet.shop.notifications.sending.mail_retries import after_failure
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
     from cartnet.replication.objects.store import Store
-    from cartnet.shop.notifications.mail_layout import MailMessage
+    from cartnet.shop.notifications.mails.mail_layout import MailMessage
     from cartnet.shop.settings.cache import SettingsCache
 
 _BATCH_SIZE: Final = 25
@@ -134,7 +134,7 @@ class NoticeJob:
         self, owner: Owner, notices: list[OwnerNoticeRow], is_brief: bool
     ) -> MailRejected | Undelivered | None:
         # Imported here because it is slow to import.
-        from cartnet.shop.notifications.notice_mail import notice_mail
+        from cartnet.shop.notifications.mails.notice_mail import notice_mail
 
         digest = sha256(repr(notices).encode()).hexdigest()[:24]
         try:

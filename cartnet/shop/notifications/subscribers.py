@@ -6,11 +6,11 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from cartnet.config.notifications import CUSTOMERS, OWNER
-from cartnet.shop.notifications.mail import Mailer, MailSubscriber
-from cartnet.shop.notifications.mail_texts import (
+from cartnet.shop.notifications.mails.mail_texts import (
     customer_mail,
     owner_mail,
 )
+from cartnet.shop.notifications.sending.mail import Mailer, MailSubscriber
 from cartnet.shop.notifications.webhook import WebhookSubscriber
 
 if TYPE_CHECKING:
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
         FeedSubscriber,
         SubscriberDelivery,
     )
-    from cartnet.shop.notifications.mail_logo import LogoCache
+    from cartnet.shop.notifications.mails.mail_logo import LogoCache
     from cartnet.shop.orders.feed import OrderFeed
     from cartnet.shop.settings.cache import SettingsCache
 

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
-    from cartnet.shop.notifications.mail_layout import MailMessage
+    from cartnet.shop.notifications.mails.mail_layout import MailMessage
     from cartnet.shop.settings.cache import SettingsCache
 
     SendMail: TypeAlias = Callable[[MailMessage, str], Awaitable[None]]

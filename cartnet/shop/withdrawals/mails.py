@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from cartnet.base.i18n import _, use_language
-from cartnet.shop.notifications.mail_layout import (
+from cartnet.shop.notifications.mails.mail_layout import (
     MailMessage,
     break_links,
     isolate_bidi,
 )
-from cartnet.shop.notifications.mail_parts import (
+from cartnet.shop.notifications.mails.mail_parts import (
     customer_letterhead,
     format_time,
     owner_letterhead,
@@ -20,7 +20,7 @@ from cartnet.shop.notifications.mail_parts import (
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from cartnet.shop.notifications.mail_layout import Block
+    from cartnet.shop.notifications.mails.mail_layout import Block
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.shop.withdrawals.results import Withdrawal
 

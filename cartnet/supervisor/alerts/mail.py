@@ -5,8 +5,8 @@ from __future__ import annotations
 from hashlib import sha256
 from typing import TYPE_CHECKING
 
-from cartnet.shop.notifications.mail_layout import MailMessage, isolate_bidi
-from cartnet.shop.notifications.mail_parts import (
+from cartnet.shop.notifications.mails.mail_layout import MailMessage, isolate_bidi
+from cartnet.shop.notifications.mails.mail_parts import (
     format_time,
     owner_letterhead,
     shop_link,
@@ -16,8 +16,8 @@ from cartnet.supervisor.problems import KINDS, Kind
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from cartnet.shop.notifications.mail import Mailer
-    from cartnet.shop.notifications.mail_layout import Block
+    from cartnet.shop.notifications.mails.mail_layout import Block
+    from cartnet.shop.notifications.sending.mail import Mailer
     from cartnet.shop.notifications.tables import AlertRow
     from cartnet.shop.settings.cache import SettingsCache
 

@@ -10,7 +10,7 @@ from cartnet.base.stripe_api import StripeRefusedError, StripeUnavailableError
 from cartnet.replication.storage.owner import StartError
 from cartnet.server.clients import STRIPE_TEST_MODE, open_stripe
 from cartnet.server.system_environment import system_environment
-from cartnet.shop.notifications.mail_check import MailChecker
+from cartnet.shop.notifications.sending.mail_check import MailChecker
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.tools.doctor.findings import (
     Finding,

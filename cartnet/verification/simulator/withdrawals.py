@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.python.monkey import MonkeyPatcher
 
-    from cartnet.shop.notifications.mail_layout import MailMessage
+    from cartnet.shop.notifications.mails.mail_layout import MailMessage
     from cartnet.verification.simulator.cluster import SimulatedCluster
     from cartnet.verification.workload.findings import Tally
 

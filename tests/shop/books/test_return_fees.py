@@ -11,7 +11,7 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.documents.pdf.content import content_of
 from cartnet.shop.documents.pdf.e_invoice import e_invoice
 from cartnet.shop.documents.results import Document
-from cartnet.shop.notifications.mail_tables import refund_rows
+from cartnet.shop.notifications.mails.mail_tables import refund_rows
 from cartnet.shop.orders.results import Order
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.documents.test_e_invoice import values

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from cartnet.config.shop import ShopConfig
-from cartnet.shop.notifications.mail_texts import customer_mail, owner_mail
+from cartnet.shop.notifications.mails.mail_texts import customer_mail, owner_mail
 from cartnet.shop.orders import rules as orders
 from tests.shop.books.bookshop import ADDRESS, Bookshop
 

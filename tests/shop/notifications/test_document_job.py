@@ -12,7 +12,7 @@ from cartnet.shop.documents.pdf.renderer import PdfFailed
 from cartnet.shop.notifications import document_job
 from cartnet.shop.notifications.document_job import DocumentMailJob
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mail_retries import (
+from cartnet.shop.notifications.sending.mail_retries import (
     FAILED_KEPT_SECONDS,
     GIVE_UP_SECONDS,
     RETRY_SECONDS_MIN,

@@ -10,8 +10,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.contact import Contact
 from cartnet.base.currencies import format_amount
 from cartnet.config.shop import ShopConfig
-from cartnet.shop.notifications.mail_layout import isolate_bidi
-from cartnet.shop.notifications.mail_texts import (
+from cartnet.shop.notifications.mails.mail_layout import isolate_bidi
+from cartnet.shop.notifications.mails.mail_texts import (
     customer_mail,
     owner_mail,
 )

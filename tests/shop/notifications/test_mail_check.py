@@ -13,8 +13,13 @@ from twisted.internet.defer import Deferred
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
-from cartnet.shop.notifications.mail_check import TEST_MAIL_SECONDS_MAX, MailChecker
-from cartnet.shop.notifications.mail_check_handler import TEST_MAILS_PER_HOUR_MAX
+from cartnet.shop.notifications.sending.mail_check import (
+    TEST_MAIL_SECONDS_MAX,
+    MailChecker,
+)
+from cartnet.shop.notifications.sending.mail_check_handler import (
+    TEST_MAILS_PER_HOUR_MAX,
+)
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.market import Market
 from tests.shop.memory import counting_bytes, memory_seams

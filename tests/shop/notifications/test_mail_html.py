@@ -18,18 +18,18 @@ from cartnet.base.contact import Contact
 from cartnet.base.errors import ApiError
 from cartnet.base.translations import install_translations
 from cartnet.config.shop import ShopConfig
-from cartnet.shop.notifications.mail import _encode
-from cartnet.shop.notifications.mail_logo import (
+from cartnet.shop.notifications.mails.mail_logo import (
     LOGO_RETRY_SECONDS,
     LOGO_WAIT_SECONDS,
     Logo,
     LogoCache,
 )
-from cartnet.shop.notifications.mail_texts import (
+from cartnet.shop.notifications.mails.mail_texts import (
     customer_mail,
     owner_mail,
     password_reset_mail,
 )
+from cartnet.shop.notifications.sending.mail import _encode
 from cartnet.shop.orders.results import ShownLine
 from cartnet.shop.pictures import images
 from cartnet.shop.pictures.image_process import ImageProcess

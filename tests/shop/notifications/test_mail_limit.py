@@ -7,7 +7,7 @@ from twisted.internet.defer import Deferred
 from cartnet.base import versions
 from cartnet.shop.notifications.mail_limit import BUSY_MAILBOX
 from cartnet.shop.notifications.mail_limit import UNPAID_MAILS_PER_HOUR_MAX as LIMIT
-from cartnet.shop.notifications.mail_retries import RETRY_SECONDS_MAX
+from cartnet.shop.notifications.sending.mail_retries import RETRY_SECONDS_MAX
 from cartnet.shop.notifications.tables import RecentMailRow
 from tests.shop.notifications.test_mail_queue import (
     ANN,

@@ -17,20 +17,20 @@ from cartnet.shop.notifications.delivery import (
     SubscriberDelivery,
 )
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mail import MailSubscriber
-from cartnet.shop.notifications.mail_layout import MailMessage
-from cartnet.shop.notifications.mail_queue import (
+from cartnet.shop.notifications.mails.mail_layout import MailMessage
+from cartnet.shop.notifications.mails.mail_texts import customer_mail
+from cartnet.shop.notifications.sending.mail import MailSubscriber
+from cartnet.shop.notifications.sending.mail_queue import (
     CONNECTIONS_MAX,
     PATIENCE_SECONDS,
     UNRECORDED_SECONDS_MAX,
 )
-from cartnet.shop.notifications.mail_retries import (
+from cartnet.shop.notifications.sending.mail_retries import (
     FAILED_KEPT_SECONDS,
     GIVE_UP_SECONDS,
     RETRY_SECONDS_MAX,
     RETRY_SECONDS_MIN,
 )
-from cartnet.shop.notifications.mail_texts import customer_mail
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.shard_ids import ShardIds

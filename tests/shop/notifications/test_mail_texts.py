@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from cartnet.base.contact import Contact
 from cartnet.config.shop import ShopConfig
-from cartnet.shop.notifications.mail_texts import customer_mail, owner_mail
+from cartnet.shop.notifications.mails.mail_texts import customer_mail, owner_mail
 from cartnet.shop.orders.results import Change, Order, ShownLine
 from cartnet.shop.settings.cache import SettingsCache
 

@@ -18,8 +18,8 @@ from cartnet.shop.accounts.tables import StaffMemberRow
 from cartnet.shop.machines import owner_notices
 from cartnet.shop.machines.owner_notices import OwnerNoticeRow
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.mails.notice_mail import notice_mail
 from cartnet.shop.notifications.notice_job import NoticeJob, Owner
-from cartnet.shop.notifications.notice_mail import notice_mail
 from tests.shop import market
 from tests.shop.market import PASSWORD, TIMEOUT, Market
 

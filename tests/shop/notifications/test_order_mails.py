@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from cartnet.shop.notifications.mail_texts import customer_mail
+from cartnet.shop.notifications.mails.mail_texts import customer_mail
 from cartnet.shop.orders.results import Order
 from tests.shop.market import Market, Sink
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from cartnet.shop.notifications.mail_texts import customer_mail
+from cartnet.shop.notifications.mails.mail_texts import customer_mail
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.notifications.test_correction_mails import latest
 

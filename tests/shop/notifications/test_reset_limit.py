@@ -6,7 +6,7 @@ import pytest
 from twisted.internet.task import Clock
 
 from cartnet.config.shop import ShopConfig
-from cartnet.shop.notifications.reset_mail import (
+from cartnet.shop.notifications.mails.reset_mail import (
     RESET_MAILS_PER_MAILBOX_MAX,
     ResetMailer,
 )

@@ -26,11 +26,11 @@ from typing_extensions import override
 
 from cartnet.config.notifications import Mail
 from cartnet.config.shop import ShopConfig
-from cartnet.shop.notifications import smtp
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mail import Mailer
-from cartnet.shop.notifications.mail_layout import Letterhead, MailMessage
-from cartnet.shop.notifications.reset_mail import ResetMailer
+from cartnet.shop.notifications.mails.mail_layout import Letterhead, MailMessage
+from cartnet.shop.notifications.mails.reset_mail import ResetMailer
+from cartnet.shop.notifications.sending import smtp
+from cartnet.shop.notifications.sending.mail import Mailer
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.memory import counting_bytes, memory_seams, quiet
 from tests.shop.notifications.smtp_server import SmtpServer

@@ -14,8 +14,8 @@ from twisted.internet.testing import StringTransport
 from twisted.python.failure import Failure
 
 from cartnet.shop.notifications.errors import Undelivered
-from cartnet.shop.notifications.smtp import _SmtpConnection
-from cartnet.shop.notifications.smtp_replies import SmtpReply, rejection
+from cartnet.shop.notifications.sending.smtp import _SmtpConnection
+from cartnet.shop.notifications.sending.smtp_replies import SmtpReply, rejection
 
 SENDER, RECIPIENT = "shop@example.org", "Ann@example.org"
 FRAGMENTS = st.sampled_from(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 import stripe as library
 
-from cartnet.shop.notifications.mail_layout import Link
+from cartnet.shop.notifications.mails.mail_layout import Link
 from cartnet.shop.payments.stripe import objects
 from tests.fake_stripe.account import DAY, VOUCHER_METHODS
 

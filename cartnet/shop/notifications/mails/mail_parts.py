@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from zoneinfo import ZoneInfo
 
 from cartnet.base.i18n import _, format_datetime, use_language
-from cartnet.shop.notifications.mail_layout import Letterhead, Link
+from cartnet.shop.notifications.mails.mail_layout import Letterhead, Link
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

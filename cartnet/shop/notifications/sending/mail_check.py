@@ -9,15 +9,15 @@ from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as TimedOut
 
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mail import Mailer
-from cartnet.shop.notifications.mail_advice import advise
-from cartnet.shop.notifications.mail_layout import (
+from cartnet.shop.notifications.mails.mail_layout import (
     MailMessage,
     break_links,
     isolate_bidi,
 )
-from cartnet.shop.notifications.mail_parts import owner_letterhead
+from cartnet.shop.notifications.mails.mail_parts import owner_letterhead
 from cartnet.shop.notifications.results import MailCheck
+from cartnet.shop.notifications.sending.mail import Mailer
+from cartnet.shop.notifications.sending.mail_advice import advise
 
 if TYPE_CHECKING:
     from typing import Any

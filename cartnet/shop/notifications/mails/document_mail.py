@@ -8,14 +8,14 @@ from cartnet.base.i18n import _, use_language
 from cartnet.shop.documents.pdf.content import explanation_of, title_of
 from cartnet.shop.documents.pdf.renderer import PDF_TYPE, file_stem
 from cartnet.shop.notifications.errors import MailRejected
-from cartnet.shop.notifications.mail_layout import Attachment, MailMessage
-from cartnet.shop.notifications.mail_parts import customer_letterhead, shop_link
+from cartnet.shop.notifications.mails.mail_layout import Attachment, MailMessage
+from cartnet.shop.notifications.mails.mail_parts import customer_letterhead, shop_link
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from cartnet.shop.documents.results import Document
-    from cartnet.shop.notifications.mail_layout import Block
+    from cartnet.shop.notifications.mails.mail_layout import Block
     from cartnet.shop.notifications.results import Recipient
     from cartnet.shop.settings.cache import SettingsCache
 

@@ -15,13 +15,13 @@ from cartnet.base.timeouts import IterativeSemaphore, pause
 from cartnet.shop.addresses.mail_addresses import mailbox_key
 from cartnet.shop.api.throttle import RateLimit
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mail_texts import password_reset_mail
+from cartnet.shop.notifications.mails.mail_texts import password_reset_mail
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.base.environment import Environment
-    from cartnet.shop.notifications.mail import Mailer
+    from cartnet.shop.notifications.sending.mail import Mailer
     from cartnet.shop.settings.cache import SettingsCache
 
 RESET_MAIL_SECONDS_MAX: Final = 1800.0

@@ -22,7 +22,7 @@ from typing_extensions import override
 
 from cartnet.base.limits import DELIVERY_CONNECT_SECONDS_MAX
 from cartnet.shop.notifications.errors import MailRejected, Undelivered, describe_error
-from cartnet.shop.notifications.smtp_replies import (
+from cartnet.shop.notifications.sending.smtp_replies import (
     SmtpReply,
     describe_reply,
     rejection,

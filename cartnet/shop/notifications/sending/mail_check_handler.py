@@ -19,7 +19,7 @@ from cartnet.shop.notifications.results import MailCheck
 if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.notifications.mail_check import MailChecker
+    from cartnet.shop.notifications.sending.mail_check import MailChecker
 
 TEST_MAILS_PER_HOUR_MAX: Final = 10
 """The most test mails that one process sends in an hour, for all staff together."""

@@ -15,25 +15,25 @@ from cartnet.base.i18n import (
     use_language,
 )
 from cartnet.base.translations import N_
-from cartnet.shop.notifications.mail_layout import (
+from cartnet.shop.notifications.mails.mail_layout import (
     Link,
     MailMessage,
     Table,
     break_links,
     isolate_bidi,
 )
-from cartnet.shop.notifications.mail_parts import (
+from cartnet.shop.notifications.mails.mail_parts import (
     customer_letterhead,
     format_time,
     owner_letterhead,
     shop_link,
 )
-from cartnet.shop.notifications.mail_tables import (
+from cartnet.shop.notifications.mails.mail_tables import (
     order_rows,
     refund_rows,
     unrefunded_lines,
 )
-from cartnet.shop.notifications.payment_mails import payment_alert
+from cartnet.shop.notifications.mails.payment_mails import payment_alert
 from cartnet.shop.orders.move_to_cart import is_moved_to_cart
 from cartnet.shop.refunds.disputes import is_disputed_after
 from cartnet.shop.refunds.history import CANCELLATION
@@ -45,7 +45,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.currencies import Currency
     from cartnet.base.stripe_api import PaymentAction
-    from cartnet.shop.notifications.mail_layout import Block
+    from cartnet.shop.notifications.mails.mail_layout import Block
     from cartnet.shop.orders.results import Order
     from cartnet.shop.refunds.results import Refund
     from cartnet.shop.settings.cache import SettingsCache

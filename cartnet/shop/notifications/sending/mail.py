@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from cartnet.shop.addresses.mail_addresses import encode_address
 from cartnet.shop.notifications.errors import MailRejected
-from cartnet.shop.notifications.smtp import submit
+from cartnet.shop.notifications.sending.smtp import submit
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -21,8 +21,8 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.config.notifications import Mail
-    from cartnet.shop.notifications.mail_layout import MailMessage
-    from cartnet.shop.notifications.mail_logo import Logo, LogoCache
+    from cartnet.shop.notifications.mails.mail_layout import MailMessage
+    from cartnet.shop.notifications.mails.mail_logo import Logo, LogoCache
     from cartnet.shop.orders.results import Order
 
 

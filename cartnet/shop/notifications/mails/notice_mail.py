@@ -10,14 +10,14 @@ import msgspec
 from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.base.i18n import format_money
 from cartnet.shop.machines.owner_notices import OwnerNoticeRow
-from cartnet.shop.notifications.mail_layout import (
+from cartnet.shop.notifications.mails.mail_layout import (
     Block,
     Letterhead,
     MailMessage,
     break_links,
     isolate_bidi,
 )
-from cartnet.shop.notifications.mail_parts import format_time, shop_link
+from cartnet.shop.notifications.mails.mail_parts import format_time, shop_link
 from cartnet.shop.settings.cache import SettingsCache
 
 _Details = Mapping[str, str]

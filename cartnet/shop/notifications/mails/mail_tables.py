@@ -6,7 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING
 
 from cartnet.base.i18n import _, format_money, format_percent
-from cartnet.shop.notifications.mail_layout import Row, isolate_bidi
+from cartnet.shop.notifications.mails.mail_layout import Row, isolate_bidi
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

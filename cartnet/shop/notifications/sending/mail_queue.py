@@ -31,9 +31,9 @@ from cartnet.shop.notifications.commands import (
     RemoveMailFailure,
 )
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mail_retries import after_failure
-from cartnet.shop.notifications.mail_texts import latest_change
+from cartnet.shop.notifications.mails.mail_texts import latest_change
 from cartnet.shop.notifications.results import Recipient
+from cartnet.shop.notifications.sending.mail_retries import after_failure
 from cartnet.shop.notifications.tables import UndeliveredMailRow
 from cartnet.shop.orders.results import Order
 
@@ -48,7 +48,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.notifications.mail import MailSubscriber
+    from cartnet.shop.notifications.sending.mail import MailSubscriber
     from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 
 T = TypeVar("T")

@@ -16,7 +16,7 @@ from cartnet.shop.settings.accent import DEFAULT_ACCENT, palettes
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from cartnet.shop.notifications.mail_logo import Logo
+    from cartnet.shop.notifications.mails.mail_logo import Logo
 
 
 _ISOLATED: Final = "\u2068{}\u2069"

@@ -1,0 +1,14 @@
+"""What the shop's mails say, and how they look.
+
+Read in this order::
+
+    mail_texts.py    the subjects and texts of mails
+    payment_mails.py the owner's mails about disputes and failed payments
+    mail_parts.py    the letterheads, links and dates that mails share
+    mail_tables.py   the amounts of an order or a refund
+    mail_layout.py   lays out a mail as plain text and as HTML
+    mail_logo.py     prepares the shop's logo for mails
+    document_mail.py the mail with an invoice or a credit note
+    notice_mail.py   the owner's mails about changed access, payments and restores
+    reset_mail.py    mails password reset links
+"""
