@@ -197,7 +197,7 @@ RULES: Final = {
     # The scripts also refuse a domain without a dot, which is usually a typo.
     "e-mail address": Rule(
         lambda text: is_valid(text, Email),
-        "shop/credentials.js",
+        "shop/accounts/credentials.js",
         '(m, text) => m.emailError(text) === ""',
         [
             ("ann+shop@example.org", True),
@@ -210,7 +210,7 @@ RULES: Final = {
     ),
     "discount code": Rule(
         normalise_code,
-        "operator/discount_dialogs.js",
+        "operator/settings/discount_dialogs.js",
         "(m, code) => m.normaliseCode(code)",
         [
             (" welcome10 ", "WELCOME10"),
@@ -223,7 +223,7 @@ RULES: Final = {
     ),
     "category": Rule(
         category_path,
-        "operator/item_fields.js",
+        "operator/products/item_fields.js",
         "(m, text) => m.categoryPath(text)",
         [
             ("Garden  >  Chairs", "Garden > Chairs"),
@@ -234,7 +234,7 @@ RULES: Final = {
     ),
     "check digit": Rule(
         gtin.is_valid,
-        "operator/item_fields.js",
+        "operator/products/item_fields.js",
         "(m, text) => m.isValidGtin(text)",
         [
             *[(each, True) for each in ("96385074", "036000291452", "4006381333931")],
@@ -258,7 +258,7 @@ RULES: Final = {
         lambda price, highest, regular: part_of_card(
             "item-price", price=price, price_max=highest, compare_at_price=regular
         ),
-        "shop/live_values.js",
+        "shop/catalogue/live_values.js",
         f"""(m, price, highest, regular) => ({LIVE_CARD})(m, ".item-price", [
           {{ price, compare_at_price: regular, stock: 1 }},
           {{ price: highest, stock: 1 }},
@@ -281,7 +281,7 @@ RULES: Final = {
         lambda price, content: part_of_card(
             "unit-price", price=price, net_content=content
         )[1],
-        "shop/live_values.js",
+        "shop/catalogue/live_values.js",
         f"""(m, price, net_content) =>
           ({LIVE_CARD})(m, ".unit-price", [{{ price, net_content, stock: 1 }}])[1]""",
         [
@@ -299,7 +299,7 @@ RULES: Final = {
     ),
     "stock on a card": Rule(
         lambda stock: part_of_card("data-stock", stock=stock),
-        "shop/live_values.js",
+        "shop/catalogue/live_values.js",
         f'(m, stock) => ({LIVE_CARD})(m, "[data-stock]", [{{ price: 1, stock }}])',
         [
             (0, ["badge dot bad", "Sold out"]),
@@ -310,7 +310,7 @@ RULES: Final = {
     # A cart mentions shipping only if its total does not include it yet.
     "note on tax and shipping": Rule(
         price_note,
-        "shop/price_notes.js",
+        "shop/catalogue/price_notes.js",
         "(m, settings, items) => m.cartPriceNote(settings, items)",
         [
             (shipping(), [{}], ""),

@@ -222,4 +222,4 @@ def keys_in(script: str) -> list[str]:
 
 def test_buttons() -> None:
     """The operator's page has a button for each control command, and no others."""
-    assert set(keys_in("operator/verbs.js")) == {*REPLICA_CONTROLS, "transfer"}
+    assert set(keys_in("operator/cluster/verbs.js")) == {*REPLICA_CONTROLS, "transfer"}

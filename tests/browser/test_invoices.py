@@ -61,7 +61,7 @@ An order's ``documents`` must be whole documents, or null to have them derived.
 """
 
 PREVIEW = f"""async (cases) => {{
-    const {{ Refundable }} = await ({IMPORT})("../operator/refund_amounts.js");
+    const {{ Refundable }} = await ({IMPORT})("../operator/orders/refund_amounts.js");
     return cases.map(([order, counts, shipping]) =>
         new Refundable(order).amountFor(counts, shipping));
 }}"""

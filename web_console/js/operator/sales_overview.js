@@ -4,11 +4,11 @@ import { ORDERS_COUNTED_MAX } from "../../generated/constants.js";
 import { ApiError, api } from "../lib/api.js";
 import { h, setAttribute, setChildren, svg } from "../lib/dom.js";
 import { formatInteger, formatMoney, plural } from "../lib/format.js";
-import { needsSeries, noSeriesNotice } from "./books_notices.js";
+import { needsSeries, noSeriesNotice } from "./books/books_notices.js";
 import { errorNotice } from "./error_notice.js";
+import { listUnmatchedPayments } from "./orders/unmatched_payments.js";
+import { openWithdrawalsNotice } from "./orders/withdrawals.js";
 import { section } from "./sections.js";
-import { listUnmatchedPayments } from "./unmatched_payments.js";
-import { openWithdrawalsNotice } from "./withdrawals.js";
 
 const REFRESH_MS = 30_000;
 const PERIODS = [7, 30, 90];

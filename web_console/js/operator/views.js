@@ -1,27 +1,27 @@
 // Creates and switches between views, and keeps those that have unsaved changes.
 
 import { toast } from "../lib/toast.js";
-import { ApiTokens } from "./api_tokens.js";
-import { Books } from "./books.js";
-import { Charts } from "./charts.js";
-import { CommandMenu } from "./commands.js";
-import { CustomerDetail } from "./customer_detail.js";
-import { Customers } from "./customers.js";
-import { Discounts } from "./discounts.js";
-import { ImportPage } from "./import.js";
-import { OrderDetail } from "./order_detail.js";
-import { Orders } from "./orders.js";
+import { ApiTokens } from "./accounts/api_tokens.js";
+import { CustomerDetail } from "./accounts/customer_detail.js";
+import { Customers } from "./accounts/customers.js";
+import { Books } from "./books/books.js";
+import { Charts } from "./cluster/charts.js";
+import { CommandMenu } from "./cluster/commands.js";
+import { ReplicaDetail } from "./cluster/replica_detail.js";
+import { Replicas } from "./cluster/replicas.js";
+import { Timeline } from "./cluster/timeline.js";
+import { ImportPage } from "./imports/import.js";
+import { OrderDetail } from "./orders/order_detail.js";
+import { Orders } from "./orders/orders.js";
+import { RestoreReview } from "./orders/restore_review.js";
+import { Withdrawals } from "./orders/withdrawals.js";
 import { Overview } from "./overview.js";
-import { ProductPage } from "./product_page.js";
-import { Products } from "./products.js";
-import { Redirects } from "./redirects.js";
-import { ReplicaDetail } from "./replica_detail.js";
-import { Replicas } from "./replicas.js";
-import { RestoreReview } from "./restore_review.js";
+import { ProductPage } from "./products/product_page.js";
+import { Products } from "./products/products.js";
 import { SalesOverview } from "./sales_overview.js";
-import { SettingsPage } from "./settings_page.js";
-import { Timeline } from "./timeline.js";
-import { Withdrawals } from "./withdrawals.js";
+import { Discounts } from "./settings/discounts.js";
+import { Redirects } from "./settings/redirects.js";
+import { SettingsPage } from "./settings/settings_page.js";
 
 /**
  * The views of the operator's page.

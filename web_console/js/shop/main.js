@@ -10,24 +10,24 @@ import { watchLogo } from "../lib/logo.js";
 import { Socket } from "../lib/socket.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { toast } from "../lib/toast.js";
+import { Session } from "./accounts/session.js";
+import { loginView, openLoginDialog } from "./accounts/view_login.js";
 import { statusBanner } from "./banner.js";
-import { Cart } from "./cart.js";
-import { CartMerge } from "./cart_merge.js";
-import { Checkout } from "./checkout.js";
+import { Cart } from "./cart/cart.js";
+import { CartMerge } from "./cart/cart_merge.js";
+import { cartPanel, cartView } from "./cart/view_cart.js";
+import { Inventory } from "./catalogue/inventory.js";
+import { Checkout } from "./checkout/checkout.js";
 import { emptyState, linkButton } from "./components.js";
 import { errorText } from "./error_texts.js";
 import { footer } from "./footer.js";
-import { Inventory } from "./inventory.js";
 import { lazyView } from "./lazy_view.js";
+import { UnpaidOrder } from "./orders/unpaid_order.js";
 import { Pages } from "./pages.js";
 import { currentRoute, navigate, searchedText, startRouter, urlFor, withQuery } from "./router.js";
 import { replaceBrokenPictures } from "./server_page.js";
-import { Session } from "./session.js";
 import { ShopSettings } from "./settings.js";
 import { installShortcuts } from "./shortcuts.js";
-import { UnpaidOrder } from "./unpaid_order.js";
-import { cartPanel, cartView } from "./view_cart.js";
-import { loginView, openLoginDialog } from "./view_login.js";
 
 const socket = new Socket();
 const session = new Session();
@@ -151,20 +151,23 @@ function lazy(title, path, factory) {
 const stopPreloading = cart.subscribe(() => {
   if (cart.lines.length === 0) return;
   stopPreloading();
-  for (const path of ["./view_checkout.js", "./view_order.js"]) import(path).catch(() => {});
+  for (const path of ["./checkout/view_checkout.js", "./orders/view_order.js"])
+    import(path).catch(() => {});
 });
 
 const viewFactories = {
   cart: () => cartView(shop),
-  checkout: () => lazy(gettext("Checkout"), "./view_checkout.js", "checkoutView"),
-  orders: () => lazy(gettext("Orders"), "./view_orders.js", "ordersView"),
-  order: () => lazy(pgettext("heading", "Order"), "./view_order.js", "orderView"),
-  invoice: () => lazy(pgettext("heading", "Order"), "./view_invoice.js", "invoiceView"),
+  checkout: () => lazy(gettext("Checkout"), "./checkout/view_checkout.js", "checkoutView"),
+  orders: () => lazy(gettext("Orders"), "./orders/view_orders.js", "ordersView"),
+  order: () => lazy(pgettext("heading", "Order"), "./orders/view_order.js", "orderView"),
+  invoice: () => lazy(pgettext("heading", "Order"), "./orders/view_invoice.js", "invoiceView"),
   login: () => loginView(shop, false),
   register: () => loginView(shop, true),
-  forgot: () => lazy(gettext("Forgot your password?"), "./view_reset.js", "forgotPasswordView"),
-  reset: () => lazy(gettext("Choose a new password"), "./view_reset.js", "resetPasswordView"),
-  account: () => lazy(gettext("Account"), "./view_account.js", "accountView"),
+  forgot: () =>
+    lazy(gettext("Forgot your password?"), "./accounts/view_reset.js", "forgotPasswordView"),
+  reset: () =>
+    lazy(gettext("Choose a new password"), "./accounts/view_reset.js", "resetPasswordView"),
+  account: () => lazy(gettext("Account"), "./accounts/view_account.js", "accountView"),
   missing: () => notFoundView(),
 };
 const views = new Map();

@@ -1,10 +1,10 @@
 // Opens the server's pages as views, and keeps the most recent ones for the Back button.
 
+import { itemView } from "./catalogue/view_item.js";
+import { listingView } from "./catalogue/view_listing.js";
 import { lazyView } from "./lazy_view.js";
 import { replaceUrl } from "./router.js";
 import { fetchPage, RETRY_MS, readPage } from "./server_page.js";
-import { itemView } from "./view_item.js";
-import { listingView } from "./view_listing.js";
 
 const KEPT_VIEWS_MAX = 8;
 
@@ -67,7 +67,9 @@ function pageUrl() {
 
 /** Create the view of the withdrawal form, whose module is loaded on first use. */
 function withdrawalPage(shop, page) {
-  const loading = import("./view_withdraw.js").then(({ withdrawView }) => withdrawView(shop));
+  const loading = import("./orders/view_withdraw.js").then(({ withdrawView }) =>
+    withdrawView(shop),
+  );
   return { ...lazyView(page.content.querySelector("h1").textContent, loading), page };
 }
 

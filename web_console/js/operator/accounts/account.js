@@ -1,0 +1,55 @@
+// The logged-in account and its permissions.
+
+import { OPERATOR } from "../../../generated/constants.js";
+import { ApiError, api } from "../../lib/api.js";
+import { sleep } from "../../lib/store.js";
+import { isGuest } from "../orders/order_labels.js";
+
+const RETRY_MS = 2_000;
+
+/** A logged-in user of the operator's page. */
+export class StaffAccount {
+  constructor(user, { rights = [], withheld = [] } = {}) {
+    Object.assign(this, { user, rights, needsSecondFactor: withheld.length > 0 });
+  }
+
+  get isOperator() {
+    return this.user === OPERATOR;
+  }
+
+  /** Return whether the account has a permission. The operator has all of them. */
+  hasPermission(permission) {
+    return this.isOperator || this.rights.includes(permission);
+  }
+}
+
+/**
+ * Resolve to the account of this browser's session, or to null for a guest or a logged-out visitor.
+ */
+export async function loadAccount() {
+  let user;
+  try {
+    ({ user } = await api("GET", "/session"));
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    // The session cannot be checked now. Assume the operator, and let the console accept or reject
+    // the watches.
+    return error.code === "unauthenticated" ? null : new StaffAccount(OPERATOR);
+  }
+  if (user === null || isGuest(user)) return null;
+  return user === OPERATOR
+    ? new StaffAccount(user)
+    : new StaffAccount(user, await loadPermissions());
+}
+
+async function loadPermissions() {
+  for (;;) {
+    try {
+      return await api("GET", "/session/rights");
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      if (!error.isTransient) return {};
+      await sleep(RETRY_MS);
+    }
+  }
+}

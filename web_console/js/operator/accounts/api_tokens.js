@@ -1,0 +1,301 @@
+// The API tokens view: tokens for API clients, and the status of webhooks and order emails.
+
+import {
+  TOKEN_DAYS_DEFAULT,
+  TOKEN_DAYS_MAX,
+  TOKEN_NAME_CHARACTERS_MAX,
+} from "../../../generated/constants.js";
+import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
+import { copyButton } from "../../lib/clipboard.js";
+import { openDialog } from "../../lib/dialog.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { formatInteger, plural } from "../../lib/format.js";
+import { parseInteger } from "../../lib/input.js";
+import { toast } from "../../lib/toast.js";
+import { errorNotice } from "../error_notice.js";
+import { openFormDialog, TextField } from "../form_dialog.js";
+import { UndeliveredMail } from "../orders/undelivered_mail.js";
+import { section, table } from "../sections.js";
+import {
+  formatPermissions,
+  PERMISSIONS,
+  permissionFields,
+  selectedPermissions,
+} from "./permissions.js";
+
+const REFRESH_MS = 10_000;
+
+/** The API tokens view. */
+export class ApiTokens {
+  title = "API tokens";
+  #timer = 0;
+  #signatures = {};
+
+  constructor(shop) {
+    this.shop = shop;
+    this.problem = h("div", { role: "alert" });
+    this.tokens = h("div", {});
+    this.receivers = h("div", {});
+    this.mail = new UndeliveredMail(shop);
+    this.create = h(
+      "button",
+      {
+        type: "button",
+        class: "button primary",
+        onclick: () => this.#create(),
+      },
+      "Create token …",
+    );
+    this.element = h(
+      "div",
+      { class: "stack" },
+      this.problem,
+      section(
+        "tokens",
+        "Tokens",
+        "A token gives an app or script the permissions that you choose, for a limited time.",
+        this.tokens,
+        this.create,
+      ),
+      section(
+        "receivers",
+        "Order notifications",
+        "Webhooks and email receive every order and order update, in sequence. If a recipient " +
+          "is unavailable, its notifications are queued.",
+        this.receivers,
+      ),
+      this.mail.element,
+    );
+  }
+
+  draw() {}
+
+  opened() {
+    this.#load();
+    this.#timer = setInterval(() => this.#load(), REFRESH_MS);
+  }
+
+  stop() {
+    clearInterval(this.#timer);
+  }
+
+  async #load() {
+    if (document.hidden && this.#signatures.tokens) return;
+    try {
+      await this.shop.ready;
+      const [{ tokens }, { receivers }] = await Promise.all([
+        api("GET", "/tokens"),
+        api("GET", "/receivers"),
+      ]);
+      this.problem.replaceChildren();
+      this.#show("tokens", tokens);
+      this.#show("receivers", receivers);
+      await this.mail.load();
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(this.problem, errorNotice(error));
+    }
+  }
+
+  /** Redraw a table only if its data has changed, so that it keeps the focus. */
+  #show(name, rows) {
+    const signature = JSON.stringify(rows);
+    if (signature === this.#signatures[name]) return;
+    this.#signatures[name] = signature;
+    setChildren(this[name], name === "tokens" ? this.#tokenTable(rows) : this.#receiverTable(rows));
+  }
+
+  // --- Tokens ------------------------------------------------------------------------------------
+
+  #tokenTable(tokens) {
+    if (!tokens.length) return h("p", { class: "card-pad muted" }, "No tokens yet.");
+    return table(
+      "Tokens",
+      ["Name", "Permissions", "Created", "Expires", ""],
+      tokens.map((token) => [
+        h("span", { class: "mono wrap-anywhere" }, token.name),
+        formatPermissions(token.rights),
+        this.shop.formatDateTime(token.created_at),
+        this.shop.formatDateTime(token.ends_at),
+        h(
+          "button",
+          {
+            type: "button",
+            class: "button small",
+            "aria-label": `Revoke ${token.name}`,
+            onclick: () => this.#remove(token.name),
+          },
+          "Revoke …",
+        ),
+      ]),
+    );
+  }
+
+  #create() {
+    const days = new TextField("days", "Expires after (days)", {
+      value: String(TOKEN_DAYS_DEFAULT),
+      inputmode: "numeric",
+      missing: "Enter a whole number of days.",
+    });
+    openFormDialog({
+      title: "Create token",
+      fields: [
+        new TextField("name", "Token name", {
+          hint: "Use letters, digits and . _ - (for example, accounting).",
+          spellcheck: "false",
+          missing: "Enter a name. It appears in the history of the orders that the token changes.",
+          maxlength: TOKEN_NAME_CHARACTERS_MAX,
+        }),
+        ...permissionFields(Object.keys(PERMISSIONS), ["orders"]),
+        days,
+      ],
+      confirmLabel: "Create token",
+      send: ({ name, days: text, ...ticked }, { key }) => {
+        const rights = selectedPermissions(ticked);
+        const count = parseInteger(text);
+        if (!rights.length) throw new ApiError("bad_request", "Select at least one permission.");
+        if (count === null || count < 1 || count > TOKEN_DAYS_MAX) {
+          throw new ApiError(
+            "bad_request",
+            `Enter a whole number of days from 1 to ${formatInteger(TOKEN_DAYS_MAX)}.`,
+          );
+        }
+        return api("POST", "/tokens", { body: { name, rights, days: count }, key });
+      },
+      done: (response) => this.#showToken(response),
+    });
+  }
+
+  /** Show a new token. The server never returns it again. */
+  #showToken({ name, token }) {
+    this.#load();
+    const field = h("input", {
+      class: "input mono",
+      readonly: true,
+      value: token,
+      "aria-label": `Token for ${name}`,
+      onfocus: () => field.select(),
+    });
+    const done = h(
+      "button",
+      { type: "button", class: "button", onclick: () => dialog.close() },
+      "Done",
+    );
+    const copy = copyButton(token, "Copy", { class: "button primary" });
+    const dialog = openDialog({
+      title: `New token: ${name}`,
+      body: [
+        h("p", {}, "Copy the token now. It will not be shown again."),
+        field,
+        h(
+          "p",
+          { class: "hint" },
+          "Send it in the header ",
+          h("code", {}, "Authorization: Bearer TOKEN"),
+          ". Anyone who has the token can use its permissions.",
+        ),
+      ],
+      actions: [done, copy],
+      onclose: () => this.create.focus(),
+    });
+    // Ignore Escape, so that the token is not lost by accident.
+    dialog.addEventListener("cancel", (event) => event.preventDefault());
+    copy.focus();
+  }
+
+  #remove(name) {
+    openFormDialog({
+      title: `Revoke the token ${name}?`,
+      description: "Any app that uses this token will lose access.",
+      confirmLabel: "Revoke",
+      danger: true,
+      send: (_, { key }) => api("DELETE", `/tokens/${encodeURIComponent(name)}`, { key }),
+      done: () => {
+        toast(`Token ${name} revoked.`);
+        this.create.focus();
+        this.#load();
+      },
+    });
+  }
+
+  // --- Webhooks and email ------------------------------------------------------------------------
+
+  #receiverTable(receivers) {
+    if (!receivers.length) {
+      return h(
+        "p",
+        { class: "card-pad muted" },
+        "None yet. Set up webhooks and email in ",
+        h("code", {}, "cartnet.ini"),
+        ".",
+      );
+    }
+    return table(
+      "Recipients",
+      ["Name", "Queued", "Status", ""],
+      receivers.map((each) => [
+        h("span", { class: "wrap-anywhere" }, each.name),
+        formatInteger(each.waiting),
+        this.#receiverState(each),
+        each.stopped
+          ? h(
+              "button",
+              {
+                type: "button",
+                class: "button small",
+                "aria-label": `Try ${each.name} again`,
+                onclick: (event) => this.#resume(each.name, event.currentTarget),
+              },
+              "Try again",
+            )
+          : "",
+      ]),
+    );
+  }
+
+  #receiverState({
+    stopped,
+    failing_since: since,
+    why: reason,
+    blocked = since !== null,
+    deferred = 0,
+    failed = 0,
+  }) {
+    const badge = (tone, text) => h("span", { class: `badge ${tone}` }, text);
+    if (since === null && !failed) return badge("ok", "Working");
+    return h(
+      "div",
+      { class: "stack-s wrap-anywhere" },
+      h(
+        "div",
+        { class: "row-s" },
+        blocked && (stopped ? badge("bad", "Stopped") : badge("warn", "Retrying")),
+        deferred > 0 && badge("warn", `${plural(deferred, "email")} delayed`),
+        failed > 0 && badge("bad", `${plural(failed, "email")} failed`),
+      ),
+      since !== null &&
+        h(
+          "span",
+          {},
+          `Since ${this.shop.formatDateTime(since)}: `,
+          h("bdi", {}, reason ?? "no response"),
+        ),
+    );
+  }
+
+  async #resume(name, button) {
+    button.setAttribute("aria-busy", "true");
+    try {
+      const { receivers } = await api("POST", `/receivers/${encodeURIComponent(name)}/resume`, {
+        key: newIdempotencyKey(),
+      });
+      this.#show("receivers", receivers);
+      toast(`Retrying ${name}.`);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(this.problem, errorNotice(error));
+    } finally {
+      button.removeAttribute("aria-busy");
+    }
+  }
+}

@@ -1,0 +1,228 @@
+// The page of one customer: their account, their orders and support actions.
+
+import { ApiError, api } from "../../lib/api.js";
+import { copyButton } from "../../lib/clipboard.js";
+import { openDialog } from "../../lib/dialog.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { formatMoney, plural } from "../../lib/format.js";
+import { EMAIL_INPUT, normaliseEmail } from "../../lib/input.js";
+import { toast } from "../../lib/toast.js";
+import { errorNotice } from "../error_notice.js";
+import { openFormDialog, TextField } from "../form_dialog.js";
+import { icon } from "../icons.js";
+import { findOrders } from "../orders/order_api.js";
+import { orderName, statusBadges } from "../orders/order_labels.js";
+import { section, table } from "../sections.js";
+
+const ORDERS_MAX = 20;
+
+/** The view of one customer. */
+export class CustomerDetail {
+  constructor(user, { shop, account }) {
+    Object.assign(this, { user, shop, account, title: user });
+    this.backLink = h("a", { class: "back-link", href: "#people" }, icon("back"), "Customers");
+    this.actions = h("div", { class: "row-s", role: "group", "aria-label": "Actions" });
+    this.accountCard = h(
+      "div",
+      {},
+      h("p", { class: "muted", role: "status" }, "Loading account …"),
+    );
+    this.orders = h("div", {});
+    this.element = h("div", { class: "stack" }, this.accountCard, this.orders);
+  }
+
+  draw() {}
+
+  opened() {
+    this.#load();
+    if (this.account.hasPermission("orders")) this.#loadOrders();
+  }
+
+  async #load() {
+    try {
+      await this.shop.ready;
+      this.#show(await api("GET", `/account?${new URLSearchParams({ user: this.user })}`));
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(
+        this.accountCard,
+        error.code === "not_found"
+          ? h("p", { class: "notice" }, "This account does not exist or has been deleted.")
+          : errorNotice(error),
+      );
+    }
+  }
+
+  #show({ user, created_at: since, sessions, email = null }) {
+    const fact = (label, value) => h("div", {}, h("dt", {}, label), h("dd", {}, value));
+    const button = (label, onclick, className = "") =>
+      h(
+        "button",
+        {
+          type: "button",
+          class: `button ${className}`,
+          onclick,
+        },
+        label,
+      );
+    // Staff change their own account as customers do, with their current password.
+    const isOwn = user === this.account.user;
+    setChildren(
+      this.actions,
+      isOwn && h("a", { class: "button", href: "/#/account" }, "Change your password or email"),
+      !isOwn && button("Reset password …", () => this.#createResetLink()),
+      !isOwn && button("Change email …", () => this.#changeEmail(email)),
+      sessions > 0 && button("Log out everywhere …", () => this.#logOut()),
+      !isOwn && button("Delete account …", () => this.#delete(), "quiet away"),
+    );
+    setChildren(
+      this.accountCard,
+      h(
+        "section",
+        { class: "card card-pad", "aria-label": "Account" },
+        h(
+          "dl",
+          { class: "facts wide customer-facts" },
+          fact("Email", email ? h("a", { href: `mailto:${email}` }, email) : "None"),
+          fact("Customer since", this.shop.formatDateTime(since)),
+          fact("Logged in", sessions ? `On ${plural(sessions, "device")}` : "No"),
+        ),
+      ),
+    );
+  }
+
+  async #loadOrders() {
+    try {
+      await this.shop.ready;
+      const { orders, next } = await findOrders({ user: this.user, limit: ORDERS_MAX });
+      const all = `#orders?${new URLSearchParams({ show: "all", find: this.user })}`;
+      setChildren(
+        this.orders,
+        section(
+          "their-orders",
+          "Orders",
+          orders.length ? "Newest first." : "No orders yet.",
+          orders.length > 0 &&
+            table(
+              "Orders",
+              ["Order", "Date", "Total", "Status"],
+              orders.map((order) => [
+                h("a", { href: `#orders/${encodeURIComponent(order.id)}` }, orderName(order)),
+                this.shop.formatDateTime(order.placed_at),
+                formatMoney(order.total, order),
+                h("span", { class: "row-s" }, statusBadges(order)),
+              ]),
+            ),
+          next && h("a", { class: "button small", href: all }, "View all orders"),
+        ),
+      );
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(this.orders, errorNotice(error));
+    }
+  }
+
+  #changeEmail(email) {
+    openFormDialog({
+      title: `Change email for ${this.user}`,
+      description:
+        "Password reset links go to this address, so make sure that it belongs to the customer.",
+      fields: [
+        new TextField("email", "Email", {
+          value: email ?? "",
+          ...EMAIL_INPUT,
+          hint: "Leave empty to remove the address.",
+        }),
+      ],
+      confirmLabel: "Save",
+      send: ({ email: typed = "" }, { key }) =>
+        api("PATCH", "/account", { body: { user: this.user, email: normaliseEmail(typed) }, key }),
+      done: () => this.#onChanged("Email address changed."),
+    });
+  }
+
+  #logOut() {
+    openFormDialog({
+      title: `Log ${this.user} out everywhere?`,
+      description:
+        "Use this if a device was lost, for example. The customer keeps their cart and can log " +
+        "in again.",
+      confirmLabel: "Log out everywhere",
+      send: (_, { key }) =>
+        api("POST", "/account/sessions/end", { body: { user: this.user }, key }),
+      done: () => this.#onChanged(`${this.user} was logged out everywhere.`),
+    });
+  }
+
+  #createResetLink() {
+    openFormDialog({
+      title: `Reset the password for ${this.user}?`,
+      description:
+        "This creates a single-use link. Anyone who opens it can set a new password, so verify " +
+        "the customer's identity before you share it. The current password works until then.",
+      confirmLabel: "Create link",
+      send: (_, { key }) => api("POST", "/password-reset/link", { body: { user: this.user }, key }),
+      done: (response) => this.#showResetLink(response),
+    });
+  }
+
+  #showResetLink({ user, token, url }) {
+    const link =
+      url ?? `${location.origin}/#/reset/${encodeURIComponent(user)}/${encodeURIComponent(token)}`;
+    const field = h("input", {
+      class: "input mono",
+      readonly: true,
+      value: link,
+      "aria-label": "Password reset link",
+      onfocus: () => field.select(),
+    });
+    const copy = copyButton(link, "Copy", { class: "button primary" });
+    const dialog = openDialog({
+      title: `Password reset link for ${user}`,
+      body: [
+        h("p", {}, "The link works once and expires in one hour. It will not be shown again."),
+        field,
+      ],
+      actions: [
+        h("button", { type: "button", class: "button", onclick: () => dialog.close() }, "Done"),
+        copy,
+      ],
+    });
+    dialog.addEventListener("cancel", (event) => event.preventDefault());
+    copy.focus();
+  }
+
+  #delete() {
+    openFormDialog({
+      title: `Delete the account of ${this.user}?`,
+      description:
+        "This cannot be undone. The customer will be logged out, and their login, cart and " +
+        "email address deleted. Their orders stay in your records, with names and addresses " +
+        "removed. Ship or cancel any open orders first.",
+      fields: [
+        new TextField("typed", `Type ${this.user} to confirm`, {
+          missing: "Type the username to confirm.",
+          spellcheck: "false",
+          autocapitalize: "none",
+        }),
+      ],
+      confirmLabel: "Delete account",
+      danger: true,
+      cancelLabel: "Keep account",
+      send: ({ typed }, { key }) => {
+        if (typed !== this.user)
+          throw new ApiError("bad_request", `The text does not match ${this.user}.`);
+        return api("DELETE", "/account", { body: { user: this.user }, key });
+      },
+      done: () => {
+        toast(`The account of ${this.user} was deleted.`);
+        location.replace("#people");
+      },
+    });
+  }
+
+  #onChanged(text) {
+    toast(text);
+    this.#load();
+  }
+}

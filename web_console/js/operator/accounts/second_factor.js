@@ -1,0 +1,166 @@
+// The dialogs with which the operator and staff turn their second factor on and off.
+
+import { ApiError, api } from "../../lib/api.js";
+import { copyButton } from "../../lib/clipboard.js";
+import { openDialog } from "../../lib/dialog.js";
+import { h, svg } from "../../lib/dom.js";
+import { plural } from "../../lib/format.js";
+import { toast } from "../../lib/toast.js";
+import { warningNotice } from "../error_notice.js";
+import { openFormDialog, TextField } from "../form_dialog.js";
+import { icon } from "../icons.js";
+
+const QUIET_ZONE = 4; // The margin that a QR code needs, in modules.
+const MODULE_PIXELS = 4;
+
+/** Create the header's button, which opens the dialog that fits the account's state. */
+export function secondFactorButton() {
+  const onclick = async () => {
+    try {
+      const { enabled, recovery_codes_left: left } = await api("GET", "/account/totp");
+      if (enabled) turnOff(left);
+      else setUpSecondFactor(() => toast("Your second factor is on."));
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      toast(error.message);
+    }
+  };
+  return h(
+    "button",
+    { type: "button", class: "button small quiet second-factor", title: "Second factor", onclick },
+    icon("lock"),
+    h("span", { class: "word" }, "Second factor"),
+  );
+}
+
+/** Create the field for a code. It accepts letters too, because recovery codes have them. */
+export function codeField(options = {}) {
+  return new TextField("code", "Code", {
+    hint: "The six digits from your authenticator app, or a recovery code.",
+    missing: "Enter the code.",
+    autocomplete: "one-time-code",
+    autocapitalize: "none",
+    spellcheck: "false",
+    maxlength: 64,
+    ...options,
+  });
+}
+
+function passwordField() {
+  return new TextField("password", "Current password", {
+    type: "password",
+    dir: null,
+    autocomplete: "current-password",
+    missing: "Enter your current password.",
+  });
+}
+
+/** Lead the user through the set-up. `done()` is called once they have their recovery codes. */
+export function setUpSecondFactor(done) {
+  const password = passwordField();
+  openFormDialog({
+    title: "Set up a second factor",
+    description:
+      "You will log in with your password and a code from an authenticator app on your phone. " +
+      "A stolen password is then not enough to get in.",
+    fields: [password],
+    content: [
+      warningNotice(
+        "Scripts will need an API token",
+        "Programs that log in with this password will stop working. You will also be logged out " +
+          "on your other devices.",
+      ),
+      password.element,
+    ],
+    confirmLabel: "Continue",
+    send: () => api("POST", "/account/totp", { body: { password: password.input.value } }),
+    done: (response) => confirmSecret(response, done),
+  });
+}
+
+function confirmSecret({ secret, qr_code: rows }, done) {
+  const code = codeField({ hint: "The six digits that the app shows.", inputmode: "numeric" });
+  openFormDialog({
+    title: "Scan this with your authenticator app",
+    fields: [code],
+    content: [
+      qrCode(rows),
+      h(
+        "p",
+        { class: "hint" },
+        "Or type this key into the app:",
+        h("br"),
+        h("code", {}, secret.match(/.{4}/g).join(" ")),
+      ),
+      code.element,
+    ],
+    confirmLabel: "Turn on",
+    send: (body, { key }) => api("POST", "/account/totp/confirm", { body, key }),
+    done: (response) => showRecoveryCodes(response.recovery_codes, done),
+  });
+}
+
+/** Draw a QR code. It is black on white in every theme, because some apps read no other. */
+function qrCode(rows) {
+  const size = rows.length + 2 * QUIET_ZONE;
+  const squares = rows.flatMap((row, y) =>
+    [...row].map((bit, x) => (bit === "1" ? `M${x + QUIET_ZONE} ${y + QUIET_ZONE}h1v1h-1z` : "")),
+  );
+  return svg(
+    "svg",
+    {
+      class: "qr-code",
+      role: "img",
+      "aria-label": "QR code",
+      viewBox: `0 0 ${size} ${size}`,
+      width: size * MODULE_PIXELS,
+      "shape-rendering": "crispEdges",
+    },
+    svg("rect", { width: size, height: size, fill: "white" }),
+    svg("path", { d: squares.join(""), fill: "black" }),
+  );
+}
+
+function showRecoveryCodes(codes, onclose) {
+  const copy = copyButton(codes.join("\n"), "Copy", { class: "button primary" });
+  const dialog = openDialog({
+    title: "Save your recovery codes",
+    body: [
+      h(
+        "p",
+        {},
+        "If you lose your phone, each of these replaces the app's code once. Keep them in a safe " +
+          "place. They will not be shown again.",
+      ),
+      h(
+        "ul",
+        { class: "recovery-codes mono" },
+        codes.map((code) => h("li", {}, code)),
+      ),
+    ],
+    actions: [
+      h("button", { type: "button", class: "button", onclick: () => dialog.close() }, "Done"),
+      copy,
+    ],
+    onclose,
+  });
+  // Ignore Escape, so that the codes are not lost by accident.
+  dialog.addEventListener("cancel", (event) => event.preventDefault());
+  copy.focus();
+}
+
+function turnOff(codesLeft) {
+  const password = passwordField();
+  openFormDialog({
+    title: "Your second factor is on",
+    description:
+      `You have ${plural(codesLeft, "recovery code")} left. To move to a new phone or get new ` +
+      "recovery codes, turn it off and set it up again.",
+    fields: [password, codeField()],
+    confirmLabel: "Turn off",
+    danger: true,
+    send: ({ code }, { key }) =>
+      api("POST", "/account/totp/disable", { body: { password: password.input.value, code }, key }),
+    done: () => toast("Your second factor is off."),
+  });
+}

@@ -1,0 +1,172 @@
+// The Books view: a period's tax report and journal, and the files for the accountant.
+
+import { ApiError, api } from "../../lib/api.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { downloadFile } from "../../lib/download.js";
+import { toast } from "../../lib/toast.js";
+import { errorNotice } from "../error_notice.js";
+import { csvFormatFields } from "../orders/order_export.js";
+import { section } from "../sections.js";
+import { lossNotices, noSeriesNotice } from "./books_notices.js";
+import { PeriodPicker, periodIn } from "./books_period.js";
+import { journalTable, reportTable } from "./books_tables.js";
+
+// The report for a year of a large shop takes longer than other calls.
+const REPORT_TIMEOUT_MS = 120_000;
+
+/** The Books view. */
+export class Books {
+  title = "Books";
+  #period = null;
+
+  constructor(shop, account) {
+    Object.assign(this, { shop, account });
+    this.picker = new PeriodPicker((period) => location.replace(booksUrl(period)));
+    this.csvFormat = csvFormatFields("books");
+    this.problem = h("div", { role: "alert" });
+    this.body = h("div", { class: "stack" });
+    this.element = h(
+      "div",
+      { class: "stack books" },
+      h("div", { class: "card card-pad" }, this.picker.element),
+      this.problem,
+      this.body,
+    );
+  }
+
+  draw() {}
+
+  async opened(query) {
+    this.problem.replaceChildren();
+    setChildren(this.body, h("p", { class: "muted", role: "status" }, "Loading the books …"));
+    await this.shop.ready;
+    const today = this.shop.formatDay(new Date());
+    const period = periodIn(query, today);
+    this.#period = period;
+    this.picker.show(period, today);
+    try {
+      const [report, page] = await Promise.all([
+        api("GET", `/tax-report?${new URLSearchParams(period)}`, { timeout: REPORT_TIMEOUT_MS }),
+        loadJournal(period),
+      ]);
+      if (period === this.#period) this.#show(report, page, period.until >= today);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      if (period !== this.#period) return;
+      setChildren(this.problem, errorNotice(error, { read: true }));
+      const retry = this.#button("Try again", () => this.opened(query));
+      setChildren(this.body, h("div", {}, retry));
+    }
+  }
+
+  #show(report, page, isOpen) {
+    if (!report.keeps_books) {
+      setChildren(this.body, noSeriesNotice(this.account));
+      return;
+    }
+    const { rows, lost } = report;
+    setChildren(
+      this.body,
+      lossNotices(report),
+      section(
+        "tax-report",
+        "Tax report",
+        "Invoices less credit notes, by the date of each document." +
+          (isOpen ? " This period has not ended, so its figures can still change." : ""),
+        rows.length > 0
+          ? reportTable("Tax report", rows)
+          : h("p", { class: "card-pad muted" }, "No sales were invoiced in this period."),
+      ),
+      lost.length > 0 &&
+        section(
+          "lost",
+          "Lost documents",
+          "These amounts are not included above.",
+          reportTable("Lost documents", lost),
+        ),
+      this.#downloads(),
+      section("journal", "Journal", "Every document, oldest first.", this.#journal(page)),
+    );
+  }
+
+  #downloads() {
+    const { separator, decimal } = this.csvFormat;
+    const hasPdfs = this.shop.info?.pdf && this.account.hasPermission("orders");
+    const csv = () => ({ separator: separator.read(), decimal: decimal.read() });
+    const download = (label, path, options = () => ({})) =>
+      this.#button(label, async () => {
+        const query = new URLSearchParams({ ...this.#period, ...options() });
+        toast(`${await downloadFile(`${path}?${query}`)} downloaded.`);
+      });
+    return section(
+      "downloads",
+      "Downloads",
+      "The files for your accountant.",
+      h(
+        "div",
+        { class: "card-pad stack" },
+        h(
+          "div",
+          { class: "row-s" },
+          download("Tax report (CSV)", "/tax-report.csv", csv),
+          download("Journal (CSV)", "/documents.csv", csv),
+          hasPdfs && download("All documents (ZIP of PDFs)", "/documents.zip"),
+        ),
+        separator.element,
+        decimal.element,
+      ),
+    );
+  }
+
+  #journal({ documents, next }) {
+    if (documents.length === 0)
+      return h("p", { class: "card-pad muted" }, "No documents in this period.");
+    const period = this.#period;
+    const tableOf = (entries) => journalTable(entries, this.account.hasPermission("orders"));
+    const table = tableOf(documents);
+    let before = next;
+    const showMore = async () => {
+      const page = await loadJournal(period, { before });
+      const rows = [...tableOf(page.documents).tBodies[0].rows];
+      table.tBodies[0].append(...rows);
+      before = page.next;
+      more.hidden = before === null;
+      rows[0].tabIndex = -1;
+      rows[0].focus();
+    };
+    const more = h(
+      "div",
+      { class: "card-pad", hidden: before === null },
+      this.#button("Show more", showMore),
+    );
+    return [table, more];
+  }
+
+  /** Create a button that is busy while `action` runs, and shows its error. */
+  #button(label, action) {
+    const onclick = async ({ currentTarget: button }) => {
+      if (button.ariaBusy) return;
+      button.ariaBusy = "true";
+      this.problem.replaceChildren();
+      try {
+        await action();
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error;
+        setChildren(this.problem, errorNotice(error, { read: true }));
+        this.problem.scrollIntoView({ block: "nearest" });
+      } finally {
+        button.ariaBusy = null;
+      }
+    };
+    return h("button", { type: "button", class: "button", onclick }, label);
+  }
+}
+
+function booksUrl(period) {
+  return `#books?${new URLSearchParams(period)}`;
+}
+
+function loadJournal(period, cursor = {}) {
+  const query = new URLSearchParams({ ...period, ...cursor, oldest_first: true });
+  return api("GET", `/documents?${query}`);
+}

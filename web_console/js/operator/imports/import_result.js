@@ -1,0 +1,58 @@
+// What the import page shows after an import.
+
+import { h } from "../../lib/dom.js";
+import { formatInteger, plural } from "../../lib/format.js";
+import { icon } from "../icons.js";
+import { badRowList, importNotices } from "./import_report.js";
+
+const LARGE_IMPORT = 10_000; // The number of items from which search takes a while to catch up.
+
+/** Return whether a notice says that pictures are still on another server. */
+const isAboutPictures = ({ text }) => text.includes("copy-pictures");
+
+/**
+ * Create the summary of a finished import.
+ * @param sheets the previews of the sheets that were imported
+ * @param onMore opens the same file again, for another of its tables or sheets
+ * @param onAnother lets the owner choose another file
+ */
+export function importResult(report, sheets, onMore, onAnother) {
+  const { added, changed, removed } = report;
+  const viewLink = h("a", { class: "button primary", href: "#items" }, "View products");
+  const parts = [
+    `${formatInteger(added)} new`,
+    `${formatInteger(changed)} changed`,
+    removed && `${formatInteger(removed)} removed`,
+  ];
+  return [
+    h(
+      "section",
+      { class: "card empty", "aria-label": "Imported" },
+      icon("check"),
+      h("h2", {}, `${plural(added + changed, "item")} imported.`),
+      h("p", {}, parts.filter(Boolean).join(", ")),
+      added + changed + removed >= LARGE_IMPORT &&
+        h("p", { class: "muted" }, "Lists and search may take a few minutes to show every change."),
+      h(
+        "div",
+        { class: "row" },
+        viewLink,
+        h("a", { class: "button", href: "/" }, "View shop"),
+        sheets.some(({ fields }) => fields.includes("handle")) &&
+          h("a", { class: "button", href: "#redirects" }, "View redirects"),
+        h(
+          "button",
+          { type: "button", class: "button quiet", onclick: onMore },
+          "Import more from this file",
+        ),
+        h(
+          "button",
+          { type: "button", class: "button quiet", onclick: onAnother },
+          "Import another file",
+        ),
+      ),
+    ),
+    badRowList(report),
+    importNotices({ notices: report.notices.filter(isAboutPictures) }),
+  ];
+}

@@ -1,0 +1,60 @@
+// API calls for orders.
+
+import { ApiError, api } from "../../lib/api.js";
+import { normaliseText, parseInteger } from "../../lib/input.js";
+import { describeChange } from "./order_labels.js";
+
+const NUMBER_PREFIX = /^(order ?)?(n[or]\.?|№)? ?#?/i;
+
+async function find(query) {
+  try {
+    return await api("GET", `/orders/search?${new URLSearchParams(query)}`);
+  } catch (error) {
+    const { partial, ...older } = query;
+    // During an upgrade, the request may reach a server that does not know `partial`.
+    if (partial && error instanceof ApiError && error.code === "bad_request") return find(older);
+    throw error;
+  }
+}
+
+/**
+ * Search orders, and resolve to a page `{ orders, next }`, newest first.
+ *
+ * The text is first searched for literally, because a payment reference can be anything. If that
+ * finds nothing, it is normalised, so that "Order # 1,024" finds order 1024.
+ */
+export async function findOrders(filters) {
+  const page = await find(filters);
+  if (page.orders.length > 0 || !filters.text) return page;
+  const normalised = normaliseText(filters.text);
+  const number = parseInteger(normalised.replace(NUMBER_PREFIX, ""));
+  const text = number === null || /^\d+$/.test(normalised) ? normalised : `#${number}`;
+  return text && text !== filters.text ? find({ ...filters, text }) : page;
+}
+
+export function getOrder(id) {
+  return api("GET", `/orders/${encodeURIComponent(id)}`);
+}
+
+/**
+ * Apply an action to an order, and resolve to the updated order.
+ *
+ * If another user or tab has changed the order since it was displayed, fail with a conflict instead
+ * of overwriting their change.
+ *
+ * @param action the last part of the call's path, such as "mark" or "refunds"
+ * @param isRetry whether an earlier attempt with this key may have succeeded
+ * @throws ApiError
+ */
+export async function updateOrder(order, action, body, { key, isRetry = false }) {
+  if (!isRetry) {
+    const change = describeChange(order, await getOrder(order.id));
+    if (change !== null) {
+      throw new ApiError(
+        "conflict",
+        `This order was changed elsewhere and ${change}. Your change was not applied.`,
+      );
+    }
+  }
+  return api("POST", `/orders/${encodeURIComponent(order.id)}/${action}`, { body, key });
+}

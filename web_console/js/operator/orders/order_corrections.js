@@ -1,0 +1,273 @@
+// The steps that correct an order's details, and add a staff note or a parcel to it.
+
+import {
+  ADDRESS_FIELD_CHARACTERS_MAX,
+  CONTACT_CHARACTERS_MAX,
+  CONTACT_FIELDS,
+  GUEST_PREFIX,
+  NOTE_CHARACTERS_MAX,
+} from "../../../generated/constants.js";
+import { h } from "../../lib/dom.js";
+import { EMAIL_INPUT, normaliseEmail } from "../../lib/input.js";
+import { toast } from "../../lib/toast.js";
+import { SelectField } from "../fields.js";
+import { CheckboxField, openFormDialog, TextField } from "../form_dialog.js";
+import { loadCountries } from "../settings/place_fields.js";
+import { updateOrder } from "./order_api.js";
+import { isPickup, orderName } from "./order_labels.js";
+
+const ADDRESS_LABELS = {
+  name: "Name",
+  company: "Company",
+  line1: "Street address",
+  line2: "Apartment, suite or building",
+  postcode: "Postcode",
+  city: "City",
+};
+
+/** Return the steps for the card "Customer", in the form that order_steps.js describes. */
+export function customerSteps(order) {
+  if (order.user === GUEST_PREFIX) return [];
+  return [step("correct", "Correct details …", (done, { shop }) => correct(order, shop, done))];
+}
+
+/** Return the steps for the card "Shipping". */
+export function parcelSteps(order) {
+  if (order.status !== "placed" || order.delivery !== "shipped" || isPickup(order)) return [];
+  return [step("parcel", "Add parcel …", (done) => addParcel(order, done))];
+}
+
+/** Return the steps for the card "Staff notes". */
+export function noteSteps(order) {
+  return [step("note", "Add note …", (done) => addNote(order, done))];
+}
+
+function step(name, label, run) {
+  return { name, label, className: "", run };
+}
+
+function addNote(order, done) {
+  openFormDialog({
+    title: `Add a note to order ${orderName(order)}`,
+    fields: [
+      new TextField("internal_note", "Note", {
+        hint: "Visible only to staff. It cannot be edited later.",
+        missing: "Enter a note.",
+        lines: 4,
+        maxlength: NOTE_CHARACTERS_MAX,
+      }),
+    ],
+    confirmLabel: "Add note",
+    send: (body, options) => updateOrder(order, "note", body, options),
+    done: (updated) => {
+      toast("Note added.");
+      done(updated);
+    },
+  });
+}
+
+function addParcel(order, done) {
+  const numbers = order.tracking_numbers ?? [order.tracking];
+  openFormDialog({
+    title: `Add a parcel to order ${orderName(order)}`,
+    fields: [
+      new TextField("tracking", "Tracking number", {
+        hint: "The customer sees it with the earlier numbers.",
+        missing: "Enter the parcel's tracking number.",
+        check: (text) => numbers.includes(text) && "This order has that number already.",
+        maxlength: CONTACT_CHARACTERS_MAX,
+        spellcheck: "false",
+      }),
+      new TextField("note", "Message to the customer", {
+        hint: "For example, what this parcel contains.",
+        maxlength: NOTE_CHARACTERS_MAX,
+      }),
+    ],
+    confirmLabel: "Add parcel",
+    send: (values, options) =>
+      updateOrder(order, "mark", { ...values, delivery: "shipped", another_parcel: true }, options),
+    done: (updated) => {
+      toast("Parcel added.");
+      done(updated);
+    },
+  });
+}
+
+// --- Corrections -------------------------------------------------------------------------------
+
+/** Open the dialog for an order's details. Each field is named by its path in the API call. */
+async function correct(order, shop, done) {
+  const countries = await loadCountries();
+  const contact = contactFields(order, shop);
+  const address = order.address ? addressFields("address", order.address) : [];
+  const billing = billingFields(order, countries, shop);
+  const hasBilling = new CheckboxField("has_billing", "Separate billing address", {
+    checked: Boolean(order.billing_address),
+  });
+  const showBilling = () => {
+    for (const { element } of billing) element.hidden = !hasBilling.value;
+  };
+  hasBilling.input.addEventListener("change", showBilling);
+  // A new billing address starts as a copy of the address, which may just have been corrected.
+  const copyAddress = () => {
+    for (const { name, value } of address)
+      billing.find((field) => field.name === `billing_${name}`).showValue(value);
+  };
+  if (!order.billing_address)
+    hasBilling.input.addEventListener("change", copyAddress, { once: true });
+  showBilling();
+  const vatId = new TextField("vat_id", "VAT ID", {
+    value: order.vat_id ?? "",
+    hint: "Printed on the invoice. It does not change the tax.",
+    spellcheck: "false",
+  });
+  const fields = [...address, ...contact, hasBilling, ...billing, vatId];
+  const shown = Object.fromEntries(fields.map(({ name, value }) => [name, value]));
+  openFormDialog({
+    title: `Correct order ${orderName(order)}`,
+    notice:
+      order.delivery === "shipped" &&
+      !isPickup(order) &&
+      h(
+        "p",
+        { class: "notice warn" },
+        "This order has been shipped. Its parcel is not redirected.",
+      ),
+    fields,
+    content: [
+      order.address && fieldset("Address", address, fixedPlace(order.address, countries)),
+      fieldset("Contact", contact),
+      fieldset("Invoice", [hasBilling, ...billing, vatId]),
+    ],
+    confirmLabel: "Save",
+    send: (values, options) =>
+      updateOrder(order, "correct", correction(order, shown, values), options),
+    done: (updated) => {
+      toast(`Order ${orderName(order)} updated.`);
+      done(updated);
+      if (invoicedDetails(updated) !== invoicedDetails(order)) offerNewInvoice(updated, done);
+    },
+  });
+}
+
+function fieldset(title, fields, footer = null) {
+  return h(
+    "fieldset",
+    { class: "correction" },
+    h("legend", {}, title),
+    h(
+      "div",
+      { class: "correction-fields" },
+      fields.map(({ element }) => element),
+      footer,
+    ),
+  );
+}
+
+function fixedPlace({ country, region }, countries) {
+  const place = [region, countries.get(country) ?? country].filter(Boolean).join(", ");
+  return h(
+    "p",
+    { class: "hint" },
+    h("strong", {}, h("bdi", {}, place)),
+    " cannot be changed, because shipping and tax depend on it. To send the order elsewhere, " +
+      "cancel it and ask the customer to order again.",
+  );
+}
+
+/** Create fields for the contact. A structured address has the name and the address already. */
+function contactFields({ contact = {}, address }, shop) {
+  const isRecipient = (name) => name === "name" || name === "address";
+  const isUsed = (name) => name === "email" || contact[name] || shop.info?.ask?.includes(name);
+  return Object.entries(CONTACT_FIELDS)
+    .filter(([name]) => (isRecipient(name) ? !address : isUsed(name) || name === "phone"))
+    .map(
+      ([name, { label, multiline }]) =>
+        new TextField(`contact.${name}`, label, {
+          value: contact[name] ?? "",
+          missing: isRecipient(name) && contact[name] && "This cannot be empty.",
+          lines: multiline ? 3 : 1,
+          maxlength: multiline ? NOTE_CHARACTERS_MAX : CONTACT_CHARACTERS_MAX,
+          ...(name === "email" && {
+            ...EMAIL_INPUT,
+            hint: "A new address gets a new private link, and the old link stops working.",
+          }),
+        }),
+    );
+}
+
+function addressFields(argument, address, labels = ADDRESS_LABELS) {
+  return Object.entries(labels).map(
+    ([name, label]) =>
+      new TextField(`${argument}.${name}`, label, {
+        value: address[name] ?? "",
+        maxlength: ADDRESS_FIELD_CHARACTERS_MAX,
+      }),
+  );
+}
+
+function billingFields(order, countries, shop) {
+  const address = order.billing_address ?? order.address ?? {};
+  const choices = [[undefined, "Choose a country"], ...countries];
+  const country = new SelectField("billing_address.country", "Country", choices, {
+    missing: "Choose a country.",
+  });
+  country.showValue(address.country ?? shop.info?.country);
+  const labels = { ...ADDRESS_LABELS, region: "State or region" };
+  return [...addressFields("billing_address", address, labels), country];
+}
+
+/** Return the arguments for the values that differ from those `shown`, so that no other is lost. */
+function correction(order, shown, values) {
+  const body = { contact: {}, remove: [] };
+  const changed = Object.keys(values).filter((path) => values[path] !== shown[path]);
+  const objectOf = (argument) =>
+    Object.fromEntries(
+      Object.entries(values)
+        .filter(([path]) => path.startsWith(`${argument}.`))
+        .map(([path, value]) => [path.split(".")[1], value]),
+    );
+  for (const path of changed) {
+    const [argument, name = argument] = path.split(".");
+    const value = values[path];
+    if (argument === "address") {
+      body.address = { ...order.address, ...objectOf("address") };
+    } else if (argument === "billing_address" || argument === "has_billing") {
+      if (values.has_billing) body.billing_address = objectOf("billing_address");
+      else body.remove.push("billing_address");
+    } else if (value === undefined) {
+      body.remove.push(name);
+    } else if (argument === "contact") {
+      body.contact[name] = name === "email" ? normaliseEmail(value) : value;
+    } else {
+      body[name] = value;
+    }
+  }
+  return body;
+}
+
+/** Return a text that changes if a new invoice would name its recipient differently. */
+function invoicedDetails({ contact = {}, billing_address: billing, vat_id: vatId }) {
+  return JSON.stringify([contact.name, contact.address, billing, vatId]);
+}
+
+function offerNewInvoice(order, done) {
+  if (!order.documents?.length || order.status === "cancelled") return;
+  if (order.refunds?.length) {
+    toast("The invoice keeps the old details. It cannot be replaced, because it has refunds.");
+    return;
+  }
+  openFormDialog({
+    title: "Replace the invoice too?",
+    description:
+      "This order's invoice has the old details. The shop can write a credit note for it, and a " +
+      "new invoice with the next number. No money is refunded.",
+    confirmLabel: "Replace invoice",
+    cancelLabel: "Keep the invoice",
+    send: (_, options) => updateOrder(order, "invoice", { replace: true }, options),
+    done: (updated) => {
+      toast("Invoice replaced.");
+      done(updated);
+    },
+  });
+}

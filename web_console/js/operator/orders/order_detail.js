@@ -1,0 +1,539 @@
+// The page of one order: its lines, customer, payment, refunds, history and available actions.
+
+import { ApiError, newIdempotencyKey } from "../../lib/api.js";
+import { copyButton } from "../../lib/clipboard.js";
+import { h, KeyedList, setChildren, setText } from "../../lib/dom.js";
+import { formatMoney, formatPercent, isolateText, plural } from "../../lib/format.js";
+import { labelledValues, paymentMethodName, totalParts } from "../../lib/invoice.js";
+import { customerUrl } from "../accounts/customers.js";
+import { errorNotice } from "../error_notice.js";
+import { icon } from "../icons.js";
+import { getOrder } from "./order_api.js";
+import { customerSteps, noteSteps, parcelSteps } from "./order_corrections.js";
+import { documentList } from "./order_documents.js";
+import {
+  changeLabels,
+  DISPUTED_REFUND_LABELS,
+  displayName,
+  hadServerError,
+  isGuest,
+  mayNotBeOwed,
+  orderName,
+  refundLabel,
+  statusBadges,
+} from "./order_labels.js";
+import { paymentNotices } from "./order_payment_notices.js";
+import { mainSteps, paymentSteps, refundSteps } from "./order_steps.js";
+import { Refundable } from "./refund_amounts.js";
+import { UndeliveredMail } from "./undelivered_mail.js";
+import { orderWithdrawals } from "./withdrawals.js";
+
+const REFRESH_MS = 5_000;
+
+/** The view of one order. It calls `retitle()` once its title is known. */
+export class OrderDetail {
+  title = "Order";
+  #shownSignature = "";
+  #timer = 0;
+  #busy = false;
+
+  constructor(id, { shop, slips, account, backUrl, retitle }) {
+    Object.assign(this, { id, shop, slips, account, retitle });
+    this.backLink = h("a", { class: "back-link", href: backUrl }, icon("back"), "Orders");
+    this.problem = h("div", { role: "alert" });
+    this.badges = h("div", { class: "row-s" });
+    this.steps = h("div", { class: "row-s", role: "group", "aria-label": "Actions" });
+    this.actions = this.steps;
+    this.stepList = new KeyedList(
+      this.steps,
+      ({ name }) => name,
+      (step) => this.#makeStep(step),
+    );
+    this.lines = h("div", { class: "stack" });
+    this.side = h("div", { class: "order-side" });
+    this.body = h("div", { class: "two-columns", hidden: true }, this.lines, this.side);
+    this.loading = h("p", { class: "muted", role: "status" }, "Loading order …");
+    this.notices = h("div", { class: "stack-s", id: "payment-notices", hidden: true });
+    this.mail = new UndeliveredMail(shop, id);
+    this.withdrawals = orderWithdrawals(shop, id);
+    this.element = h(
+      "div",
+      { class: "stack" },
+      this.problem,
+      this.loading,
+      this.notices,
+      this.withdrawals.element,
+      this.mail.element,
+      this.body,
+    );
+  }
+
+  draw() {}
+
+  opened() {
+    this.#load();
+    this.#timer = setInterval(() => this.#load(), REFRESH_MS);
+  }
+
+  stop() {
+    clearInterval(this.#timer);
+    this.slips.show([]);
+  }
+
+  async #load() {
+    if (this.#busy || (document.hidden && this.order)) return;
+    try {
+      await this.shop.ready;
+      const before = this.order;
+      const order = await getOrder(this.id);
+      // The response to an action may have brought a newer order in the meantime.
+      if (!this.#busy && this.order === before) this.#show(order);
+      await Promise.all([this.withdrawals.load(), this.mail.load()]);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      if (!this.order) setChildren(this.loading, errorNotice(error));
+    }
+  }
+
+  #show(order) {
+    const signature = JSON.stringify(order);
+    if (signature === this.#shownSignature || !this.element.isConnected) return;
+    this.#shownSignature = signature;
+    this.order = order;
+    this.loading.hidden = true;
+    this.body.hidden = false;
+    this.title = `Order ${orderName(order)}`;
+    this.retitle();
+    setChildren(
+      this.badges,
+      statusBadges(order),
+      h("span", { class: "muted" }, this.shop.formatDateTime(order.placed_at)),
+    );
+    setChildren(this.notices, paymentNotices(order, this.shop));
+    this.notices.hidden = !this.notices.hasChildNodes();
+    const focused = this.steps.contains(document.activeElement);
+    this.stepList.show(mainSteps(order, this.account));
+    if (focused && !this.steps.contains(document.activeElement)) this.#focusStep();
+    setChildren(this.lines, this.#lines(order), this.#refunds(order), this.#documents(order));
+    setChildren(
+      this.side,
+      this.#customer(order),
+      this.#notes(order),
+      this.#shipment(order),
+      this.#payment(order),
+      this.#history(order),
+    );
+    this.slips.show([order]);
+  }
+
+  // --- Actions -----------------------------------------------------------------------------------
+
+  #makeStep(step) {
+    const button = h(
+      "button",
+      { type: "button", class: "button small", "data-step": step.name },
+      step.label,
+    );
+    const row = {
+      step,
+      element: button,
+      update: (updated) => {
+        row.step = updated;
+        setText(button, updated.label);
+        button.className = `button ${updated.className}`;
+      },
+    };
+    button.addEventListener("click", () => this.#runStep(row.step, button));
+    return row;
+  }
+
+  /** Create a row of small buttons for a card, or null if there are no steps. */
+  #stepButtons(steps) {
+    const buttons = steps.map((step) => this.#makeStep(step).element);
+    return buttons.length > 0 ? h("div", { class: "row-s" }, buttons) : null;
+  }
+
+  async #runStep(step, button) {
+    if (this.#busy) return;
+    this.#busy = true;
+    this.problem.replaceChildren();
+    button.setAttribute("aria-busy", "true");
+    let [failed, order] = [false, null];
+    try {
+      await step.run(
+        (updated) => {
+          order = updated;
+          if (!this.#busy) this.#onUpdated(updated); // The action finished later, in a dialog.
+        },
+        { key: newIdempotencyKey(), shop: this.shop, withdrawn: this.withdrawals.withdrawn },
+      );
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      failed = true;
+      setChildren(this.problem, errorNotice(error));
+    } finally {
+      this.#busy = false;
+      button.removeAttribute("aria-busy");
+    }
+    if (order) this.#onUpdated(order);
+    else if (failed) this.#load();
+  }
+
+  #onUpdated(order) {
+    this.#show(order);
+    if (document.activeElement === document.body) this.#focusStep();
+  }
+
+  #focusStep() {
+    this.steps.firstChild.focus({ preventScroll: true });
+  }
+
+  // --- Cards -------------------------------------------------------------------------------------
+
+  #lines(order) {
+    const { total } = order;
+    const { lines, amount: kept } = new Refundable(order);
+    const sum = (label, amount, classes = "") =>
+      h(
+        "tr",
+        { class: classes },
+        h("th", { scope: "row", colspan: 2 }, label),
+        h("td", { class: "num" }, formatMoney(amount, order)),
+      );
+    const unitCount = lines.reduce((all, { quantity }) => all + quantity, 0);
+    return card(
+      "lines",
+      plural(unitCount, "item"),
+      h(
+        "table",
+        { class: "table order-lines", "aria-label": "Order items" },
+        h(
+          "thead",
+          {},
+          h(
+            "tr",
+            {},
+            ["Quantity", "Product", "Amount"].map((title, index) =>
+              h("th", { scope: "col", class: index > 1 ? "num" : null }, title),
+            ),
+          ),
+        ),
+        h(
+          "tbody",
+          {},
+          lines.map(({ item, name, quantity, price, left, tax_rate: rate }) =>
+            h(
+              "tr",
+              {},
+              h("td", { class: "order-quantity" }, `${quantity} ×`),
+              h(
+                "th",
+                { scope: "row", class: "wrap-anywhere" },
+                h("bdi", {}, name),
+                h(
+                  "p",
+                  { class: "item-id" },
+                  h("bdi", { class: "mono" }, item),
+                  quantity > 1 && ` · ${formatMoney(price, order)} each`,
+                  rate && ` · ${formatPercent(rate)} tax`,
+                ),
+                left < quantity &&
+                  order.status === "placed" &&
+                  h("span", { class: "badge warn" }, `${quantity - left} refunded`),
+              ),
+              h("td", { class: "num" }, formatMoney(price * quantity, order)),
+            ),
+          ),
+        ),
+        h(
+          "tfoot",
+          {},
+          totalParts(order).map(([label, amount]) => sum(label, amount)),
+          sum("Total", total, "order-total"),
+          includedTaxes(order).map(([label, amount]) => sum(label, amount, "faint")),
+          kept < total && [sum("Refunds", kept - total), sum("After refunds", kept)],
+        ),
+      ),
+    );
+  }
+
+  #refunds(order) {
+    const entries = (order.refunds ?? []).map((refund) => {
+      const [label, tone] = refundLabel(order, refund);
+      const { reference, failure } = refund;
+      return h(
+        "li",
+        { class: "card-pad stack-s wrap-anywhere" },
+        h(
+          "p",
+          { class: "row-s" },
+          h("strong", {}, formatMoney(refund.amount, order)),
+          h("span", { class: `badge ${tone}` }, label),
+        ),
+        h("p", {}, describeRefund(order, refund)),
+        h(
+          "p",
+          { class: "muted small" },
+          this.shop.formatDateTime(refund.at),
+          reference && [" · Stripe ", h("bdi", { class: "mono" }, reference)],
+        ),
+        failure &&
+          !(refund.disputed && order.disputes) &&
+          !(refund.not_owed || mayNotBeOwed(order, refund)) &&
+          h(
+            "p",
+            { class: refund.status === "done" ? "muted" : "field-error" },
+            `Stripe could not send this refund (${isolateText(failure)}). `,
+            adviceAfterFailure(order, refund),
+          ),
+        this.#stepButtons(refundSteps(order, refund, this.account)),
+      );
+    });
+    return entries.length > 0 && card("refunds", "Refunds", h("ol", { class: "refunds" }, entries));
+  }
+
+  #documents(order) {
+    const list = documentList(order, this.shop.info, (steps) => this.#stepButtons(steps));
+    return card("documents", "Documents", list);
+  }
+
+  #history(order) {
+    const { changes = [], refunds = [], placed_at: placedAt, user } = order;
+    const labels = changeLabels(order);
+    const labelOf = ({ what, refund: id, another_parcel: isAnotherParcel }) => {
+      if (isAnotherParcel) return "Another parcel shipped";
+      const refund = what.startsWith("refund_") && refunds.find((each) => each.id === id);
+      const label = (refund?.disputed && DISPUTED_REFUND_LABELS[what]) || (labels[what] ?? what);
+      return refund ? `${label}: ${formatMoney(refund.amount, order)}` : label;
+    };
+    const entry = (at, label, by, note, internalNote) =>
+      h(
+        "li",
+        {},
+        h("span", { class: "change-what" }, label),
+        h(
+          "span",
+          { class: "muted small" },
+          `${this.shop.formatDateTime(at)} · `,
+          by ? h("bdi", {}, by) : "automatic",
+        ),
+        note && h("p", { class: "typed wrap-anywhere", dir: "auto" }, note),
+        internalNote &&
+          h(
+            "p",
+            { class: "typed wrap-anywhere" },
+            h("span", { class: "badge" }, "Internal"),
+            " ",
+            h("bdi", {}, internalNote),
+          ),
+      );
+    return card(
+      "history",
+      "History",
+      h(
+        "ol",
+        { class: "changes" },
+        changes
+          .filter(({ what }) => what !== "noted")
+          .toReversed()
+          .map((change) =>
+            entry(
+              change.at,
+              labelOf(change),
+              change.by && displayName(change.by),
+              change.note,
+              change.internal_note,
+            ),
+          ),
+        entry(placedAt, "Ordered", displayName(user), null),
+      ),
+    );
+  }
+
+  #notes(order) {
+    const notes = (order.changes ?? []).filter(({ what }) => what === "noted");
+    const entry = ({ at, by, internal_note: text }) =>
+      h(
+        "div",
+        {},
+        text
+          ? h("p", { class: "typed", dir: "auto" }, text)
+          : h("p", { class: "muted" }, "Erased with the customer's data"),
+        h("p", { class: "muted small" }, `${this.shop.formatDateTime(at)} · `, h("bdi", {}, by)),
+      );
+    return card(
+      "notes",
+      "Staff notes",
+      h(
+        "div",
+        { class: "card-pad stack-s wrap-anywhere" },
+        notes.map(entry),
+        this.#stepButtons(noteSteps(order)),
+      ),
+    );
+  }
+
+  #customer(order) {
+    const { contact = {}, user, billing_address: billing } = order;
+    const details = [
+      ["Billing address", billing && `${billing.name}\n${order.billing_label}`],
+      ["VAT ID", order.vat_id],
+      ...labelledValues(contact),
+    ].filter(([, value]) => value);
+    const { name, email, address, phone, note } = contact;
+    const accountUrl = this.account.hasPermission("customers")
+      ? customerUrl(user)
+      : `#orders?${new URLSearchParams({ show: "all", find: user })}`;
+    const postalAddress = [name, address].filter(Boolean).join("\n");
+    return card(
+      "customer",
+      "Customer",
+      h(
+        "div",
+        { class: "card-pad stack-s wrap-anywhere" },
+        note &&
+          h(
+            "div",
+            { class: "notice warn" },
+            icon("warning"),
+            h(
+              "div",
+              {},
+              h("p", { class: "title" }, "Customer note"),
+              h("p", { class: "typed", dir: "auto" }, note),
+            ),
+          ),
+        name && h("p", { class: "order-name", dir: "auto" }, name),
+        address && h("p", { class: "typed", dir: "auto" }, address),
+        postalAddress && h("div", {}, copyButton(postalAddress, "Copy address")),
+        email &&
+          h("p", {}, h("a", { href: `mailto:${encodeURIComponent(email)}` }, h("bdi", {}, email))),
+        phone &&
+          h("p", {}, h("a", { href: `tel:${phone.replace(/[^\d+]/g, "")}` }, h("bdi", {}, phone))),
+        details.map(([label, value]) =>
+          h("div", {}, h("strong", {}, label), h("p", { class: "typed", dir: "auto" }, value)),
+        ),
+        h(
+          "p",
+          { class: "small" },
+          isGuest(user) || !user
+            ? displayName(user)
+            : ["Account ", h("a", { href: accountUrl }, h("bdi", {}, user))],
+        ),
+        this.#stepButtons(customerSteps(order)),
+      ),
+    );
+  }
+
+  #shipment(order) {
+    const { tracking, shipping_method: method } = order;
+    const steps = parcelSteps(order);
+    if (!tracking && !method && steps.length === 0) return null;
+    const numbers = order.tracking_numbers ?? (tracking ? [tracking] : []);
+    return card(
+      "shipping",
+      "Shipping",
+      h(
+        "div",
+        { class: "card-pad stack-s wrap-anywhere" },
+        method &&
+          h(
+            "p",
+            { class: "row-s" },
+            h("bdi", {}, method.name),
+            method.pickup && h("span", { class: "badge accent" }, "Customer collects"),
+          ),
+        numbers.map((number) =>
+          h(
+            "div",
+            { class: "row between" },
+            h("p", {}, "Tracking ", h("bdi", { class: "mono" }, number)),
+            copyButton(number, "Copy"),
+          ),
+        ),
+        this.#stepButtons(steps),
+      ),
+    );
+  }
+
+  #payment(order) {
+    const { payment, pay_by: payBy, payment_method: method } = order;
+    const text = payment
+      ? [`${formatMoney(payment.amount, order)}, reference `, h("bdi", {}, payment.reference)]
+      : payBy
+        ? `Unpaid. Stock is reserved until ${this.shop.formatDeadline(payBy)}.`
+        : "No payment recorded.";
+    return card(
+      "payment",
+      "Payment",
+      h(
+        "div",
+        { class: "card-pad stack-s wrap-anywhere" },
+        method && h("p", { class: "order-who", dir: "auto" }, paymentMethodName(method)),
+        h("p", {}, text),
+        payment?.test &&
+          h("p", { class: "field-error" }, "This was a test payment, so no money has arrived."),
+        this.#stepButtons(paymentSteps(order, this.account)),
+      ),
+    );
+  }
+}
+
+/** Return the taxes that an order's prices contain, as pairs of label and amount. */
+function includedTaxes({ tax, taxes, prices_include_tax: isIncluded = true }) {
+  if (!isIncluded || tax === undefined) return [];
+  if (!taxes) return [["Tax included", tax]];
+  return taxes.map((each) => [`Tax included (${formatPercent(each.rate)})`, each.tax]);
+}
+
+/** Say what staff should do about a refund that Stripe could not send. */
+function adviceAfterFailure({ payment }, { status, failure, disputed }) {
+  if (payment?.test && status !== "pending") return "It was a test payment, so do not pay.";
+  if (status === "done") return null;
+  if (disputed) {
+    return (
+      "The customer has started a chargeback, so do not pay: they could get the money twice. " +
+      "Answer the dispute in Stripe's dashboard. If you win, refund them there. If you lose, " +
+      "mark this refund as settled."
+    );
+  }
+  if (status === "due") return "Send the money another way, then mark it as refunded.";
+  if (hadServerError({ failure })) {
+    return (
+      "Stripe may still send it, so do not pay another way. If this lasts, ask Stripe's support " +
+      "about the request. If they confirm that it had no effect, refund this amount in Stripe's " +
+      "dashboard. If you cannot, you can mark it as settled after a day."
+    );
+  }
+  return "The shop keeps trying, so do not pay another way.";
+}
+
+/** List the parts of a refund, for example "2 × Tea (restocked) · Shipping". */
+function describeRefund(order, { amount, lines, shipping, fee = 0, restock }) {
+  if (lines.length === 0 && shipping === 0)
+    return amount === order.total ? "The whole payment" : "Part of the payment";
+  const units = lines.map(({ item, quantity }) => {
+    const { name } = order.lines.find((line) => line.item === item);
+    return `${quantity} × ${isolateText(name)}`;
+  });
+  const extra = lines.reduce((rest, line) => rest - line.amount, amount + fee - shipping);
+  const restocked = { true: " (restocked)", false: " (not restocked)" }[restock] ?? "";
+  return [
+    units.length > 0 && units.join(", ") + restocked,
+    shipping > 0 && "Shipping",
+    fee > 0 && `Return fee of ${formatMoney(fee, order)} kept`,
+    extra > 0 && `Extra amount of ${formatMoney(extra, order)}`,
+  ]
+    .filter(Boolean)
+    .join(" · ");
+}
+
+function card(name, title, ...children) {
+  const id = `order-${name}`;
+  return h(
+    "section",
+    { class: "card", "aria-labelledby": id },
+    h("header", { class: "card-head" }, h("h2", { id, class: "card-title" }, title)),
+    children,
+  );
+}

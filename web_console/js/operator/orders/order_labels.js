@@ -1,0 +1,242 @@
+// The labels for order statuses, and the filters of the order list.
+
+import { GUEST_PREFIX } from "../../../generated/constants.js";
+import { h } from "../../lib/dom.js";
+import { warningNotice } from "../error_notice.js";
+
+/** The filters by their name in the URL, each as `[label, search parameters]`. */
+export const FILTERS = {
+  "to-pack": ["To pack", { status: "placed", delivery: "open" }],
+  packed: ["Packed", { status: "placed", delivery: "packed" }],
+  shipped: ["Shipped", { status: "placed", delivery: "shipped" }],
+  unpaid: ["Unpaid", { status: "unpaid" }],
+  owed: ["Pays on delivery", { owed_on_delivery: true }],
+  "pay-back": ["Refund due", { any_refund: true }],
+  cancelled: ["Cancelled", { status: "cancelled" }],
+  all: ["All", {}],
+};
+
+const DELIVERY_LABELS = {
+  open: ["To pack", "accent"],
+  packed: ["Packed", "accent"],
+  shipped: ["Shipped", "ok"],
+  returned: ["Returned", ""],
+};
+
+/** The labels that replace “Packed” and “Shipped” if the customer collects the order. */
+const PICKUP_LABELS = { packed: "Ready to collect", shipped: "Collected" };
+
+/** Return whether the customer collects an order. */
+export function isPickup({ shipping_method: method }) {
+  return Boolean(method?.pickup);
+}
+
+/** Return `[label, tone]` for an order's status. */
+function statusLabel(order) {
+  const { status, delivery = "open" } = order;
+  if (order.payment_action) return ["Unpaid", "warn"];
+  if (status === "unpaid") return [order.clearing ? "Payment clearing" : "Unpaid", "warn"];
+  if (status === "cancelled") {
+    return [delivery === "returned" ? "Returned" : "Cancelled", ""];
+  }
+  if (order.refunding || (delivery === "open" && isDisputed(order))) return ["On hold", "warn"];
+  const [label, tone] = DELIVERY_LABELS[delivery];
+  return [(isPickup(order) && PICKUP_LABELS[delivery]) || label, tone];
+}
+
+/** Return whether the customer's bank has taken back an order's payment, or may do so. */
+export function isDisputed({ disputes = [] }) {
+  return disputes.some(({ status }) => status !== "won");
+}
+
+/** Return whether staff still have to send the customer any money. */
+export function owesRefund({ payment, refunds = [] }) {
+  return payment?.refund === "due" || refunds.some(({ status }) => status === "due");
+}
+
+/** Return whether an order is placed, but is to be paid on delivery and has not been yet. */
+export function awaitsPaymentOnDelivery({ status, payment, payment_method: method }) {
+  return status === "placed" && Boolean(method) && !payment;
+}
+
+/**
+ * Describe how an order's status differs between `before` and `after`. Returns null if it is the
+ * same.
+ */
+export function describeChange(before, after) {
+  const [state] = statusLabel(after);
+  if (state !== statusLabel(before)[0]) return `is now “${state}”`;
+  if (after.refunds?.length > (before.refunds?.length ?? 0)) return "has a new refund";
+  if (owesRefund(after) === owesRefund(before)) return null;
+  return owesRefund(after) ? "now needs a refund" : "has already been refunded";
+}
+
+/** Create the badges that show an order's status. */
+export function statusBadges(order) {
+  const [label, tone] = statusLabel(order);
+  return [
+    h("span", { class: `badge ${tone}` }, label),
+    order.payment?.test ? h("span", { class: "badge warn" }, "Test payment") : null,
+    awaitsPaymentOnDelivery(order) ? h("span", { class: "badge warn" }, "Pays on delivery") : null,
+    disputeBadge(order),
+    refundBadge(order),
+  ];
+}
+
+function disputeBadge(order) {
+  if (!isDisputed(order)) return null;
+  if (order.disputes.every(({ status, inquiry }) => inquiry || status === "won")) {
+    return h("span", { class: "badge bad" }, "Inquiry");
+  }
+  const isOpen = order.disputes.some(({ status }) => status === "open");
+  return h("span", { class: "badge bad" }, isOpen ? "Disputed" : "Dispute lost");
+}
+
+/**
+ * Create the warnings against handing over orders.
+ *
+ * @param withdrawn the ids of the orders that have an open withdrawal
+ */
+export function handOverWarnings(orders, withdrawn) {
+  const found = orders.filter(({ id }) => withdrawn.has(id));
+  return [
+    paymentWarning(orders),
+    found.length > 0 &&
+      warningNotice(
+        "Withdrawal: check before you ship",
+        `There is an open withdrawal for ${listOrders(found)}.`,
+      ),
+  ];
+}
+
+function paymentWarning(orders) {
+  const tests = orders.filter(({ payment }) => payment?.test);
+  if (tests.length > 0) {
+    return warningNotice(
+      "Test payment: do not ship",
+      `No money has arrived for ${listOrders(tests)}.`,
+    );
+  }
+  const disputed = orders.filter(isDisputed);
+  if (disputed.length === 0) return null;
+  return warningNotice(
+    "Disputed: do not ship",
+    `The payment for ${listOrders(disputed)} is disputed.`,
+  );
+}
+
+/** Return a text such as "order 6" or "orders 6, 7". */
+export function listOrders(orders) {
+  return `${orders.length > 1 ? "orders" : "order"} ${orders.map(orderName).join(", ")}`;
+}
+
+function refundBadge(order) {
+  const { status, total, refunds = [] } = order;
+  const isOwed = refunds.length > 0 ? refunds.some((r) => isToBePaid(order, r)) : owesRefund(order);
+  if (isOwed) return h("span", { class: "badge bad" }, "Refund due");
+  if (order.refunding) return h("span", { class: "badge warn" }, "Refund pending");
+  const held = refunds.find((r) => r.status === "due" || (r.status === "pending" && r.failure));
+  if (held) {
+    const [label, tone] = refundLabel(order, held);
+    return h("span", { class: `badge ${tone}` }, label);
+  }
+  const owed = refunds.filter((refund) => !refund.not_owed);
+  if (status === "cancelled" || owed.length === 0) return null;
+  const isPartial = owed.reduce((sum, { amount, fee = 0 }) => sum + amount + fee, 0) < total;
+  return h("span", { class: "badge" }, isPartial ? "Partly refunded" : "Refunded");
+}
+
+/**
+ * Return whether staff should send the money of a refund. Release 0.6.0 also made refunds of
+ * disputed payments and of test payments due.
+ */
+export function isToBePaid({ payment }, { status, disputed }) {
+  return status === "due" && !disputed && !payment?.test;
+}
+
+/** Return whether a refund is due after a lost dispute, so that staff must check if it is owed. */
+export function mayNotBeOwed(order, refund) {
+  return isToBePaid(order, refund) && order.changes.some(({ what }) => what === "dispute_lost");
+}
+
+/** Return whether a refund met a server error, after which Stripe may still send it. */
+export function hadServerError({ failure }) {
+  return failure?.startsWith("api_error:") ?? false;
+}
+
+/** Return `[label, tone]` for the state of one of an order's refunds. */
+export function refundLabel({ payment }, { status, failure, disputed, not_owed: isNotOwed }) {
+  if (isNotOwed) return ["Not owed", ""];
+  if (disputed && status === "done") return ["Settled", "ok"];
+  if (payment?.test && (failure || status === "due") && status !== "pending") {
+    return ["Nothing to pay", ""];
+  }
+  if (disputed) return ["Disputed: do not pay", "bad"];
+  if (status === "pending" && failure) return ["Refund stuck", "bad"];
+  return REFUND_LABELS[status];
+}
+
+/** The `[label, tone]` of each status of a refund. */
+const REFUND_LABELS = {
+  due: ["Due", "bad"],
+  pending: ["Pending at Stripe", "warn"],
+  done: ["Refunded", "ok"],
+};
+
+export function isGuest(user) {
+  return user?.startsWith(GUEST_PREFIX) ?? false;
+}
+
+/** Return the display name for an order that has no contact name. */
+export function displayName(user) {
+  // On its own, the prefix stands for a deleted account or an erased guest.
+  if (!user || user === GUEST_PREFIX) return "Deleted customer";
+  return isGuest(user) ? "Guest" : user;
+}
+
+/** Return an order's number, or its id if it comes from an early release and has no number. */
+export function orderName({ number, id }) {
+  return String(number ?? id);
+}
+
+/** Return the labels of the changes in an order's history, by kind. */
+export function changeLabels(order) {
+  return {
+    ...CHANGE_LABELS,
+    ...(isPickup(order) && PICKUP_LABELS),
+    ...(order.delivery === "returned" && { cancelled: "Returned" }),
+  };
+}
+
+/** The labels that replace the usual ones for a refund that a dispute holds up or has paid. */
+export const DISPUTED_REFUND_LABELS = {
+  refund_pending: "Refund held by the dispute",
+  refund_done: "Settled by the dispute",
+};
+
+/** The usual labels of the changes in an order's history. */
+export const CHANGE_LABELS = {
+  open: "Marked as unpacked",
+  packed: "Packed",
+  shipped: "Shipped",
+  returned: "Returned",
+  cancelled: "Cancelled",
+  paid: "Paid",
+  refunded: "Refunded",
+  refund_due: "Refund due",
+  refund_pending: "Refund requested from Stripe",
+  refund_done: "Refunded",
+  refund_not_owed: "Marked as not owed",
+  refunding: "Full refund started in Stripe's dashboard",
+  refunding_ended: "Full refund no longer pending",
+  clearing: "Payment clearing",
+  payment_failed: "Payment failed",
+  dispute_open: "Payment disputed",
+  dispute_won: "Dispute won",
+  dispute_lost: "Dispute lost",
+  corrected: "Details corrected",
+  extended: "Payment deadline extended",
+  settled: "Paid",
+  unpaid: "Awaiting payment",
+  placed: "Placed",
+};

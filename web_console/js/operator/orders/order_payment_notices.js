@@ -1,0 +1,110 @@
+// The notices on an order's page about disputes, and about payments and refunds that take days.
+
+import { formatMoney } from "../../lib/format.js";
+import { warningNotice } from "../error_notice.js";
+import { mayNotBeOwed } from "./order_labels.js";
+
+/** Create the notices about an order's payment that staff must see before they act. */
+export function paymentNotices(order, shop) {
+  const disputes = (order.disputes ?? []).filter(({ status }) => status !== "won");
+  return [
+    delayNotice(order),
+    refundingNotice(order),
+    notOwedNotice(order),
+    disputes.map((each) => disputeNotice(order, each, shop)),
+  ];
+}
+
+function refundingNotice({ refunding }) {
+  return (
+    refunding &&
+    warningNotice(
+      "Stripe is refunding this order",
+      "A full refund from Stripe's dashboard is pending, so do not ship. If it succeeds, the order " +
+        "is cancelled. If it fails, you can ship again.",
+    )
+  );
+}
+
+function notOwedNotice(order) {
+  if (!order.refunds?.some((refund) => mayNotBeOwed(order, refund))) return null;
+  const cause = order.disputes.some(({ status }) => status === "lost")
+    ? "The bank took back less than you refunded. If the customer disputed the whole payment, " +
+      "only the exchange rate has changed, and they have all their money back."
+    : "The bank has reversed the lost dispute, and returned the money to you. If you entered the " +
+      "refund only to book the loss, the money is yours.";
+  return warningNotice(
+    "Check whether you owe this refund",
+    `${cause} In that case, mark the refund as not owed. Otherwise send it, and mark it as refunded.`,
+  );
+}
+
+function delayNotice({ status, clearing, payment, payment_action: action, changes = [] }) {
+  if (action) {
+    return warningNotice(
+      action.kind === "voucher"
+        ? "The customer has a voucher to pay"
+        : "The customer has to complete the payment at Stripe",
+      "Do not ship yet. The order moves to “To pack” when the money arrives.",
+    );
+  }
+  if (clearing) {
+    return warningNotice(
+      "The payment is clearing",
+      status === "cancelled"
+        ? "Stripe cannot stop it. If the money arrives, the order will be listed under “Refund due”."
+        : "The customer has chosen a method that takes days, such as a direct debit. Do not ship " +
+            "yet. The order moves to “To pack” when the money arrives.",
+    );
+  }
+  return (
+    status === "unpaid" &&
+    !payment &&
+    changes.some(({ what }) => what === "payment_failed") &&
+    warningNotice(
+      "The payment has failed",
+      "No money has arrived. The customer can pay again on the order's page. If they do not, the " +
+        "order is cancelled at its deadline. Stripe's dashboard shows the reason.",
+    )
+  );
+}
+
+function disputeNotice(order, { id, amount, status, reason, inquiry, due_by: dueBy }, shop) {
+  const money = formatMoney(amount, order);
+  const details = `Reason: ${(reason ?? "unknown").replaceAll("_", " ")} (${id}).`;
+  if (status === "open") {
+    const next = dueBy
+      ? `Respond in Stripe's dashboard by ${shop.formatDeadline(dueBy)}.`
+      : "Follow it in Stripe's dashboard.";
+    if (inquiry) {
+      return warningNotice(
+        `The customer's bank is asking about ${money}`,
+        `${inquiryAdvice(order, next)} ${details}`,
+      );
+    }
+    return warningNotice(
+      `The customer disputes ${money}`,
+      `${next} Do not ship, and do not send the customer any money. ${details}`,
+    );
+  }
+  const refunded = (order.refunds ?? []).reduce((sum, refund) => sum + refund.amount, 0);
+  const next =
+    order.status === "placed" && refunded < Math.min(amount, order.total)
+      ? "Ask the customer to pay again, or cancel or refund the order to correct your books. " +
+        "The dispute counts towards that refund, so the money is not sent twice."
+      : "Do not send that money again.";
+  return warningNotice(`The customer's bank has taken back ${money}`, `${next} ${details}`);
+}
+
+function inquiryAdvice({ total, refunds = [] }, howToRespond) {
+  const sum = (entries) => entries.reduce((all, { amount }) => all + amount, 0);
+  if (sum(refunds.filter(({ failure, disputed }) => !failure && !disputed)) >= total) {
+    return "Your full refund ends this inquiry. Check in Stripe's dashboard that it needs no response.";
+  }
+  // A cancellation keeps return fees, so it would not refund the whole payment.
+  const refund =
+    sum(refunds) < total && !refunds.some(({ fee }) => fee)
+      ? "cancel the order or refund all of it"
+      : "refund all of the payment there";
+  return `${howToRespond} Or ${refund}, which ends this inquiry without a dispute fee. Partial refunds wait. Do not ship.`;
+}

@@ -1,0 +1,64 @@
+// A row of the order list, with a link to the order and a checkbox to select it.
+
+import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
+import { formatMoney, plural } from "../../lib/format.js";
+import { displayName, orderName, statusBadges } from "./order_labels.js";
+
+/** The row of one order. `onselect(order, selected)` is called when its checkbox changes. */
+export class OrderRow {
+  #shownSignature = "";
+
+  constructor(order, shop, withdrawals, onselect) {
+    Object.assign(this, { shop, withdrawals });
+    this.checkbox = h("input", {
+      type: "checkbox",
+      "aria-label": `Select order ${orderName(order)}`,
+      onchange: () => onselect(this.order, this.checkbox.checked),
+    });
+    this.link = h("a", { href: `#orders/${encodeURIComponent(order.id)}` }, orderName(order));
+    this.state = h("span", { class: "row-s" });
+    this.customer = h("span", { class: "wrap-anywhere", dir: "auto" });
+    this.summary = h("span", { class: "order-what" });
+    this.total = h("span", {});
+    this.withdrawal = h("span", { class: "badge bad" }, "Withdrawal");
+    const cell = (name, ...children) => h("td", { role: "cell", class: `order-${name}` }, children);
+    this.element = h(
+      "tr",
+      { role: "row", "data-order": order.id },
+      cell("box", h("label", { class: "check" }, this.checkbox)),
+      h("th", { scope: "row", role: "rowheader", class: "order-number" }, this.link),
+      cell("when", this.shop.formatDateTime(order.placed_at)),
+      cell("who", this.customer),
+      cell("items", this.summary),
+      cell("total", this.total),
+      cell("state", this.state),
+    );
+  }
+
+  update(order) {
+    this.order = order;
+    const isWithdrawn = this.withdrawals.withdrawn.has(order.id);
+    const signature = JSON.stringify([order, isWithdrawn]);
+    if (signature === this.#shownSignature) return;
+    this.#shownSignature = signature;
+    const { contact, lines, total, user } = order;
+    setText(this.customer, contact?.name ?? displayName(user));
+    const unitCount = lines.reduce((all, { quantity }) => all + quantity, 0);
+    setText(
+      this.summary,
+      lines.length === 1 ? `${unitCount} × ${lines[0].name}` : plural(unitCount, "item"),
+    );
+    setAttribute(
+      this.summary,
+      "title",
+      lines.map(({ quantity, name }) => `${quantity} × ${name}`).join("\n"),
+    );
+    setText(this.total, formatMoney(total, order));
+    setChildren(this.state, statusBadges(order), isWithdrawn && this.withdrawal);
+  }
+
+  select(selected) {
+    this.checkbox.checked = selected;
+    this.element.classList.toggle("chosen", selected);
+  }
+}

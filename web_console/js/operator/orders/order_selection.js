@@ -1,0 +1,189 @@
+// The orders that are selected in the order list, and the bulk actions on them.
+
+import { ApiError, newIdempotencyKey } from "../../lib/api.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { plural } from "../../lib/format.js";
+import { toast } from "../../lib/toast.js";
+import { openFormDialog } from "../form_dialog.js";
+import { icon } from "../icons.js";
+import { handOverWarnings, orderName } from "./order_labels.js";
+import { setDelivery } from "./order_steps.js";
+
+/** The selection. `element` is the action bar above the list, and `errors` lists failed orders. */
+export class OrderSelection {
+  busy = false;
+  #ids = new Set();
+  #orders = [];
+  #dismissUndo = () => {}; // Dismisses the toast that offers to undo.
+
+  /**
+   * @param withdrawals the panel of open withdrawals
+   * @param reload an async function that reloads the order list
+   */
+  constructor(slips, withdrawals, reload) {
+    Object.assign(this, { slips, withdrawals, reload });
+    this.all = h("input", {
+      type: "checkbox",
+      onchange: () => this.select(this.#orders, this.all.checked),
+    });
+    this.count = h("span", {});
+    this.pack = h(
+      "button",
+      {
+        type: "button",
+        class: "button small primary",
+        onclick: () => this.#pack(),
+      },
+      "Mark as packed",
+    );
+    this.ship = h(
+      "button",
+      {
+        type: "button",
+        class: "button small",
+        onclick: () => this.#ship(),
+      },
+      "Mark as shipped …",
+    );
+    this.tools = h(
+      "div",
+      { class: "row-s" },
+      h(
+        "button",
+        {
+          type: "button",
+          class: "button small",
+          onclick: () => print(),
+        },
+        icon("print"),
+        "Print packing slips",
+      ),
+      this.pack,
+      this.ship,
+    );
+    this.errors = h("div", { role: "alert" });
+    this.element = h(
+      "div",
+      { class: "orders-bar" },
+      h("label", { class: "check" }, this.all, this.count),
+      this.tools,
+    );
+  }
+
+  /**
+   * Update the selection for the listed `orders` and their `rows`. `more` is true if there are
+   * further pages.
+   */
+  show(orders, rows, more) {
+    Object.assign(this, { rows, more });
+    this.#orders = orders;
+    const listedIds = new Set(orders.map(({ id }) => id));
+    for (const id of this.#ids) if (!listedIds.has(id)) this.#ids.delete(id);
+    this.#draw();
+  }
+
+  select(orders, selected) {
+    for (const { id } of orders) {
+      if (selected) this.#ids.add(id);
+      else this.#ids.delete(id);
+    }
+    this.#draw();
+  }
+
+  #draw() {
+    const orders = this.#orders;
+    const selected = orders.filter(({ id }) => this.#ids.has(id));
+    for (const { id } of orders) this.rows.get(id).select(this.#ids.has(id));
+    this.all.checked = selected.length > 0 && selected.length === orders.length;
+    this.all.indeterminate = selected.length > 0 && selected.length < orders.length;
+    setText(
+      this.count,
+      selected.length
+        ? `${selected.length} selected`
+        : `${plural(orders.length, "order")}${this.more ? " and more" : ""}`,
+    );
+    this.element.hidden = orders.length === 0;
+    this.tools.hidden = selected.length === 0;
+    this.pack.hidden = !selected.some(hasDelivery("open"));
+    this.ship.hidden = !selected.some(hasDelivery("packed"));
+    this.ship.classList.toggle("primary", this.pack.hidden);
+    if (this.element.isConnected) this.slips.show(selected);
+  }
+
+  async #pack() {
+    if (this.busy) return;
+    const packed = await this.#mark(this.#selectedOrders("open"), "packed");
+    if (packed.length) {
+      this.#dismissUndo = toast(
+        `${plural(packed.length, "order")} packed.`,
+        ["Undo", () => this.#mark(packed, "open")],
+        { persistent: this.element.isConnected },
+      );
+    }
+  }
+
+  /** Ask for confirmation first, because shipping notifies the customers and cannot be undone. */
+  #ship() {
+    const orders = this.#selectedOrders("packed");
+    const count = plural(orders.length, "packed order");
+    openFormDialog({
+      title: `Ship ${count}?`,
+      notice: handOverWarnings(orders, this.withdrawals.withdrawn),
+      description:
+        "Customers will see that their order has shipped, and get an email if email is set up. " +
+        "You can add a tracking number on each order's page.",
+      confirmLabel: "Mark as shipped",
+      send: () => this.#mark(orders, "shipped"),
+      done: (shipped) => {
+        if (shipped.length) toast(`${plural(shipped.length, "order")} shipped.`);
+      },
+    });
+  }
+
+  #selectedOrders(delivery) {
+    return this.#orders.filter((order) => this.#ids.has(order.id) && hasDelivery(delivery)(order));
+  }
+
+  /** Clean up when the user leaves the order list. */
+  stop() {
+    this.#dismissUndo();
+  }
+
+  /** Set the delivery status of each order in turn, and resolve to the orders that were updated. */
+  async #mark(orders, delivery) {
+    this.busy = true;
+    this.#dismissUndo();
+    this.errors.replaceChildren();
+    this.pack.setAttribute("aria-busy", "true");
+    const [updated, errors] = [[], []];
+    for (const order of orders) {
+      try {
+        updated.push(await setDelivery(order, delivery, { key: newIdempotencyKey() }));
+        this.#ids.delete(order.id);
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error;
+        errors.push(h("li", {}, `Order ${orderName(order)}: ${error.message}`));
+      }
+    }
+    this.busy = false;
+    this.pack.removeAttribute("aria-busy");
+    await this.reload();
+    if (errors.length) {
+      setChildren(
+        this.errors,
+        h(
+          "div",
+          { class: "notice bad" },
+          icon("warning"),
+          h("ul", { class: "wrap-anywhere" }, errors),
+        ),
+      );
+    }
+    return updated;
+  }
+}
+
+/** Return a predicate for placed orders with the given delivery status. */
+function hasDelivery(expected) {
+  return ({ status, delivery = "open" }) => status === "placed" && delivery === expected;
+}

@@ -1,0 +1,409 @@
+// The steps that staff can take on an order, such as packing, shipping and refunding it.
+
+import {
+  CONTACT_CHARACTERS_MAX,
+  NOTE_CHARACTERS_MAX,
+  REFUND_KEY_SECONDS,
+} from "../../../generated/constants.js";
+import { setText } from "../../lib/dom.js";
+import { formatMoney, isolateText } from "../../lib/format.js";
+import { parseInteger } from "../../lib/input.js";
+import { toast } from "../../lib/toast.js";
+import { CheckboxField, openFormDialog, TextField } from "../form_dialog.js";
+import { updateOrder } from "./order_api.js";
+import {
+  awaitsPaymentOnDelivery,
+  hadServerError,
+  handOverWarnings,
+  isDisputed,
+  isPickup,
+  isToBePaid,
+  mayNotBeOwed,
+  orderName,
+  owesRefund,
+} from "./order_labels.js";
+import { Refundable } from "./refund_amounts.js";
+import { openRefundDialog, refundRoute } from "./refund_dialog.js";
+
+const DAY_SECONDS = 24 * 3600;
+const EXTENSION_DAYS_MAX = 365;
+
+/** The names of the steps that need the permission `payments`. */
+const PAYMENT_STEPS = ["payment", "extend", "refund", "confirm-refund", "not-owed"];
+
+/**
+ * Return the steps for an order's header, the most likely one first.
+ *
+ * Each is `{ name, label, className, run }`. `run(done, { key, shop, withdrawn })` starts the step
+ * and passes the updated order to `done`. A step without a dialog throws an ApiError if it fails.
+ */
+export function mainSteps(order, account) {
+  const { status, delivery = "open", refunds = [] } = order;
+  const [pack, handOver] = isPickup(order) ? [READY, COLLECTED] : [PACK, SHIP];
+  const steps = [];
+  const owed = refunds.find((refund) => isToBePaid(order, refund) && !mayNotBeOwed(order, refund));
+  if (owed || (owesRefund(order) && refunds.length === 0)) steps.push(confirmRefundStep(owed));
+  if (status === "unpaid" && !order.clearing) steps.push(CONFIRM_PAYMENT);
+  const mayShip = status === "placed" && !order.refunding;
+  if (mayShip && delivery === "open") steps.push(pack, handOver);
+  if (mayShip && delivery === "packed") steps.push(handOver, UNPACK);
+  if (awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
+  const urgent = bindSteps(steps, order, account);
+  if (urgent.length > 0 && !isDisputed(order)) urgent[0].className = "primary";
+  const others = [
+    status === "placed" && delivery === "shipped" && !isPickup(order) && TRACKING,
+    PRINT,
+    status !== "cancelled" && (delivery === "shipped" ? RETURN : CANCEL),
+  ];
+  return [...urgent, ...bindSteps(others, order, account)];
+}
+
+/** Return the steps for an order's payment card, in the same form as `mainSteps`. */
+export function paymentSteps(order, account) {
+  const { status, payment } = order;
+  const isAwaited = status === "unpaid" || awaitsPaymentOnDelivery(order);
+  const { amount, lines } = new Refundable(order);
+  const isRefundable = amount > 0 || lines.some(({ left }) => left > 0);
+  const steps = [
+    !payment && !isAwaited && !order.clearing && CONFIRM_PAYMENT,
+    status === "unpaid" && EXTEND,
+    status === "placed" && !isAwaited && !order.refunding && isRefundable && REFUND,
+  ];
+  return bindSteps(steps, order, account);
+}
+
+/** Return the steps for one of an order's refunds, in the same form as `mainSteps`. */
+export function refundSteps(order, refund, account) {
+  const { status, disputed } = refund;
+  // The shop settles or sends a refund itself once a dispute that it knows of has ended.
+  const isHeld = status === "pending" && ((disputed && !order.disputes) || isAbandoned(refund));
+  const needsSettling = status === "due" || isHeld;
+  const steps = [
+    isToBePaid(order, refund) ? confirmRefundStep(refund) : needsSettling && settleStep(refund),
+    mayNotBeOwed(order, refund) && notOwedStep(refund),
+  ];
+  return bindSteps(steps, order, account);
+}
+
+/** Return whether the shop has stopped sending a refund, a day after a server error at Stripe. */
+function isAbandoned(refund) {
+  return hadServerError(refund) && Date.now() / 1000 - refund.at >= REFUND_KEY_SECONDS;
+}
+
+/** Turn definitions into the steps that `account` may take. Those that are false are skipped. */
+function bindSteps(definitions, order, account) {
+  return definitions
+    .filter(Boolean)
+    .filter(([name]) => account.hasPermission("payments") || !PAYMENT_STEPS.includes(name))
+    .map(([name, label, className, run]) => ({
+      name,
+      label,
+      className,
+      run: (done, options) => run(order, done, options),
+    }));
+}
+
+/** Set an order's delivery status without asking for confirmation. */
+export function setDelivery(order, delivery, options) {
+  return updateOrder(order, "mark", { delivery }, options);
+}
+
+const PACK = ["packed", "Mark as packed", "", markStep("packed", "marked as packed")];
+const UNPACK = ["open", "Mark as unpacked", "", markStep("open", "marked as unpacked")];
+const SHIP = [
+  "shipped",
+  "Mark as shipped …",
+  "",
+  (order, done, { withdrawn }) =>
+    ship(order, done, withdrawn, {
+      title: `Ship order ${orderName(order)}`,
+      confirmLabel: "Mark as shipped",
+      outcome: "marked as shipped",
+    }),
+];
+const READY = ["packed", "Mark as ready to collect", "", markStep("packed", "is ready to collect")];
+const COLLECTED = [
+  "shipped",
+  "Mark as collected …",
+  "",
+  (order, done, { withdrawn }) =>
+    openFormDialog({
+      title: `Mark order ${orderName(order)} as collected?`,
+      notice: handOverWarnings([order], withdrawn),
+      fields: noteFields("Shown on the order's page."),
+      confirmLabel: "Mark as collected",
+      send: (notes, options) =>
+        updateOrder(order, "mark", { delivery: "shipped", ...notes }, options),
+      done: onSuccess(order, "marked as collected", done),
+    }),
+];
+const TRACKING = [
+  "tracking",
+  "Edit tracking …",
+  "",
+  (order, done, { withdrawn }) =>
+    ship(order, done, withdrawn, {
+      title: `Tracking for order ${orderName(order)}`,
+      confirmLabel: "Save",
+      outcome: "updated",
+    }),
+];
+const CONFIRM_PAYMENT = ["payment", "Mark as paid …", "", confirmPayment];
+const EXTEND = ["extend", "Extend deadline …", "", extendPayment];
+const REFUND = [
+  "refund",
+  "Refund …",
+  "",
+  (order, done) =>
+    openRefundDialog(
+      order,
+      noteFields("Shown on the order's page, and in the refund email."),
+      (updated) => {
+        toast(`Refund of ${formatMoney(updated.refunds.at(-1).amount, order)} recorded.`);
+        done(updated);
+      },
+    ),
+];
+const PRINT = ["print", "Print packing slip", "", () => print()];
+const CANCEL = [
+  "cancel",
+  "Cancel order …",
+  "quiet away",
+  (order, done) =>
+    cancel(order, done, {
+      title: `Cancel order ${orderName(order)}?`,
+      confirmLabel: "Cancel order",
+      outcome: "cancelled",
+    }),
+];
+const RETURN = [
+  "cancel",
+  "Mark as returned …",
+  "quiet away",
+  (order, done) =>
+    cancel(order, done, {
+      title: `Mark order ${orderName(order)} as returned?`,
+      confirmLabel: "Mark as returned",
+      outcome: "marked as returned",
+    }),
+];
+
+/** Create a step that needs no confirmation, because it can be undone. */
+function markStep(delivery, outcome) {
+  return async (order, done, options) => {
+    const updated = await setDelivery(order, delivery, options);
+    toast(`Order ${orderName(order)} ${outcome}.`);
+    done(updated);
+  };
+}
+
+function ship(order, done, withdrawn, { title, confirmLabel, outcome }) {
+  openFormDialog({
+    title,
+    notice: handOverWarnings([order], withdrawn),
+    fields: [
+      new TextField("tracking", "Tracking number", {
+        hint: "Optional. Visible to the customer.",
+        value: order.tracking ?? "",
+        maxlength: CONTACT_CHARACTERS_MAX,
+        spellcheck: "false",
+      }),
+      ...noteFields("Shown on the order's page, and in the shipping email."),
+    ],
+    confirmLabel,
+    send: ({ tracking = "", ...notes }, options) =>
+      updateOrder(order, "mark", { delivery: "shipped", tracking, ...notes }, options),
+    done: onSuccess(order, outcome, done),
+  });
+}
+
+function cancel(order, done, { title, confirmLabel, outcome }) {
+  openFormDialog({
+    title,
+    description: `This cannot be undone. ${describeCancellationRefund(order)}`,
+    fields: [
+      new CheckboxField("restock", "Restock items", {
+        checked: true,
+        hint: "Untick this if the items cannot be sold again.",
+      }),
+      new TextField("reason", "Reason", {
+        hint: "Visible to the customer.",
+        maxlength: NOTE_CHARACTERS_MAX,
+      }),
+    ],
+    confirmLabel,
+    danger: true,
+    cancelLabel: "Go back",
+    send: (body, options) => updateOrder(order, "cancel", body, options),
+    done: onSuccess(order, outcome, done),
+  });
+}
+
+/** Say how much money cancelling an order refunds, and how. */
+function describeCancellationRefund(order) {
+  const { payment, refunds = [] } = order;
+  if (order.clearing) return "Stripe cannot stop the payment. If it arrives, you must refund it.";
+  if (order.refunding) return "Stripe is already refunding the payment, so it is not sent twice.";
+  if (!payment && refunds.length === 0) return "No payment is recorded, so nothing is refunded.";
+  const { remainder: amount } = new Refundable(order);
+  if (amount === 0) return "No money is left to refund.";
+  const returned = returnedByBank(order);
+  if (returned > 0) {
+    const bank = `The customer's bank has already returned ${formatMoney(returned, order)}`;
+    if (returned >= amount) return `${bank}, so no money is sent. This only corrects your books.`;
+    return `${bank}, so only the other ${formatMoney(amount - returned, order)} is refunded.`;
+  }
+  const part = amount < order.total ? "remaining" : "full";
+  return `The customer gets the ${part} ${formatMoney(amount, order)} back. ${refundRoute(order)}`;
+}
+
+/** Return the money of lost disputes that no refund accounts for yet. */
+function returnedByBank({ disputes = [], refunds = [] }) {
+  const sum = (entries) => entries.reduce((total, { amount }) => total + amount, 0);
+  const lost = disputes.filter(({ status }) => status === "lost");
+  return sum(lost) - sum(refunds.filter(({ disputed }) => disputed));
+}
+
+function extendPayment(order, done, { shop }) {
+  const deadlineAfter = (text) => {
+    const days = parseInteger(text);
+    return days >= 1 && days <= EXTENSION_DAYS_MAX ? order.pay_by + days * DAY_SECONDS : null;
+  };
+  const hint = document.createTextNode("");
+  const showDeadline = () => {
+    const deadline = deadlineAfter(field.input.value);
+    setText(hint, deadline ? `The new deadline is ${shop.formatDeadline(deadline)}.` : "");
+  };
+  const field = new TextField("pay_by", "Additional days", {
+    hint,
+    value: "7",
+    inputmode: "numeric",
+    check: (text) => !deadlineAfter(text) && `Enter a number from 1 to ${EXTENSION_DAYS_MAX}.`,
+    oninput: showDeadline,
+  });
+  showDeadline();
+  openFormDialog({
+    title: `Extend the payment deadline of order ${orderName(order)}`,
+    description: "The items stay reserved until the new deadline.",
+    fields: [field],
+    confirmLabel: "Extend",
+    send: ({ pay_by: days }, options) =>
+      updateOrder(order, "extend", { pay_by: deadlineAfter(days) }, options),
+    done: onSuccess(order, "has a new deadline", done),
+  });
+}
+
+function confirmPayment(order, done) {
+  openFormDialog({
+    title: `Mark order ${orderName(order)} as paid?`,
+    description: `Confirm that you have received the full ${formatMoney(order.total, order)}.${
+      order.status === "cancelled"
+        ? " The order is cancelled, so it will be listed under “Refund due”."
+        : ""
+    }`,
+    fields: [
+      new TextField("reference", "Reference", {
+        hint: "Required. For example, the bank's transaction number or “cash”. Visible to the customer.",
+        required: true,
+        missing: "Enter a payment reference.",
+        maxlength: CONTACT_CHARACTERS_MAX,
+        spellcheck: "false",
+      }),
+    ],
+    confirmLabel: "Mark as paid",
+    send: ({ reference }, options) =>
+      updateOrder(order, "payment", { amount: order.total, reference }, options),
+    done: onSuccess(order, "marked as paid", done),
+  });
+}
+
+/** Create the step that confirms a refund. A shard on an older release lists none. */
+function confirmRefundStep(refund = null) {
+  return [
+    "confirm-refund",
+    "Mark as refunded …",
+    "",
+    (order, done) => confirmRefund(order, refund ?? { amount: order.payment.amount }, done),
+  ];
+}
+
+function confirmRefund(order, { id, amount }, done) {
+  const reference = order.payment?.reference;
+  const paidWith = reference
+    ? `Order ${orderName(order)} was paid with the reference ${isolateText(reference)}. `
+    : "";
+  // Without an id, the call confirms a cancellation's refund even while the shop is being upgraded.
+  const refund = id === "cancellation" ? undefined : id;
+  openFormDialog({
+    title: `Mark ${formatMoney(amount, order)} as refunded?`,
+    description: `${paidWith}Send the refund first. This only records it.`,
+    fields: noteFields("Shown on the order's page."),
+    confirmLabel: "Mark as refunded",
+    send: (notes, options) => updateOrder(order, "refund", { ...notes, refund }, options),
+    done: onSuccess(order, "marked as refunded", done),
+  });
+}
+
+/** Say when staff may mark a refund as settled. */
+function adviceBeforeSettling({ payment }, { disputed }) {
+  if (payment.test) return "Do not pay: this was a test payment.";
+  if (disputed) {
+    return "Do not pay. Confirm this once the customer's bank has returned the money to them.";
+  }
+  return (
+    "Confirm this only if Stripe's support has said that the request had no effect, and the " +
+    "customer has got the money in another way."
+  );
+}
+
+/** Create the step that closes a refund after a dispute, a server error or a test payment. */
+function settleStep(refund) {
+  const { id, amount } = refund;
+  const settle = (order, done) =>
+    openFormDialog({
+      title: `Mark the refund of ${formatMoney(amount, order)} as settled?`,
+      description: adviceBeforeSettling(order, refund),
+      fields: noteFields("Shown on the order's page."),
+      confirmLabel: "Mark as settled",
+      send: (notes, options) => updateOrder(order, "refund", { ...notes, refund: id }, options),
+      done: onSuccess(order, "updated", done),
+    });
+  return ["confirm-refund", "Mark as settled …", "", settle];
+}
+
+function notOwedStep({ id, amount }) {
+  const mark = (order, done) =>
+    openFormDialog({
+      title: `Mark ${formatMoney(amount, order)} as not owed?`,
+      description:
+        "No money is sent, and the customer no longer sees this refund. Its credit note stays in " +
+        "your books, so tell your accountant that you have kept the money. This cannot be undone.",
+      fields: [internalNoteField()],
+      confirmLabel: "Mark as not owed",
+      send: (note, options) =>
+        updateOrder(order, "refund", { ...note, refund: id, not_owed: true }, options),
+      done: onSuccess(order, "updated", done),
+    });
+  return ["not-owed", "Mark as not owed …", "", mark];
+}
+
+function noteFields(hint) {
+  return [
+    new TextField("note", "Message to the customer", { hint, maxlength: NOTE_CHARACTERS_MAX }),
+    internalNoteField(),
+  ];
+}
+
+function internalNoteField() {
+  return new TextField("internal_note", "Internal note", {
+    hint: "Visible only to staff.",
+    maxlength: NOTE_CHARACTERS_MAX,
+  });
+}
+
+function onSuccess(order, outcome, done) {
+  return (updated) => {
+    toast(`Order ${orderName(order)} ${outcome}.`);
+    done(updated);
+  };
+}

@@ -1,0 +1,358 @@
+// The Orders view: the list of orders, with filters, search and bulk actions.
+
+import { announce } from "../../lib/announce.js";
+import { ApiError } from "../../lib/api.js";
+import { h, KeyedList, setAttribute, setChildren, setText } from "../../lib/dom.js";
+import { plural } from "../../lib/format.js";
+import { errorNotice, warningNotice } from "../error_notice.js";
+import { icon } from "../icons.js";
+import { searchField } from "../sections.js";
+import { findOrders } from "./order_api.js";
+import { exportOrders } from "./order_export.js";
+import { FILTERS } from "./order_labels.js";
+import { OrderPages } from "./order_pages.js";
+import { OrderRow } from "./order_row.js";
+import { OrderSelection } from "./order_selection.js";
+import { heldBackNotice } from "./undelivered_mail.js";
+import { UnmatchedPayments } from "./unmatched_payments.js";
+import { openWithdrawalsNotice } from "./withdrawals.js";
+
+const REFRESH_MS = 15_000; // The polling interval, which picks up changes by other staff.
+// The delay before reloading after a stock change, which may be a new order.
+const STOCK_CHANGE_DELAY_MS = 1_000;
+const RETRY_MS = 2_000;
+const SEARCH_DELAY_MS = 300;
+const DEFAULT_FILTER = "to-pack";
+const REFUND_FILTER = "pay-back";
+const UNAVAILABLE =
+  "Orders cannot be listed because part of the shop is not responding. They will appear when it " +
+  "is back.";
+
+/** The Orders view. */
+export class Orders {
+  title = "Orders";
+  #revision = null;
+  #reloadTimer = 0;
+  #timer = 0;
+  #loadId = 0;
+  #searchTimer = 0;
+  #shownMissingShards = "";
+
+  constructor(model, shop, slips, account) {
+    Object.assign(this, { model, shop, slips });
+    this.filter = DEFAULT_FILTER;
+    this.text = "";
+    this.period = null; // The `{ since, until }` of the listed orders, in Unix seconds.
+    this.periodText = h("span", {});
+    this.allDatesLink = h("a", {}, "Show all dates");
+    this.periodNotice = h("p", { class: "row-s" }, this.periodText, this.allDatesLink);
+    this.unmatched = new UnmatchedPayments(shop, account);
+    this.pages = new OrderPages();
+    this.chips = h(
+      "div",
+      { class: "chips", role: "group", "aria-label": "Filter orders" },
+      Object.entries(FILTERS).map(([name, [label]]) =>
+        h(
+          "a",
+          {
+            class: "chip",
+            href: `#orders?show=${name}`,
+            "data-show": name,
+          },
+          label,
+        ),
+      ),
+    );
+    this.search = searchField("Number, name, email, SKU or tracking", () => {
+      clearTimeout(this.#searchTimer);
+      this.#searchTimer = setTimeout(() => this.#onSearch(), SEARCH_DELAY_MS);
+    });
+    this.problem = h("div", { role: "alert" });
+    this.incomplete = h("div", { role: "status" });
+    this.heldBack = heldBackNotice(shop);
+    this.withdrawals = openWithdrawalsNotice();
+    this.selection = new OrderSelection(slips, this.withdrawals, () => this.#load());
+    this.#makeTable();
+    this.withdrawalsLink = h("a", { class: "button", href: "#withdrawals" }, "Withdrawals");
+    const exportButton = h(
+      "button",
+      {
+        type: "button",
+        class: "button",
+        onclick: () => exportOrders(this.shop, this.filter),
+      },
+      "Export …",
+    );
+    this.actions = h("div", { class: "row-s" }, this.withdrawalsLink, exportButton);
+    const showLink = () => setAttribute(this.withdrawalsLink, "hidden", !shop.info?.withdrawal);
+    shop.subscribe(showLink);
+    showLink();
+    this.element = h(
+      "div",
+      { class: "stack" },
+      this.problem,
+      this.incomplete,
+      this.withdrawals.element,
+      this.heldBack.element,
+      this.selection.errors,
+      this.unmatched.element,
+      this.periodNotice,
+      h(
+        "div",
+        { class: "card list" },
+        h("div", { class: "list-tools" }, this.chips, this.search),
+        this.selection.element,
+        this.table,
+        this.emptyState,
+      ),
+      h("div", { class: "row" }, this.more),
+    );
+  }
+
+  #makeTable() {
+    const headings = ["Select", "Order", "Date", "Customer", "Items", "Total", "Status"];
+    const body = h("tbody", { role: "rowgroup" });
+    this.table = h(
+      "table",
+      { class: "table orders", role: "table", "aria-label": "Orders" },
+      h(
+        "thead",
+        { role: "rowgroup" },
+        h(
+          "tr",
+          { role: "row" },
+          headings.map((title, index) =>
+            h(
+              "th",
+              { scope: "col", role: "columnheader", class: title === "Total" ? "num" : null },
+              index ? title : h("span", { class: "visually-hidden" }, title),
+            ),
+          ),
+        ),
+      ),
+      body,
+    );
+    this.rows = new KeyedList(
+      body,
+      ({ id }) => id,
+      (order) =>
+        new OrderRow(order, this.shop, this.withdrawals, (each, selected) =>
+          this.selection.select([each], selected),
+        ),
+    );
+    this.emptyState = h("div", { class: "empty" });
+    this.more = h(
+      "button",
+      {
+        type: "button",
+        class: "button",
+        hidden: true,
+        onclick: () => this.#loadMore(),
+      },
+      "Show more",
+    );
+  }
+
+  /** Apply the filter, the search text and the period from the URL's `query` parameters. */
+  opened(query) {
+    const filter = query.get("show");
+    this.filter = Object.hasOwn(FILTERS, filter ?? "") ? filter : DEFAULT_FILTER;
+    this.text = query.get("find") ?? "";
+    const [since, until] = [query.get("since"), query.get("until")];
+    this.period = [since, until].every((time) => /^\d{1,11}$/.test(time)) ? { since, until } : null;
+    this.unmatched.element.hidden = this.filter !== REFUND_FILTER;
+    if (this.search.value.trim() !== this.text) this.search.value = this.text;
+    for (const chip of this.chips.children) {
+      const current = chip.dataset.show === this.filter;
+      setAttribute(chip, "aria-current", current && "true");
+      if (current && filter) chip.scrollIntoView({ block: "nearest", inline: "nearest" });
+      chip.href = ordersUrl(chip.dataset.show, this.text, this.period);
+    }
+    const searchKey = JSON.stringify([this.filter, this.text, this.period]);
+    if (searchKey !== this.searchKey) {
+      this.searchKey = searchKey;
+      this.pages = new OrderPages();
+    }
+    this.#draw();
+    this.#load();
+    clearInterval(this.#timer);
+    this.#timer = setInterval(() => this.#load(), REFRESH_MS);
+  }
+
+  /** The URL of the current filter and search. */
+  get url() {
+    return ordersUrl(this.filter, this.text, this.period);
+  }
+
+  stop() {
+    clearInterval(this.#timer);
+    clearTimeout(this.#searchTimer);
+    this.selection.stop();
+    this.slips.show([]);
+  }
+
+  /** Reload soon after the inventory has changed, because that may mean a new order. */
+  draw() {
+    const { revision } = this.model.inventory;
+    if (revision === this.#revision) return;
+    if (this.#revision !== null) this.#scheduleReload(STOCK_CHANGE_DELAY_MS);
+    this.#revision = revision;
+  }
+
+  #scheduleReload(ms) {
+    this.#reloadTimer ||= setTimeout(() => {
+      this.#reloadTimer = 0;
+      if (this.element.isConnected) this.#load();
+    }, ms);
+  }
+
+  #onSearch() {
+    const text = this.search.value.trim();
+    if (text === this.text) return;
+    // Replace the history entry, so that typing does not add one per word.
+    history.replaceState(null, "", ordersUrl(this.filter, text, this.period));
+    this.opened(new URLSearchParams({ show: this.filter, find: text, ...this.period }));
+  }
+
+  #query(before = null) {
+    const [, parameters] = FILTERS[this.filter];
+    return {
+      ...parameters,
+      ...this.period,
+      limit: this.pages.size,
+      partial: true,
+      ...(this.text && { text: this.text }),
+      ...(before && { before }),
+    };
+  }
+
+  /** Reload the newest orders, and keep the older pages below them. */
+  async #load() {
+    if (this.selection.busy || (document.hidden && this.pages.loaded)) return;
+    this.#loadId += 1;
+    const loadId = this.#loadId;
+    const { pages } = this;
+    if (this.filter === REFUND_FILTER) this.unmatched.load();
+    this.heldBack.load();
+    this.withdrawals.load().then(() => {
+      for (const order of this.pages.orders) this.rows.get(order.id)?.update(order);
+    });
+    const firstPage = await this.#fetchPage(this.#query());
+    if (loadId !== this.#loadId) return;
+    if (!firstPage) {
+      this.#scheduleReload(RETRY_MS);
+      return;
+    }
+    const newOrders = pages.mergeFirstPage(firstPage);
+    if (pages.missingShards.length) this.#scheduleReload(RETRY_MS);
+    this.#draw();
+    if (newOrders.length && newOrders.length < 10) {
+      for (const { id } of newOrders) this.rows.get(id)?.element.classList.add("changed");
+      announce(`${plural(newOrders.length, "new order")}.`);
+    }
+  }
+
+  async #loadMore() {
+    const { pages } = this;
+    this.more.setAttribute("aria-busy", "true");
+    const older = await this.#fetchPage(this.#query(pages.next));
+    this.more.removeAttribute("aria-busy");
+    if (!older || pages !== this.pages) return;
+    pages.add(older);
+    this.#draw();
+    if (this.more.hidden && older.orders.length) this.rows.get(older.orders[0].id).link.focus();
+  }
+
+  /** Fetch a page of orders. If that fails, show the error and return null. */
+  async #fetchPage(query) {
+    try {
+      await this.shop.ready;
+      const page = await findOrders(query);
+      this.problem.replaceChildren();
+      return page;
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(this.problem, errorNotice(error, { read: true }));
+      if (!this.pages.loaded) {
+        setChildren(
+          this.emptyState,
+          icon("warning"),
+          h("p", {}, error.isTransient ? UNAVAILABLE : "Orders cannot be listed."),
+        );
+      }
+      return null;
+    }
+  }
+
+  #draw() {
+    const { loaded, next } = this.pages;
+    // Sort by number, because orders of the same second arrive in any order. Old orders without a
+    // number go last.
+    const orders = this.pages.orders.toSorted(
+      (one, other) => (other.number ?? 0) - (one.number ?? 0),
+    );
+    this.rows.show(orders);
+    this.more.hidden = next === null;
+    this.table.hidden = orders.length === 0;
+    this.emptyState.hidden = orders.length > 0;
+    if (!orders.length) this.#drawEmptyState(loaded);
+    this.selection.show(orders, this.rows, next !== null);
+    this.#drawPeriod();
+    this.#drawMissingShards();
+  }
+
+  #drawMissingShards() {
+    const names = this.pages.missingShards.join(", ");
+    // Redrawing the same notice would make screen readers repeat it.
+    if (names === this.#shownMissingShards) return;
+    this.#shownMissingShards = names;
+    const text =
+      `Part of the shop (${names}) is not responding, so its orders are not listed. They will ` +
+      "appear when it is back.";
+    setChildren(this.incomplete, names ? warningNotice("Some orders are missing", text) : null);
+  }
+
+  #drawPeriod() {
+    this.periodNotice.hidden = this.period === null;
+    if (this.period === null) return;
+    const [first, last] = [this.period.since, this.period.until - 1].map((seconds) =>
+      this.shop.formatDay(new Date(seconds * 1000)),
+    );
+    setText(
+      this.periodText,
+      first === last ? `Placed on ${first}.` : `Placed from ${first} to ${last}.`,
+    );
+    this.allDatesLink.href = ordersUrl(this.filter, this.text);
+  }
+
+  #drawEmptyState(loaded) {
+    if (this.pages.missingShards.length) {
+      const text = "No such orders in the part of the shop that is responding.";
+      setChildren(this.emptyState, icon("warning"), h("p", {}, text));
+      return;
+    }
+    const [label] = FILTERS[this.filter];
+    const isFilteredSearch = this.text && this.filter !== "all";
+    const text = !loaded
+      ? "Loading orders …"
+      : this.text
+        ? `No orders${isFilteredSearch ? ` in “${label}”` : ""} match your search.`
+        : this.filter === "all"
+          ? `No orders ${this.period ? "in this period" : "yet"}.`
+          : this.filter === DEFAULT_FILTER
+            ? "No orders to pack."
+            : `No orders in “${label}”.`;
+    setChildren(
+      this.emptyState,
+      icon(loaded && this.filter === DEFAULT_FILTER && !this.text ? "check" : "box"),
+      h("p", {}, text),
+      loaded && isFilteredSearch
+        ? h("a", { class: "button", href: ordersUrl("all", this.text) }, "Search all orders")
+        : null,
+    );
+  }
+}
+
+function ordersUrl(filter, text, period = null) {
+  return `#orders?${new URLSearchParams({ show: filter, ...(text && { find: text }), ...period })}`;
+}

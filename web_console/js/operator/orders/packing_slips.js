@@ -1,0 +1,152 @@
+// Packing slips, which are printed instead of the page, one sheet per order. They go into the
+// parcels, so they are in the shop's language.
+
+import { h, setChildren } from "../../lib/dom.js";
+import { formatInteger, formatMoney } from "../../lib/format.js";
+import { gettext, interpolate, loadLanguage, locale, pgettext } from "../../lib/i18n.js";
+import { customerAddress, formatDay, labelledValues } from "../../lib/invoice.js";
+import { awaitsPaymentOnDelivery, isGuest, orderName } from "./order_labels.js";
+import { Refundable } from "./refund_amounts.js";
+
+/** Return an order's lines without the units that were refunded. A cancelled order keeps all. */
+function linesToPack(order) {
+  if (order.status === "cancelled") return order.lines;
+  return new Refundable(order).lines
+    .filter(({ left }) => left > 0)
+    .map((line) => ({ ...line, quantity: line.left }));
+}
+
+/** Create a large warning for an order that must not be shipped. */
+function warningStamp({ status, delivery, payment }, lines) {
+  const label =
+    (delivery === "returned" && gettext("Returned: do not ship")) ||
+    (status === "cancelled" && gettext("Cancelled: do not ship")) ||
+    (lines.length === 0 && gettext("Refunded: do not ship")) ||
+    (payment?.test && gettext("Test payment: do not ship"));
+  return label && h("p", { class: "slip-stamp" }, label);
+}
+
+/** The print-only container. If it has any slips, printing the page prints them instead. */
+export class PackingSlips {
+  #orders = [];
+  #inLanguage = (create) => create(); // English, until the shop's language has loaded.
+
+  constructor(shop) {
+    this.shop = shop;
+    this.element = h("div", { class: "slips" });
+    document.body.append(this.element);
+    // The browser's own print command cannot wait, so load the language in advance.
+    shop.subscribe(() => this.#followSettings());
+  }
+
+  show(orders) {
+    this.#orders = orders;
+    setChildren(
+      this.element,
+      this.#inLanguage(() => orders.map((order) => this.#slip(order))),
+    );
+  }
+
+  async #followSettings() {
+    const { info } = this.shop;
+    const inLanguage = await loadLanguage(info.language ?? "en").catch(() => this.#inLanguage);
+    if (info !== this.shop.info) return;
+    this.#inLanguage = inLanguage;
+    this.show(this.#orders);
+  }
+
+  #slip(order) {
+    const { contact = {}, placed_at: placedAt, shipping_method: method, user } = order;
+    const lines = linesToPack(order);
+    const { name, address } = this.shop.info ?? {};
+    const unitCount = lines.reduce((sum, { quantity }) => sum + quantity, 0);
+    const userText = (text, classes = "") =>
+      text && h("p", { class: `typed ${classes}`, dir: "auto" }, text);
+    return h(
+      "article",
+      { class: "slip", lang: locale },
+      h(
+        "header",
+        {},
+        userText(
+          address?.startsWith(name) ? address : [name, address].filter(Boolean).join("\n"),
+          "slip-shop",
+        ),
+        h("p", {}, gettext("Packing slip")),
+      ),
+      warningStamp(order, lines),
+      h(
+        "div",
+        { class: "slip-head" },
+        h(
+          "div",
+          { class: "slip-to" },
+          userText(contact.name ?? (user && !isGuest(user) ? user : null), "slip-name"),
+          userText(customerAddress(order)),
+          userText(contact.phone),
+        ),
+        h(
+          "div",
+          {},
+          h(
+            "p",
+            { class: "slip-number" },
+            interpolate(gettext("Order %(number)s"), { number: orderName(order) }),
+          ),
+          h("p", {}, formatDay(placedAt, this.shop.info)),
+          method && h("p", { class: "slip-method" }, h("bdi", {}, method.name)),
+          method?.pickup && h("p", {}, gettext("The customer collects this order")),
+          awaitsPaymentOnDelivery(order) &&
+            h(
+              "p",
+              { class: "slip-method" },
+              interpolate(gettext("To pay on delivery: %(amount)s"), {
+                amount: formatMoney(order.total, order),
+              }),
+            ),
+        ),
+      ),
+      contact.note && h("div", { class: "slip-note" }, userText(contact.note)),
+      labelledValues(contact).map(([label, value]) =>
+        h("div", { class: "slip-note" }, h("strong", {}, label), userText(value)),
+      ),
+      h(
+        "table",
+        {},
+        h(
+          "thead",
+          {},
+          h(
+            "tr",
+            {},
+            [
+              gettext("Quantity"),
+              gettext("Product"),
+              gettext("SKU"),
+              pgettext("packing slip", "Packed"),
+            ].map((title) => h("th", { scope: "col" }, title)),
+          ),
+        ),
+        h(
+          "tbody",
+          {},
+          lines.map(({ item, name, quantity }) =>
+            h(
+              "tr",
+              {},
+              h("td", { class: "slip-quantity" }, `${formatInteger(quantity)} ×`),
+              h("td", {}, h("bdi", {}, name)),
+              h("td", {}, h("bdi", {}, item)),
+              h("td", {}, h("span", { class: "slip-box" })),
+            ),
+          ),
+        ),
+      ),
+      h(
+        "p",
+        { class: "slip-sum" },
+        interpolate(gettext("Total items: %(count)s"), { count: formatInteger(unitCount) }),
+      ),
+    );
+  }
+}

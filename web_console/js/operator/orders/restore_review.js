@@ -1,0 +1,172 @@
+// The review that follows a restore: its notice above every view, and its page.
+
+import { ApiError, api } from "../../lib/api.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { formatMoney, plural } from "../../lib/format.js";
+import { toast } from "../../lib/toast.js";
+import { errorNotice, warningNotice } from "../error_notice.js";
+import { openFormDialog } from "../form_dialog.js";
+import { section, table } from "../sections.js";
+import { orderName } from "./order_labels.js";
+import { UnmatchedPayments } from "./unmatched_payments.js";
+
+const REFRESH_MS = 60_000;
+
+const isOnPage = () => /^#\/?restore-review/.test(location.hash);
+
+/** Show a notice above `anchor` while a review is open. Returns the function that removes it. */
+export function watchRestoreReview(anchor) {
+  const element = h(
+    "div",
+    { id: "restore-notice", role: "status", hidden: true },
+    warningNotice(
+      "This shop was restored, and may have lost its last changes",
+      "Some orders may have been paid or shipped already. Check before you ship or cancel them.",
+      h("a", { class: "button small", href: "#restore-review" }, "Open the review"),
+    ),
+  );
+  let isOpen = false;
+  const refresh = async () => {
+    try {
+      isOpen = (await api("GET", "/restore-review?with_orders=false")).review !== null;
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+    }
+    element.hidden = !isOpen || isOnPage();
+  };
+  const onRoute = () => {
+    if (isOnPage()) element.hidden = true;
+    else if (isOpen) refresh();
+  };
+  anchor.before(element);
+  refresh();
+  const timer = setInterval(() => document.hidden || refresh(), REFRESH_MS);
+  addEventListener("hashchange", onRoute);
+  return () => {
+    clearInterval(timer);
+    removeEventListener("hashchange", onRoute);
+    element.remove();
+  };
+}
+
+/** The page that lists what staff should check after a restore. */
+export class RestoreReview {
+  title = "Review after a restore";
+  element = h("div", { class: "stack" });
+
+  constructor(shop, account) {
+    Object.assign(this, { shop, account });
+  }
+
+  draw() {}
+
+  async opened() {
+    try {
+      const [{ review }] = await Promise.all([api("GET", "/restore-review"), this.shop.ready]);
+      this.#show(review);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(this.element, errorNotice(error, { read: true }));
+    }
+  }
+
+  #show(review) {
+    if (review === null) {
+      setChildren(this.element, h("p", { class: "card card-pad" }, "There is nothing to review."));
+      return;
+    }
+    const unmatched = new UnmatchedPayments(this.shop, this.account);
+    unmatched.load();
+    setChildren(
+      this.element,
+      this.#summary(review),
+      review.missing_shards.length > 0 &&
+        warningNotice(
+          "These lists are incomplete",
+          `Some shards do not answer: ${review.missing_shards.join(", ")}. Try again later.`,
+        ),
+      this.#orders(
+        "unpaid",
+        "Orders that may have been paid",
+        "Compare them with your bank statement, and mark the paid ones as paid. The shop records " +
+          "Stripe's payments again by itself.",
+        review.unpaid,
+      ),
+      this.#orders(
+        "unshipped",
+        "Orders that may have been shipped",
+        "Compare them with your carrier's records, so that no parcel is sent twice.",
+        review.unshipped,
+      ),
+      unmatched.element,
+    );
+  }
+
+  #summary(review) {
+    const time = (name) => h("strong", {}, this.shop.formatDateTime(review[name]));
+    const { last_number: last, next_number: next } = review;
+    return h(
+      "div",
+      { class: "card card-pad stack-s" },
+      h("p", {}, "Any changes between ", time("lost_since"), " and the restore may be lost."),
+      next !== null &&
+        h(
+          "p",
+          {},
+          `Order numbers jump ${last ? `from ${last} ` : ""}to ${next}. This keeps a number from `,
+          "being used twice, and does not mean that orders were lost. To find any that were, look ",
+          "for the skipped numbers in your emails and bank statements. You get no email about an ",
+          "unpaid order, so you may hear of it only when its customer pays.",
+        ),
+      h(
+        "p",
+        {},
+        "The unpaid orders below do not expire until this review is finished, or until ",
+        time("ends_at"),
+        ".",
+      ),
+      this.account.hasPermission("payments")
+        ? h(
+            "div",
+            {},
+            h(
+              "button",
+              { type: "button", class: "button primary", onclick: () => this.#finish() },
+              "Finish the review …",
+            ),
+          )
+        : h("p", { class: "muted" }, "Staff with the Payments permission can finish it."),
+    );
+  }
+
+  #orders(name, title, advice, { orders, count }) {
+    if (count === 0) return section(name, title, "There are none.", null);
+    const rows = orders.map((order) => {
+      const label = `Order ${orderName(order)}`;
+      const href = `#orders/${encodeURIComponent(order.id)}`;
+      return [
+        this.account.hasPermission("orders") ? h("a", { href }, label) : label,
+        this.shop.formatDateTime(order.placed_at),
+        formatMoney(order.total, order),
+      ];
+    });
+    const rest = count - orders.length;
+    const more = rest > 0 ? ` The Orders tab has ${plural(rest, "older order")} too.` : "";
+    return section(name, title, advice + more, table(title, ["Order", "Placed", "Total"], rows));
+  }
+
+  #finish() {
+    openFormDialog({
+      title: "Finish the review?",
+      description:
+        "Unpaid orders get their earlier deadlines back. The overdue ones are cancelled at once, " +
+        "and their customers are told. These lists are no longer shown.",
+      confirmLabel: "Finish the review",
+      send: (_, { key }) => api("POST", "/restore-review/finish", { key }),
+      done: () => {
+        toast("The review is finished.");
+        location.hash = "#orders";
+      },
+    });
+  }
+}

@@ -1,0 +1,178 @@
+// The list of emails that are delayed or have failed, for one order or for all orders.
+
+import { MAILS_LISTED_MAX } from "../../../generated/constants.js";
+import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { toast } from "../../lib/toast.js";
+import { errorNotice, warningNotice } from "../error_notice.js";
+import { openFormDialog } from "../form_dialog.js";
+import { icon } from "../icons.js";
+import { section, table } from "../sections.js";
+import { CHANGE_LABELS, orderName } from "./order_labels.js";
+
+const RECIPIENTS = { "mail to customers": "Customer", "mail to the owner": "Owner" };
+const EVENT_LABELS = { ...CHANGE_LABELS, invoice: "Invoice", credit_note: "Credit note" };
+
+/** Create a warning that appears while emails are held back, and can show their list. */
+export function heldBackNotice(shop) {
+  const mail = new UndeliveredMail(shop);
+  const list = h("div", { hidden: true }, mail.element);
+  const onclick = ({ currentTarget: button }) => {
+    list.hidden = !list.hidden;
+    button.ariaExpanded = String(!list.hidden);
+  };
+  const element = h(
+    "div",
+    { class: "stack", hidden: true },
+    warningNotice(
+      "Emails to customers were held back",
+      "Many unpaid orders had the same email address or network address. If they are real, send " +
+        "the emails from each order's page, and ask whoever runs your server to check " +
+        "[console] proxies and [mail] unpaid_per_client in cartnet.ini.",
+      h(
+        "button",
+        { type: "button", class: "button small", "aria-expanded": "false", onclick },
+        "Show the emails",
+      ),
+    ),
+    list,
+  );
+  mail.onChange = (mails) => {
+    element.hidden = !mails.some((each) => each.held_back);
+  };
+  return { element, load: () => mail.load() };
+}
+
+/** A card that is hidden while all mail has been delivered. */
+export class UndeliveredMail {
+  /** An optional function that is called with the mails whenever they change. */
+  onChange = null;
+  #shownSignature = "";
+
+  /** @param order an order's id; without it the card lists the mails of all orders */
+  constructor(shop, order = null) {
+    Object.assign(this, { shop, order });
+    this.filter = order ? { order } : {};
+    this.problem = h("div", { role: "alert" });
+    this.list = h("div", {});
+    this.retry = h(
+      "button",
+      { type: "button", class: "button small", onclick: () => this.#retry() },
+      "Retry now",
+    );
+    this.discard = h(
+      "button",
+      { type: "button", class: "button small", onclick: () => this.#discard() },
+      "Discard held-back emails …",
+    );
+    this.card = section(
+      "undelivered",
+      "Undelivered email",
+      order
+        ? "These emails about this order have not been sent."
+        : `These emails have not been sent. At most the newest ${MAILS_LISTED_MAX} are listed.`,
+      [this.problem, this.list],
+      h("div", { class: "row-s" }, this.discard, this.retry),
+    );
+    this.outage = h("div", { class: "notice warn" });
+    this.element = h("div", { class: "stack", hidden: true }, this.outage, this.card);
+  }
+
+  /** Refresh the card. Errors are ignored, because the surrounding page reports outages. */
+  async load() {
+    try {
+      const [{ mails }, { receivers }] = await Promise.all([
+        api("GET", `/mail/undelivered?${new URLSearchParams(this.filter)}`),
+        this.order ? api("GET", "/receivers") : { receivers: [] },
+      ]);
+      const blockedReceiver = receivers.find(({ name, blocked }) => name in RECIPIENTS && blocked);
+      this.#show(mails, blockedReceiver?.why ?? null);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+    }
+  }
+
+  #show(mails, outage) {
+    const signature = JSON.stringify([mails, outage]);
+    if (signature === this.#shownSignature) return;
+    this.#shownSignature = signature;
+    this.onChange?.(mails);
+    this.card.hidden = mails.length === 0;
+    // A failed email may be out of date, so it can only be retried from its order's page.
+    this.retry.hidden = !this.order && mails.every(({ retry_at: retryAt }) => retryAt === null);
+    this.discard.hidden = !mails.some((mail) => mail.held_back);
+    this.outage.hidden = outage === null;
+    this.element.hidden = this.card.hidden && this.outage.hidden;
+    setChildren(
+      this.outage,
+      icon("warning"),
+      h(
+        "div",
+        { class: "wrap-anywhere" },
+        h("p", { class: "title" }, "No email is going out"),
+        h("p", {}, "Recent emails about this order may still be waiting: ", h("bdi", {}, outage)),
+      ),
+    );
+    const headings = [...(this.order ? [] : ["Order"]), "Event", "Recipient", "Status"];
+    setChildren(
+      this.list,
+      table(
+        "Undelivered emails",
+        headings,
+        mails.map((mail) => this.#row(mail)),
+      ),
+    );
+  }
+
+  #row({ order: id, number, event, receiver, why: reason, retry_at: retryAt }) {
+    const link = h("a", { href: `#orders/${encodeURIComponent(id)}` }, orderName({ number, id }));
+    const [badge, next] =
+      retryAt === null
+        ? [h("span", { class: "badge bad" }, "Failed"), "Not retried automatically"]
+        : [
+            h("span", { class: "badge warn" }, "Delayed"),
+            `Next attempt ${this.shop.formatDateTime(retryAt)}`,
+          ];
+    const state = h(
+      "div",
+      { class: "stack-s wrap-anywhere" },
+      h("p", { class: "row-s" }, badge, h("span", { class: "muted small" }, next)),
+      h("p", {}, `${reason[0].toUpperCase()}${reason.slice(1).replace(/\.$/, "")}.`),
+    );
+    return [
+      ...(this.order ? [] : [link]),
+      EVENT_LABELS[event] ?? event,
+      RECIPIENTS[receiver] ?? receiver,
+      state,
+    ];
+  }
+
+  #discard() {
+    openFormDialog({
+      title: `Discard ${this.order ? "this order's" : "all"} held-back emails?`,
+      description: "They were held back to prevent spam. You will no longer be able to send them.",
+      confirmLabel: "Discard",
+      danger: true,
+      send: (_values, { key }) => api("POST", "/mail/discard", { body: this.filter, key }),
+      done: () => {
+        toast("The held-back emails were discarded.");
+        this.load();
+      },
+    });
+  }
+
+  async #retry() {
+    this.retry.setAttribute("aria-busy", "true");
+    this.problem.replaceChildren();
+    try {
+      await api("POST", "/mail/retry", { body: this.filter, key: newIdempotencyKey() });
+      toast("The emails are being sent again.");
+      await this.load();
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(this.problem, errorNotice(error));
+    } finally {
+      this.retry.removeAttribute("aria-busy");
+    }
+  }
+}

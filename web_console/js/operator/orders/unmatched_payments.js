@@ -1,0 +1,121 @@
+// The payments that could not pay for their order, and so are due to be refunded.
+
+import { ApiError, api } from "../../lib/api.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { formatMoney, isolateText } from "../../lib/format.js";
+import { toast } from "../../lib/toast.js";
+import { errorNotice } from "../error_notice.js";
+import { openFormDialog } from "../form_dialog.js";
+import { section, table } from "../sections.js";
+
+const REASONS = {
+  wrong_amount: "The amount is not the order's total",
+  already_paid: "The order was already paid",
+  unknown_order: "The order does not exist",
+};
+
+/** Resolve to the unmatched payments that are due, or to none if `account` may not see them. */
+export async function listUnmatchedPayments(account) {
+  if (!account.hasPermission("payments")) return [];
+  return (await api("GET", "/payments/unmatched")).payments;
+}
+
+function explain(payments) {
+  const isStripe = ({ provider }) => provider === "stripe";
+  const sentences = ["This money arrived, but could not pay for an order."];
+  if (payments.some(isStripe)) {
+    sentences.push(
+      "Part of a Stripe payment may already be refunded.",
+      "Refund whatever is left of it in Stripe's dashboard.",
+    );
+    if (!payments.every(isStripe)) sentences.push("Send the other payments back to their payers.");
+  } else sentences.push("Send it back to the payer.");
+  if (payments.some(({ reason }) => reason === "unknown_order"))
+    sentences.push("If a restore has lost the order, first check whether you shipped it.");
+  return sentences.join(" ");
+}
+
+/** The card that lists the unmatched payments. It is empty if there are none. */
+export class UnmatchedPayments {
+  element = h("div", {});
+  #shownSignature = "";
+
+  constructor(shop, account) {
+    Object.assign(this, { shop, account });
+  }
+
+  async load() {
+    try {
+      this.#show(await listUnmatchedPayments(this.account));
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      this.#shownSignature = "";
+      setChildren(this.element, errorNotice(error, { read: true }));
+    }
+  }
+
+  #show(payments) {
+    const signature = JSON.stringify(payments);
+    if (signature === this.#shownSignature) return;
+    this.#shownSignature = signature;
+    setChildren(
+      this.element,
+      payments.length > 0 &&
+        section(
+          "unmatched",
+          "Unmatched payments",
+          explain(payments),
+          table(
+            "Unmatched payments",
+            ["Amount", "Noticed", "Reference", "Problem", ""],
+            payments.map((payment) => this.#cells(payment)),
+          ),
+        ),
+    );
+  }
+
+  #cells(payment) {
+    const { order, reference, reason, provider } = payment;
+    const problem = REASONS[reason] ?? reason;
+    return [
+      this.#formatAmount(payment),
+      this.shop.formatDateTime(payment.received_at),
+      [provider === "stripe" && "Stripe ", h("bdi", { class: "mono wrap-anywhere" }, reference)],
+      reason === "unknown_order"
+        ? problem
+        : h("a", { href: `#orders/${encodeURIComponent(order)}` }, problem),
+      h(
+        "button",
+        { type: "button", class: "button small", onclick: () => this.#resolve(payment) },
+        "Mark as refunded …",
+      ),
+    ];
+  }
+
+  #resolve(payment) {
+    const { order, reference, provider } = payment;
+    const named = `the payment ${isolateText(reference)}`;
+    const what =
+      provider === "stripe" ? `whatever is left of ${named} in Stripe's dashboard` : named;
+    openFormDialog({
+      title: `Mark ${this.#formatAmount(payment)} as refunded?`,
+      description: `Refund ${what} first. This only records it.`,
+      confirmLabel: "Mark as refunded",
+      send: (_, { key }) =>
+        api("POST", "/payments/unmatched/resolve", { body: { order, reference }, key }),
+      done: () => {
+        toast("Payment marked as refunded.");
+        this.load();
+      },
+    });
+  }
+
+  #formatAmount({ amount, currency }) {
+    if (!currency || currency === this.shop.info?.currency) return formatMoney(amount);
+    const format = new Intl.NumberFormat("en-US", { style: "currency", currency });
+    return formatMoney(amount, {
+      currency,
+      decimals: format.resolvedOptions().maximumFractionDigits,
+    });
+  }
+}

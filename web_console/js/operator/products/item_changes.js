@@ -1,0 +1,109 @@
+// Changes, adds and removes several items at once.
+
+import { ApiError, api } from "../../lib/api.js";
+import { getItems } from "./item_api.js";
+
+// The two ways of saving do not know each other's keys, so a retry must go the same way.
+const wayOfKey = new Map();
+
+/**
+ * Apply an edit atomically, and resolve to the catalogue's new revision.
+ *
+ * @param changes `[id, fields]` for each item that is changed or added
+ * @param add the ids among them that must be new
+ * @param remove the ids of the items to remove
+ */
+export async function changeItems(socket, { changes = [], add = [], remove = [] }, key) {
+  if (wayOfKey.get(key) !== "steps") {
+    try {
+      const body = { items: pack(changes), add, remove };
+      return (await api("PATCH", "/inventory", { body, key })).revision;
+    } catch (error) {
+      if (error.outcomeUnknown) wayOfKey.set(key, "at once");
+      const isOlderWebServer = error.status === 405;
+      if (!isOlderWebServer && !error.details?.upgrading) throw error;
+      if (wayOfKey.has(key)) throw Object.assign(error, { outcomeUnknown: true });
+    }
+  }
+  wayOfKey.set(key, "steps");
+  return changeDuringUpgrade(socket, { changes, add, remove }, key);
+}
+
+/** Send each value once, because a request has no room for a description for every variant. */
+function pack(changes) {
+  const uses = new Map();
+  for (const [id, fields] of changes) {
+    for (const field of Object.entries(fields)) {
+      const key = JSON.stringify(field);
+      if (!uses.has(key)) uses.set(key, { field, ids: [] });
+      uses.get(key).ids.push(id);
+    }
+  }
+  const packed = new Map();
+  for (const { field, ids } of uses.values()) {
+    const key = JSON.stringify(ids);
+    packed.set(key, { ...packed.get(key), ids, [field[0]]: field[1] });
+  }
+  return [...packed.values()];
+}
+
+/**
+ * Apply an edit with the calls of release 0.6.0. Its fields change atomically in a small import,
+ * and its changes of stock and its removals follow one by one. A retry repeats no step.
+ */
+async function changeDuringUpgrade(socket, { changes, add, remove }, key) {
+  const current = await getItems([...changes.map(([id]) => id), ...remove]);
+  let revision = changes.length > 0 ? await importChanges(changes, add, current, key) : 0;
+  try {
+    for (const [index, [id, { quantity_change: difference }]] of changes.entries()) {
+      if (difference && current.has(id))
+        ({ revision } = await changeStock(socket, id, difference, `${key}-s${index}`));
+    }
+    for (const [index, id] of remove.entries()) {
+      if (current.has(id))
+        ({ revision } = await api("DELETE", path(id), { key: `${key}-r${index}` }));
+    }
+  } catch (error) {
+    error.outcomeUnknown = true; // The earlier steps have taken effect.
+    throw error;
+  }
+  return revision;
+}
+
+async function importChanges(changes, add, current, batch) {
+  const items = changes.map(([item, { quantity_change: _, ...fields }]) => ({ item, ...fields }));
+  // An import would add a removed item again, and overwrite one whose SKU is taken.
+  const wrong = items.find(({ item }) => current.has(item) === add.includes(item))?.item;
+  if (wrong === undefined) {
+    for (const [part, item] of items.entries())
+      await api("POST", `/imports/${batch}/parts`, { body: { part, items: [item] } });
+  }
+  try {
+    // Without its parts, this only succeeds as the retry of an import that has been applied.
+    return (await api("POST", `/imports/${batch}`, { body: { parts: items.length } })).revision;
+  } catch (error) {
+    const isRefused = wrong !== undefined && error.code === "not_found";
+    throw isRefused ? refusal(wrong, current.has(wrong)) : error;
+  }
+}
+
+/** Add to an item's stock, or empty it if it has fewer units than are taken away. */
+async function changeStock(socket, item, difference, key) {
+  try {
+    return await socket.call("update_inventory", { item, quantity_change: difference }, { key });
+  } catch (error) {
+    if (error.code !== "conflict") throw error;
+    return api("PATCH", path(item), { body: { stock: 0 }, key: `${key}-0` });
+  }
+}
+
+function path(id) {
+  return `/inventory/${encodeURIComponent(id)}`;
+}
+
+function refusal(item, exists) {
+  const [code, message] = exists
+    ? ["conflict", `The SKU ${item} is in use. Choose another one.`]
+    : ["not_found", `There is no item ${item}. It may have been removed.`];
+  return new ApiError(code, message, { details: { item } });
+}

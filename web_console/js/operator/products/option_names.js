@@ -1,0 +1,113 @@
+// The names of the options that tell a product's variants apart, such as Size and Colour.
+
+import { ITEM_OPTIONS_MAX } from "../../../generated/constants.js";
+import { h, icon, KeyedList, setAttribute, setText } from "../../lib/dom.js";
+import { reportEdit } from "../fields.js";
+import { ItemField } from "./item_fields.js";
+import { optionsOf } from "./item_values.js";
+
+const USUAL_NAMES = ["Size", "Colour", "Material", "Style"];
+
+let lastId = 0;
+
+/** The name of one option, which heads a column of the variants' table. */
+class OptionName extends ItemField {
+  /** @param stored the name under which the variants have the option, or null if it is new */
+  constructor(stored, onRemove) {
+    lastId += 1;
+    const prefix = `option-${lastId}`;
+    super("name", "", { check: "label", prefix, placeholder: "e.g. Size", options: USUAL_NAMES });
+    Object.assign(this, { stored, prefix });
+    this.showValue(stored);
+    this.removeButton = h(
+      "button",
+      { type: "button", class: "button quiet icon-only", onclick: () => onRemove(this) },
+      icon("trash"),
+    );
+    this.label.after(h("div", { class: "option-name" }, this.input, this.removeButton));
+  }
+
+  get heading() {
+    return this.text || "Option";
+  }
+
+  showNumber(number) {
+    setText(this.label, `Option ${number}`);
+    for (const name of ["aria-label", "title"])
+      setAttribute(this.removeButton, name, `Remove option ${number}`);
+  }
+}
+
+/** The list of a product's options. */
+export class OptionNames {
+  columns = [];
+  #removed = new Set(); // The stored names of the options that the user has removed.
+
+  constructor() {
+    const list = h("div", {});
+    this.rows = new KeyedList(
+      list,
+      (column) => column,
+      (column) => ({
+        element: column.element,
+        update: () => column.showNumber(this.columns.indexOf(column) + 1),
+      }),
+    );
+    this.addButton = h(
+      "button",
+      { type: "button", class: "button", onclick: () => this.add().input.focus() },
+      icon("plus"),
+      "Add option",
+    );
+    this.element = h("div", { class: "option-names" }, list, this.addButton);
+  }
+
+  get touched() {
+    return this.#removed.size > 0 || this.columns.some(({ touched }) => touched);
+  }
+
+  add() {
+    const column = this.#create(null);
+    this.columns.push(column);
+    reportEdit(this.element);
+    return column;
+  }
+
+  #create(stored) {
+    return new OptionName(stored, (column) => {
+      this.columns.splice(this.columns.indexOf(column), 1);
+      if (column.stored !== null) this.#removed.add(column.stored);
+      reportEdit(this.element);
+      this.addButton.focus();
+    });
+  }
+
+  /** Show the options that any of the stored variants has, and those that the user has added. */
+  draw(items) {
+    const names = new Set(items.flatMap(optionsOf).map(([name]) => name));
+    this.columns = this.columns.filter(
+      ({ stored, touched }) => names.delete(stored) || stored === null || touched,
+    );
+    for (const name of names) if (!this.#removed.has(name)) this.columns.push(this.#create(name));
+    this.rows.show(this.columns);
+    this.addButton.hidden = this.columns.length >= ITEM_OPTIONS_MAX;
+  }
+
+  /** Return whether the names are valid, and show the errors. */
+  check() {
+    const names = this.columns.map(({ text }) => text.toLowerCase());
+    const results = this.columns.map((column, index) => {
+      if (column.read() === null) return false;
+      const isRepeated = this.touched && names[index] && names.indexOf(names[index]) < index;
+      if (isRepeated) column.showError("Each option needs a different name.");
+      return !isRepeated;
+    });
+    return !results.includes(false);
+  }
+
+  markSaved() {
+    this.#removed.clear();
+    for (const column of this.columns)
+      Object.assign(column, { stored: column.text, touched: false });
+  }
+}

@@ -1,0 +1,239 @@
+// The fields of the product form, and the edit that they amount to.
+
+import { LABEL_CHARACTERS_MAX } from "../../../generated/constants.js";
+import { h, setText } from "../../lib/dom.js";
+import { CheckboxField } from "../form_dialog.js";
+import { getRevision } from "./item_api.js";
+import { OptionNames } from "./option_names.js";
+import { listVariants } from "./product_api.js";
+import { SharedFields } from "./shared_fields.js";
+import { Variant } from "./variant.js";
+import { VariantsCard } from "./variants_card.js";
+
+/** The form of one product: the fields that its variants share, and those of each variant. */
+export class ProductForm {
+  variants = [];
+
+  constructor(shop) {
+    this.shared = new SharedFields(shop);
+    this.options = new OptionNames();
+    this.card = new VariantsCard(this);
+    this.forSale = new CheckboxField("for_sale", "For sale", {
+      hint: "When this is off, only you and your staff can see the product.",
+      isSwitch: true,
+    });
+    this.forSale.input.addEventListener("input", () => this.#putOnSale(this.forSale.value));
+    this.saleNote = h("p", { class: "hint warning" });
+    const draw = () => this.draw();
+    this.element = h(
+      "fieldset",
+      { class: "two-columns product-form", oninput: draw, onchange: draw },
+      this.#cards(),
+    );
+  }
+
+  #cards() {
+    const { shared } = this;
+    const place = (field) => shared.place(field);
+    const row = (...fields) => h("div", { class: "field-row" }, fields.map(place));
+    const card = (title, ...children) =>
+      h("section", { class: "card card-pad stack", "aria-label": title }, children);
+    const titledCard = (title, ...children) =>
+      card(title, h("h2", { class: "card-title" }, title), children);
+    return [
+      h(
+        "div",
+        {},
+        card("Details", place(shared.title), place(shared.description)),
+        this.card.element,
+        titledCard("Shipping and tax", place(shared.shipped), row(shared.taxClass, shared.tax)),
+      ),
+      h(
+        "div",
+        {},
+        titledCard("Images", place(shared.pictures)),
+        card(
+          "Visibility, category and brand",
+          h("div", { class: "field" }, this.forSale.element, this.saleNote),
+          place(shared.category),
+          place(shared.brand),
+        ),
+      ),
+    ];
+  }
+
+  /** The variants that exist in the shop. */
+  get stored() {
+    return this.variants.filter(({ isNew }) => !isNew);
+  }
+
+  /** The variants that the product will have once it is saved. */
+  get kept() {
+    return this.variants.filter(({ isRemoved }) => !isRemoved);
+  }
+
+  get touched() {
+    return [this.shared, this.options, ...this.variants].some(({ touched }) => touched);
+  }
+
+  /** Whether there are edits that are meant for all variants, including any that are not listed. */
+  get affectsAll() {
+    return [this.shared, this.options, this.forSale].some(({ touched }) => touched);
+  }
+
+  /** Show exactly these stored items. New variants, and the edits of the others, are kept. */
+  show(items) {
+    const known = new Map(this.stored.map((variant) => [variant.id, variant]));
+    const stored = items.map((item) => {
+      if (known.has(item.id)) return Object.assign(known.get(item.id), { item });
+      const variant = new Variant(item, this);
+      // The switch is meant for the whole product, so also for a variant that is only found now.
+      if (this.forSale.touched) setForSale(variant, this.forSale.value);
+      return variant;
+    });
+    this.variants = [...stored, ...this.variants.filter(({ isNew }) => isNew)];
+    this.draw();
+  }
+
+  /** Add a variant with the price and the weight of the last one, and return it. */
+  addVariant() {
+    const last = this.kept.at(-1);
+    const variant = new Variant(last ? { hidden: !this.forSale.value } : { stock: 1 }, this);
+    for (const name of last ? ["price", "usualPrice", "weight"] : []) {
+      variant[name].input.value = last[name].text;
+      variant[name].touched = true;
+    }
+    this.variants.push(variant);
+    return variant;
+  }
+
+  /** Mark a stored variant for removal, or unmark it. A new variant is dropped at once. */
+  toggleRemoval(variant) {
+    if (variant.isNew) this.variants.splice(this.variants.indexOf(variant), 1);
+    else variant.isRemoved = !variant.isRemoved;
+  }
+
+  #putOnSale(isForSale) {
+    this.forSale.touched = true;
+    for (const variant of this.variants) setForSale(variant, isForSale);
+  }
+
+  draw() {
+    const items = this.variants.map(({ item }) => item).filter(({ id }) => id !== undefined);
+    this.shared.draw(items);
+    this.options.draw(items);
+    for (const variant of this.variants) variant.draw();
+    this.card.draw();
+    const { kept } = this;
+    const count = kept.filter(({ forSale }) => forSale.input.checked).length;
+    this.forSale.showValue(count > 0);
+    const verb = count === 1 ? "is" : "are";
+    const isMixed = count > 0 && count < kept.length;
+    setText(
+      this.saleNote,
+      isMixed ? `Only ${count} of ${kept.length} variants ${verb} for sale.` : "",
+    );
+  }
+
+  /** Resolve to the edit for `changeItems`. If a field is invalid, show why and resolve to null. */
+  async read() {
+    const { kept } = this;
+    await Promise.all(kept.filter(({ isNew }) => isNew).map(({ sku }) => sku.settle()));
+    const shared = this.shared.read();
+    const areNamesValid = this.options.check();
+    const values = kept.map((variant) => variant.read());
+    if (!shared || !areNamesValid || values.includes(null) || !this.#checkVariants(kept)) {
+      this.card.revealErrors();
+      this.element.querySelector("[aria-invalid]")?.focus();
+      return null;
+    }
+    const title = shared.title ?? this.shared.shown.title;
+    const group = this.variants[0].item.group;
+    const newGroup = !group && kept.length > 1 && (await unusedGroup(title, kept[0].id));
+    const common = {
+      ...shared,
+      ...(group && { group }),
+      ...(newGroup && { group: newGroup, title }),
+    };
+    const changes = kept.map((variant, index) => [
+      variant.id,
+      variant.changes(values[index], common),
+    ]);
+    for (const [index, { isLeaving, group: target }] of kept.entries()) {
+      const adopted = isLeaving && target.text && (await titleOfGroup(target.text));
+      if (adopted) changes[index][1].title = adopted;
+    }
+    return {
+      changes: changes.filter(([, fields]) => Object.keys(fields).length > 0),
+      add: kept.filter(({ isNew }) => isNew).map(({ id }) => id),
+      remove: this.variants.filter(({ isRemoved }) => isRemoved).map(({ id }) => id),
+    };
+  }
+
+  /** Return whether customers can tell the new and the changed variants from the others. */
+  #checkVariants(variants) {
+    const { columns } = this.options;
+    const key = ({ options }) => JSON.stringify(options.toSorted()).toLowerCase();
+    const isGrowing = variants.length > 1 && !this.variants[0].item.group;
+    const errors = [];
+    for (const variant of variants.filter((each) => isGrowing || each.hasNewOptions)) {
+      const others = variants.filter((each) => each !== variant);
+      const { options } = variant;
+      const fields = columns.map((column) => variant.optionField(column));
+      const unnamed = columns.find((column, index) => !column.text && fields[index].text);
+      if (variant.isNew && others.some(({ id }) => id === variant.id))
+        errors.push([variant.sku, "Another variant has this SKU."]);
+      if (unnamed && options.length > 1) errors.push([unnamed, "Name this option."]);
+      if (others.length === 0) continue;
+      if (columns.length === 0) {
+        if (others.some(({ name }) => name.text === variant.name.text))
+          errors.push([variant.name, "Enter a name of its own, or add an option."]);
+      } else if (options.length === 0)
+        errors.push([fields[0], "Enter a value, such as M or Blue."]);
+      else if (others.some((other) => key(other) === key(variant)))
+        errors.push([fields[0], "Another variant has the same options."]);
+    }
+    for (const [field, text] of errors) field.showError(text);
+    return errors.length === 0;
+  }
+
+  /** Show an error at the SKU of the new variant that it names, and return whether there is one. */
+  showSkuError({ code, message, details }) {
+    const variant = this.variants.find(({ isNew, id }) => isNew && id === details.item);
+    if (code !== "conflict" || !variant) return false;
+    variant.sku.showError(message);
+    variant.sku.input.focus();
+    return true;
+  }
+
+  markSaved() {
+    this.variants = this.kept;
+    this.forSale.touched = false;
+    for (const part of [this.shared, this.options, ...this.variants]) part.markSaved();
+  }
+}
+
+/** Resolve to a product's title. Each variant needs it, since any of them may be on its card. */
+async function titleOfGroup(group) {
+  const { items } = await listVariants(group, 0);
+  return items.find(({ title }) => title)?.title;
+}
+
+function setForSale({ forSale }, isForSale) {
+  forSale.input.checked = isForSale;
+  forSale.touched = true;
+}
+
+/**
+ * Resolve to the group for a product's first variants. Its title will do unless another product has
+ * that group, and then the product needs no `title` field.
+ */
+async function unusedGroup(title, id) {
+  const characters = [...title];
+  if (characters.length <= LABEL_CHARACTERS_MAX) {
+    const { items, isComplete } = await listVariants(title, await getRevision());
+    if (isComplete && items.length === 0) return title;
+  }
+  const suffix = ` (${id})`;
+  return characters.slice(0, LABEL_CHARACTERS_MAX - [...suffix].length).join("") + suffix;
+}

@@ -1,0 +1,169 @@
+// The items that are selected in the product list, and the bulk actions on them.
+
+import { ITEM_IDS_MAX } from "../../../generated/constants.js";
+import { ApiError } from "../../lib/api.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { plural } from "../../lib/format.js";
+import { toast } from "../../lib/toast.js";
+import { errorNotice, warningNotice } from "../error_notice.js";
+import { CheckboxField, openFormDialog } from "../form_dialog.js";
+import { getRevision } from "./item_api.js";
+import { changeItems } from "./item_changes.js";
+import { listVariants } from "./product_api.js";
+import {
+  AffectedItems,
+  hideDialog,
+  moveDialog,
+  removeDialog,
+  repriceDialog,
+  showDialog,
+} from "./selection_dialogs.js";
+
+/** The selection. `element` is the action bar above the list. Every action is atomic. */
+export class ProductSelection {
+  #ids = new Set();
+  #items = [];
+  #busy = false;
+
+  /**
+   * @param changed called when the selection has changed
+   * @param reload called when an action has changed the items
+   */
+  constructor(socket, changed, reload) {
+    Object.assign(this, { socket, changed, reload });
+    this.all = h("input", {
+      type: "checkbox",
+      onchange: () => this.select(this.#items, this.all.checked),
+    });
+    this.count = h("span", {});
+    const button = (label, createDialog) => {
+      const onclick = () => this.#start(element, createDialog);
+      const element = h("button", { type: "button", class: "button small", onclick }, label);
+      return element;
+    };
+    this.hideButton = button("Hide …", hideDialog);
+    this.showButton = button("Show …", showDialog);
+    this.tools = h(
+      "div",
+      { class: "row-s" },
+      this.hideButton,
+      this.showButton,
+      button("Move …", moveDialog),
+      button("Reprice …", repriceDialog),
+      button("Remove …", removeDialog),
+    );
+    this.problem = h("div", { role: "alert" });
+    this.element = h(
+      "div",
+      { class: "orders-bar products-bar", hidden: true },
+      h("label", { class: "check" }, this.all, this.count),
+      this.tools,
+      this.problem,
+    );
+  }
+
+  has({ id }) {
+    return this.#ids.has(id);
+  }
+
+  select(items, selected) {
+    for (const { id } of items) {
+      if (selected) this.#ids.add(id);
+      else this.#ids.delete(id);
+    }
+    this.changed();
+  }
+
+  /** Update the selection for the listed items. It never has an item that is not listed. */
+  show(items) {
+    this.#items = items;
+    const selected = items.filter((item) => this.has(item));
+    this.#ids = new Set(selected.map(({ id }) => id));
+    this.all.checked = selected.length > 0 && selected.length === items.length;
+    this.all.indeterminate = selected.length > 0 && selected.length < items.length;
+    setText(
+      this.count,
+      selected.length ? `${selected.length} selected` : "Select all on this page",
+    );
+    this.element.hidden = items.length === 0;
+    this.tools.hidden = selected.length === 0;
+    this.hideButton.hidden = selected.every(({ hidden }) => hidden);
+    this.showButton.hidden = !selected.some(({ hidden }) => hidden);
+  }
+
+  async #start(button, createDialog) {
+    if (this.#busy) return;
+    this.#busy = true;
+    button.setAttribute("aria-busy", "true");
+    this.problem.replaceChildren();
+    try {
+      const selected = this.#items.filter((item) => this.has(item));
+      const others = await otherVariants(selected);
+      if (this.element.isConnected) this.#confirm(createDialog, selected, others);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(this.problem, errorNotice(error, { read: true }));
+    } finally {
+      this.#busy = false;
+      button.removeAttribute("aria-busy");
+    }
+  }
+
+  #confirm(createDialog, selected, { others, isComplete }) {
+    const getItems = () => (include.value ? [...selected, ...others] : selected);
+    const { verb, edit, outcome, update, columns, includesVariants, ...options } =
+      createDialog(getItems);
+    const { fields = [], content = fields.map(({ element }) => element) } = options;
+    const canInclude = others.length > 0 && selected.length + others.length <= ITEM_IDS_MAX;
+    const include = new CheckboxField(
+      "include",
+      `Also ${verb.toLowerCase()} ${plural(others.length, "variant")} that you have not selected`,
+      { checked: canInclude && includesVariants },
+    );
+    const list = new AffectedItems(columns);
+    const title = h("span", {});
+    const draw = () => {
+      update?.();
+      setText(title, `${verb} ${plural(getItems().length, "item")}?`);
+      list.show(getItems());
+    };
+    draw();
+    openFormDialog({
+      ...options,
+      title,
+      notice:
+        (!isComplete || (others.length > 0 && !canInclude)) &&
+        warningNotice(
+          `These products ${others.length ? "have" : "may have"} further variants.`,
+          "Only the items that are listed below will change.",
+        ),
+      content: h(
+        "div",
+        { class: "stack", oninput: draw },
+        content,
+        canInclude && include.element,
+        list.element,
+      ),
+      confirmLabel: verb,
+      send: (values, { key }) => changeItems(this.socket, edit(values), key),
+      done: () => {
+        toast(`${plural(getItems().length, "item")} ${outcome}.`);
+        this.select(selected, false);
+        this.all.focus();
+        this.reload();
+      },
+    });
+  }
+}
+
+/** Find the variants of the selected products that are not selected, such as on another page. */
+async function otherVariants(selected) {
+  const groups = [...new Set(selected.map(({ group }) => group).filter(Boolean))];
+  const revision = groups.length && (await getRevision());
+  const lists = await Promise.all(groups.map((group) => listVariants(group, revision)));
+  const ids = new Set(selected.map(({ id }) => id));
+  return {
+    others: lists.flatMap(({ items }) => items).filter(({ id }) => !ids.has(id)),
+    isComplete: lists.every(({ isComplete }) => isComplete),
+  };
+}

@@ -1,0 +1,145 @@
+// The dialogs that confirm an action on the selected items of the product list.
+//
+// Each function takes a function that returns the items. It returns some options of
+// `openFormDialog`, together with:
+//
+//   verb          the word in the title and on the button
+//   edit(values)  returns the edit for `changeItems`
+//   outcome       the words after the number of items, in the toast that confirms the action
+//   update()      optional: is called when the items or the fields change
+//   columns       optional: further columns for the list of affected items
+//   includesVariants  optional: true if a product should stay together by default
+
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { formatMoney } from "../../lib/format.js";
+import { fieldRow, SelectField } from "../fields.js";
+import { TextField } from "../form_dialog.js";
+import { listCategories } from "./item_api.js";
+import { ItemField } from "./item_fields.js";
+import { optionsOf, optionText } from "./item_values.js";
+import { METHODS, newPrice } from "./reprice.js";
+
+export const REMOVAL_WARNING =
+  "This cannot be undone. Customers must take removed items out of their carts before they can " +
+  "check out. Past orders are not affected.";
+
+function setAll(items, fields) {
+  return { changes: items.map(({ id }) => [id, fields]) };
+}
+
+export function hideDialog(getItems) {
+  return {
+    verb: "Hide",
+    description: "Customers can no longer see or buy hidden items. Their stock is kept.",
+    edit: () => setAll(getItems(), { hidden: true }),
+    outcome: "hidden",
+  };
+}
+
+export function showDialog(getItems) {
+  return {
+    verb: "Show",
+    description: "The items will be for sale in the shop.",
+    edit: () => setAll(getItems(), { hidden: false }),
+    outcome: "put on sale",
+  };
+}
+
+export function removeDialog(getItems) {
+  return {
+    verb: "Remove",
+    description: REMOVAL_WARNING,
+    danger: true,
+    edit: () => ({ remove: getItems().map(({ id }) => id) }),
+    outcome: "removed",
+  };
+}
+
+export function moveDialog(getItems) {
+  const category = new ItemField("category", "New category", {
+    prefix: "move",
+    options: [],
+    hint: "Garden > Chairs is a subcategory of Garden. Leave it empty for no category.",
+  });
+  listCategories().then(
+    (categories) => category.suggest(categories.map(({ path }) => path)),
+    () => {}, // The dialog works without suggestions.
+  );
+  return {
+    verb: "Move",
+    fields: [category],
+    includesVariants: true,
+    edit: (values) => setAll(getItems(), { category: values.category }),
+    outcome: "moved",
+  };
+}
+
+export function repriceDialog(getItems) {
+  const choices = Object.entries(METHODS).map(([method, [label]]) => [method, label]);
+  const method = new SelectField("method", "Change", choices);
+  const kind = () => METHODS[method.value][1];
+  const priceOf = ({ price }) => {
+    const value = kind().parse(amount.value ?? "");
+    return value === null ? undefined : newPrice(price, method.value, value);
+  };
+  const amount = new TextField("amount", "Amount", {
+    inputmode: "decimal",
+    dir: null,
+    check: (text) => {
+      if (kind().parse(text) === null) return `Enter ${kind().expected()}.`;
+      const item = getItems().find((each) => priceOf(each) === null);
+      return item && `The price of ${item.name} would be negative or too high.`;
+    },
+  });
+  const free = h("p", { class: "hint warning", role: "status" });
+  return {
+    verb: "Reprice",
+    fields: [method, amount],
+    content: [fieldRow(method, amount), free],
+    update() {
+      setText(amount.element.querySelector("label"), kind().label);
+      const isFree = getItems().some((item) => item.price > 0 && priceOf(item) === 0);
+      setText(free, isFree ? "Some of these items will be free of charge." : "");
+    },
+    columns: [
+      ["Price", ({ price }) => formatMoney(price)],
+      ["New price", (item) => formatMoney(priceOf(item))],
+    ],
+    edit: () => ({ changes: getItems().map((item) => [item.id, { price: priceOf(item) }]) }),
+    outcome: "repriced",
+  };
+}
+
+/** The list of the items that an action will change. */
+export class AffectedItems {
+  /** @param columns `[heading, function that returns an item's text]` for each further column */
+  constructor(columns = []) {
+    this.columns = columns;
+    this.body = h("tbody", {});
+    const headings = columns.map(([text]) => h("th", { scope: "col", class: "num" }, text));
+    this.element = h(
+      "div",
+      { class: "affected-items", tabindex: "0", role: "group", "aria-label": "Affected items" },
+      h(
+        "table",
+        { class: "table" },
+        h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "Item"), headings)),
+        this.body,
+      ),
+    );
+  }
+
+  show(items) {
+    const row = (item) => {
+      const options = optionText(optionsOf(item));
+      const name = item.name.includes(options) ? item.name : `${item.name} (${options})`;
+      return h(
+        "tr",
+        {},
+        h("th", { scope: "row", class: "wrap-anywhere", dir: "auto" }, name),
+        this.columns.map(([, textOf]) => h("td", { class: "num" }, textOf(item))),
+      );
+    };
+    setChildren(this.body, items.map(row));
+  }
+}

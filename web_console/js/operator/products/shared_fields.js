@@ -1,0 +1,119 @@
+// The fields of the product form that all variants share.
+
+import { h, setText } from "../../lib/dom.js";
+import { reportEdit } from "../fields.js";
+import { DescriptionField } from "./description_field.js";
+import { ItemField, ItemSwitch, readAll, TaxClassField } from "./item_fields.js";
+import { formValues, isSame } from "./item_values.js";
+import { PicturesField } from "./pictures_field.js";
+
+const EMPTY = formValues({});
+
+/** The shared fields. Only those that the user has edited are written to the existing variants. */
+export class SharedFields {
+  /** The values that the fields show unless they are edited. A new variant starts with them. */
+  shown = {};
+
+  constructor(shop) {
+    this.title = new ItemField("title", "Title", { check: "name" });
+    this.description = new DescriptionField();
+    this.brand = new ItemField("brand", "Brand", { check: "label" });
+    this.category = new ItemField("category", "Category", {
+      options: [],
+      hint: "Garden > Chairs is a subcategory of Garden.",
+    });
+    this.pictures = new PicturesField();
+    this.tracked = new ItemSwitch("track_stock", "Track stock", {
+      hint: "Turn this off for goods that never run out.",
+    });
+    this.shipped = new ItemSwitch("requires_shipping", "Needs shipping", {
+      hint: "Turn this off for services and digital goods.",
+    });
+    this.taxClass = new TaxClassField(shop);
+    this.tax = new ItemField("tax", "Tax rate (%)", {
+      hint: "Leave empty to use the rate of the class.",
+    });
+    this.fields = [
+      ...[this.title, this.description, this.brand, this.category, this.pictures],
+      ...[this.tracked, this.shipped, this.taxClass, this.tax],
+    ];
+    this.notes = new Map(this.fields.map((field) => [field, new DifferenceNote(field)]));
+  }
+
+  /** Return a field's element, together with its note. */
+  place(field) {
+    return h("div", { class: "field" }, field.element, this.notes.get(field).element);
+  }
+
+  get touched() {
+    return this.fields.some(({ touched }) => touched);
+  }
+
+  /** The edited values on which the fields of the variants depend, as they are typed. */
+  get draft() {
+    return {
+      ...(this.title.touched && { title: this.title.text }),
+      ...(this.tracked.touched && { track_stock: this.tracked.read() }),
+      ...(this.pictures.touched && { pictures: this.pictures.value }),
+    };
+  }
+
+  /** Show the values of the stored variants. Where they differ, show the first that is set. */
+  draw(items) {
+    const all = items.map(formValues);
+    this.shown = { handle: all.find(({ handle }) => handle)?.handle ?? "" };
+    for (const field of this.fields) {
+      const { name } = field;
+      const set = all.map((values) => values[name]).filter((each) => !isSame(each, EMPTY[name]));
+      const conflict = set.some((each) => !isSame(each, set[0]));
+      const isMixed = conflict || (set.length > 0 && set.length < all.length);
+      // A switch stays on unless it is off for all variants.
+      const isDefault = set.length === 0 || (isMixed && field instanceof ItemSwitch);
+      this.shown[name] = isDefault ? EMPTY[name] : set[0];
+      field.showValue(this.shown[name]);
+      this.notes.get(field).show(isMixed, all.length);
+      // Adding one photo must not replace those that each colour has for itself.
+      if (field === this.pictures) field.element.hidden = conflict && !field.touched;
+    }
+  }
+
+  /** Return the edited values. If one is invalid, show the errors and return null. */
+  read() {
+    const isNeeded = (field) => field.touched || (field === this.title && !this.shown.title);
+    return readAll(this.fields.filter(isNeeded));
+  }
+
+  markSaved() {
+    for (const field of this.fields) field.touched = false;
+  }
+}
+
+/** The note below a shared field in which the variants differ. */
+class DifferenceNote {
+  constructor(field) {
+    this.field = field;
+    this.text = h("span", { id: `${field.input.id}-difference` });
+    const described = field.input.getAttribute("aria-describedby");
+    field.input.setAttribute("aria-describedby", `${described} ${this.text.id}`);
+    this.button = h("button", {
+      type: "button",
+      class: "link-button",
+      onclick: () => {
+        field.touched = !field.touched;
+        reportEdit(this.element);
+      },
+    });
+    this.element = h("p", { class: "hint warning", hidden: true }, this.text, " ", this.button);
+  }
+
+  show(isMixed, count) {
+    const [text, label] = this.field.touched
+      ? [`Saving sets this for all ${count} variants.`, "Keep the differences"]
+      : this.field instanceof PicturesField
+        ? ["The variants have different images. See their details.", "Use the same for all"]
+        : ["The variants differ in this. A change applies to all.", "Use this for all"];
+    this.element.hidden = !isMixed;
+    setText(this.text, isMixed ? text : "");
+    setText(this.button, label);
+  }
+}

@@ -1,0 +1,193 @@
+// The fields that belong to one variant of a product, and the changes that they amount to.
+
+import { setText } from "../../lib/dom.js";
+import { formatInteger } from "../../lib/format.js";
+import { parseInteger } from "../../lib/input.js";
+import { areValid } from "../fields.js";
+import { GtinField, ItemField, ItemSwitch, readAll } from "./item_fields.js";
+import { changesTo, formValues, isSame, nameFor, optionsOf, optionText } from "./item_values.js";
+import { NetContentField } from "./net_content_field.js";
+import { PicturesField } from "./pictures_field.js";
+import { SkuField } from "./sku_field.js";
+
+let lastId = 0;
+
+/** One variant in the product form. A product without variants has one too. */
+export class Variant {
+  isRemoved = false; // Whether saving will remove it.
+  #optionFields = new Map(); // By column.
+  #pictures = null;
+  #stockAtEdit = null; // The stock when the user began to edit it.
+
+  /**
+   * @param item the stored item, or the initial fields of a new one, which has no `id`
+   * @param product an object with the form's `shared` fields, `options` and `variants`
+   */
+  constructor(item, product) {
+    Object.assign(this, { item, product, isNew: item.id === undefined });
+    lastId += 1;
+    const prefix = `variant-${lastId}`;
+    const text = (name, label, options) => new ItemField(name, label, { prefix, ...options });
+    this.prefix = prefix;
+    this.sku = new SkuField(prefix, () =>
+      product.variants.filter((each) => each !== this).map(({ id }) => id),
+    );
+    this.name = text("name", "Name in carts and orders");
+    this.price = text("price", "Price");
+    this.usualPrice = text("compare_at_price", "Compare-at price", {
+      hint: "For a sale: the higher price to show struck through.",
+    });
+    this.stock = text("stock", "In stock");
+    this.stock.input.addEventListener("input", () => {
+      this.#stockAtEdit ??= formValues(this.item).stock;
+    });
+    this.forSale = new ItemSwitch("hidden", "For sale", { isInverted: true });
+    this.gtin = new GtinField(prefix);
+    this.netContent = new NetContentField(prefix);
+    this.weight = text("weight_grams", "Weight (grams)", {
+      hint: "Counts towards the weight limits of shipping methods.",
+    });
+    this.group = text("group", "Group", {
+      check: "label",
+      hint: "Items with the same group are one product. Leave it empty to sell this separately.",
+    });
+  }
+
+  get id() {
+    return this.isNew ? this.sku.text : this.item.id;
+  }
+
+  /** Its own images. They are only loaded once the user asks for them. */
+  get pictures() {
+    this.#pictures ??= new PicturesField(this.prefix);
+    return this.#pictures;
+  }
+
+  get #fields() {
+    return [
+      ...[this.name, this.price, this.usualPrice, this.stock, this.forSale],
+      ...[this.gtin, this.netContent, this.weight, this.group, this.#pictures],
+    ].filter(Boolean);
+  }
+
+  get touched() {
+    const fields = [this.sku, ...this.#fields, ...this.#optionFields.values()];
+    return this.isRemoved || fields.some(({ touched }) => touched);
+  }
+
+  /** Return the field for its value of an option. */
+  optionField(column) {
+    if (!this.#optionFields.has(column)) {
+      const prefix = `${this.prefix}-${column.prefix}`;
+      this.#optionFields.set(column, new ItemField("value", "", { check: "label", prefix }));
+    }
+    return this.#optionFields.get(column);
+  }
+
+  /** Its options, as they are typed. */
+  get options() {
+    const { columns, touched } = this.product.options;
+    const stored = optionsOf(this.item);
+    if (!touched && !columns.some((column) => this.optionField(column).touched)) return stored;
+    const typed = columns
+      .map((column) => [column.text, this.optionField(column).text])
+      .filter(([, value]) => value);
+    return isSame(typed.toSorted(), stored.toSorted()) ? stored : typed;
+  }
+
+  /** Whether saving will give it other options, or create it. */
+  get hasNewOptions() {
+    return this.isNew || !isSame(this.options, optionsOf(this.item));
+  }
+
+  /** Whether saving will take it out of its product. */
+  get isLeaving() {
+    return this.group.touched && this.group.text !== (this.item.group ?? "");
+  }
+
+  /** The values that it has without any edits. A new variant takes the shared ones. */
+  get #unedited() {
+    const values = formValues(this.item);
+    return this.item.id === undefined ? { ...values, ...this.product.shared.shown } : values;
+  }
+
+  /** Update the unedited fields, because sales, other staff and the shared fields change them. */
+  draw() {
+    const values = { ...this.#unedited, ...this.product.shared.draft };
+    const stored = new Map(values.options);
+    for (const column of this.product.options.columns)
+      this.optionField(column).showValue(stored.get(column.stored));
+    const options = optionText(this.options);
+    values.name = nameFor(this.item, values.title, options);
+    if (this.isNew) this.sku.follow(values.title, options);
+    for (const field of this.#fields) field.showValue(values[field.name]);
+    this.sku.element.hidden = !this.isNew;
+    this.group.element.hidden = this.isNew;
+    this.stock.element.hidden = !values.track_stock;
+    const [typed, sold] = [parseInteger(this.stock.text), this.#stockAtEdit - values.stock];
+    setText(
+      this.stock.hint,
+      this.#changesStock && sold !== 0 && typed !== null
+        ? `The stock is now ${formatInteger(values.stock)}, so saving makes it ${formatInteger(Math.max(0, typed - sold))}.`
+        : "",
+    );
+  }
+
+  get #changesStock() {
+    return this.#stockAtEdit !== null && !this.isNew && this.item.track_stock !== false;
+  }
+
+  /** Return the values of its edited fields. If one is invalid, show the errors and return null. */
+  read() {
+    const { options, shared } = this.product;
+    const isRenamed = this.name.text !== this.item.name && shared.title.text !== "";
+    const fields = this.#fields.filter(
+      (field) =>
+        !field.element.hidden &&
+        (field.touched ||
+          (field === this.price && this.isNew) ||
+          (field === this.name && isRenamed)),
+    );
+    const values = readAll(fields);
+    const others = options.columns.map((column) => this.optionField(column));
+    if (!areValid(this.isNew ? [this.sku, ...others] : others) || !values) return null;
+    const { compare_at_price: usualPrice, price = this.item.price } = values;
+    if (usualPrice > 0 && usualPrice <= price) {
+      this.usualPrice.showError("Enter more than the price, or leave this empty.");
+      return null;
+    }
+    return this.hasNewOptions ? { ...values, options: this.options } : values;
+  }
+
+  /** Return the API's arguments for its own `values`, and for those of the whole product. */
+  changes(values, productValues) {
+    const all = { ...productValues, ...values };
+    if (this.isNew) return changesTo({}, { ...pickWritable(this.#unedited), ...all });
+    // A variant that leaves its product takes neither the title nor the old address along.
+    if (this.isLeaving) Object.assign(all, { title: this.item.title && "", handle: "" });
+    if (all.stock === undefined || !this.#changesStock) return changesTo(this.item, all);
+    // Send the difference from the stock that the user saw, so that later sales still count.
+    const { stock, ...rest } = all;
+    const difference = stock - this.#stockAtEdit;
+    return { ...changesTo(this.item, rest), ...(difference && { quantity_change: difference }) };
+  }
+
+  /** Turn a variant that somebody has removed into a new one with the same values. */
+  addAgain() {
+    this.sku.input.value = this.item.id;
+    this.sku.touched = this.isNew = true;
+  }
+
+  markSaved() {
+    this.item = { ...this.item, id: this.id };
+    this.isNew = false;
+    this.#stockAtEdit = null;
+    for (const field of [this.sku, ...this.#fields, ...this.#optionFields.values()])
+      field.touched = false;
+  }
+}
+
+/** Drop the values that only repeat others in the API's form. */
+function pickWritable({ id, option, picture, description_markdown, ...values }) {
+  return values;
+}

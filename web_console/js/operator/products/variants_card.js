@@ -1,0 +1,116 @@
+// The card of the product form with prices and stock: plain fields, or a table of variants.
+
+import { ITEM_IDS_MAX } from "../../../generated/constants.js";
+import { h, icon, KeyedList, setAttribute, setChildren, setText } from "../../lib/dom.js";
+import { fieldRow, reportEdit } from "../fields.js";
+import { VariantRow } from "./variant_row.js";
+
+export class VariantsCard {
+  #single = null; // The variant whose fields are shown without a table.
+  #rows = null;
+  #headings = "";
+
+  /** @param product the form, with its `shared` fields, `options` and `variants` */
+  constructor(product) {
+    this.product = product;
+    const { shared } = product;
+    this.heading = h("h2", { class: "card-title" });
+    this.content = h("div", { class: "stack" });
+    this.addButton = h(
+      "button",
+      { type: "button", class: "button", onclick: () => this.#add() },
+      icon("plus"),
+      "Add variant",
+    );
+    this.prompt = h("span", { class: "muted small" }, "For example, another size or colour.");
+    this.element = h(
+      "section",
+      { class: "card card-pad stack variants-card" },
+      this.heading,
+      this.content,
+      h("div", { class: "row-s" }, this.addButton, this.prompt),
+    );
+    this.tracked = shared.place(shared.tracked);
+  }
+
+  draw() {
+    const { variants, options } = this.product;
+    const isSingle = variants.length === 1 && options.columns.length === 0;
+    if (isSingle) this.#drawSingle(variants[0]);
+    else this.#drawTable(variants, options);
+    const title = isSingle ? "Price and stock" : "Variants";
+    setText(this.heading, title);
+    setAttribute(this.element, "aria-label", title);
+    this.prompt.hidden = !isSingle;
+    this.addButton.hidden = variants.length >= ITEM_IDS_MAX;
+  }
+
+  #drawSingle(variant) {
+    const { price, usualPrice, stock, sku, gtin, netContent, weight, name } = variant;
+    if (variant !== this.#single) {
+      [this.#single, this.#rows] = [variant, null];
+      for (const { input } of [sku, price, stock]) input.removeAttribute("aria-label");
+      this.nameRow = fieldRow(name);
+      setChildren(
+        this.content,
+        fieldRow(price, usualPrice),
+        h("div", { class: "field-row" }, this.tracked, stock.element),
+        fieldRow(sku, gtin),
+        fieldRow(netContent, weight),
+        this.nameRow,
+      );
+    }
+    this.nameRow.hidden = !name.touched && name.text === this.product.shared.title.text;
+  }
+
+  #drawTable(variants, options) {
+    if (!this.#rows) this.#createTable(options);
+    const headings = [...options.columns.map(({ heading }) => heading), "SKU", "Price"];
+    const isTracked = variants.some(({ stock }) => !stock.element.hidden);
+    headings.push("In stock", "For sale", "Actions");
+    if (`${isTracked}${headings}` !== this.#headings) {
+      this.#headings = `${isTracked}${headings}`;
+      const cells = headings.map((text) => h("th", { scope: "col", role: "columnheader" }, text));
+      cells.at(-1).replaceChildren(h("span", { class: "visually-hidden" }, headings.at(-1)));
+      setChildren(this.headRow, cells);
+      this.table.classList.toggle("untracked", !isTracked);
+    }
+    this.element.dataset.options = options.columns.length;
+    this.#rows.show([null, ...variants]);
+  }
+
+  #createTable(options) {
+    [this.#single, this.#headings] = [null, ""];
+    this.headRow = h("tr", { role: "row" });
+    this.table = h("table", { class: "variants", role: "table", "aria-label": "Variants" });
+    const head = { element: h("thead", { role: "rowgroup" }, this.headRow), update() {} };
+    this.#rows = new KeyedList(
+      this.table,
+      (variant) => variant,
+      (variant) => (variant ? new VariantRow(variant, () => this.#remove(variant)) : head),
+    );
+    setChildren(this.content, this.tracked, options.element, this.table);
+  }
+
+  #add() {
+    const { options } = this.product;
+    const variant = this.product.addVariant();
+    const isFirstOption = options.columns.length === 0;
+    if (isFirstOption) options.add();
+    reportEdit(this.element);
+    const [column] = options.columns;
+    (isFirstOption ? column : variant.optionField(column)).input.focus();
+  }
+
+  #remove(variant) {
+    this.product.toggleRemoval(variant);
+    reportEdit(this.element);
+    const row = this.#rows?.get(variant);
+    (row?.[variant.isRemoved ? "keepButton" : "removeButton"] ?? this.addButton).focus();
+  }
+
+  /** Make the fields that have errors visible. */
+  revealErrors() {
+    for (const variant of this.product.variants) this.#rows?.get(variant).revealErrors();
+  }
+}

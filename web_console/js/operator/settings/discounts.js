@@ -1,0 +1,168 @@
+// The Discounts view: the list of discount codes, with their uses and state.
+
+import { ApiError, api } from "../../lib/api.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { formatInteger, formatMoney, plural } from "../../lib/format.js";
+import { toast } from "../../lib/toast.js";
+import { errorNotice } from "../error_notice.js";
+import { icon } from "../icons.js";
+import { searchField, table } from "../sections.js";
+import { editDiscount, removeDiscount } from "./discount_dialogs.js";
+
+const REFRESH_MS = 10_000;
+const SHOWN_MAX = 200;
+
+/** The Discounts view. */
+export class Discounts {
+  title = "Discounts";
+  #discounts = null;
+  #timer = 0;
+  #loadCount = 0;
+  #signature = "";
+
+  constructor(shop) {
+    this.shop = shop;
+    this.create = h(
+      "button",
+      { type: "button", class: "button primary", onclick: () => this.#edit(null) },
+      "Create discount …",
+    );
+    this.actions = [this.create];
+    this.problem = h("div", { role: "alert" });
+    this.search = searchField("Search codes", () => this.draw());
+    this.tools = h("div", { class: "list-tools", hidden: true }, this.search);
+    this.list = h("div", {}, h("p", { class: "card-pad muted" }, "Loading discounts …"));
+    this.count = h("p", { class: "muted small", role: "status" });
+    this.element = h(
+      "div",
+      { class: "stack" },
+      this.problem,
+      h("div", { class: "card list discounts" }, this.tools, this.list),
+      this.count,
+    );
+  }
+
+  opened() {
+    this.stop();
+    this.#load();
+    this.#timer = setInterval(() => document.hidden || this.#load(), REFRESH_MS);
+  }
+
+  stop() {
+    clearInterval(this.#timer);
+  }
+
+  async #load() {
+    this.#loadCount += 1;
+    const count = this.#loadCount;
+    try {
+      const [{ discounts }] = await Promise.all([api("GET", "/discounts"), this.shop.ready]);
+      if (count !== this.#loadCount) return;
+      this.#discounts = discounts;
+      this.problem.replaceChildren();
+      this.draw();
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(this.problem, errorNotice(error, { read: true }));
+    }
+  }
+
+  /** Redraw the table only if it has changed, so that it keeps the focus. */
+  draw() {
+    if (this.#discounts === null) return;
+    const text = this.search.value.trim().toUpperCase();
+    const matching = this.#discounts.filter(({ code }) => code.includes(text));
+    const shown = matching.slice(0, SHOWN_MAX);
+    const all = this.#discounts.length;
+    const signature = JSON.stringify([all, shown, shown.map(stateOf), this.shop.info]);
+    if (signature === this.#signature) return;
+    this.#signature = signature;
+    this.tools.hidden = all === 0;
+    const part = shown.length < all ? `${shown.length} of ` : "";
+    setText(this.count, all ? `${part}${plural(all, "code")}` : "");
+    const focused = this.list.contains(document.activeElement) && document.activeElement.ariaLabel;
+    setChildren(this.list, shown.length ? this.#table(shown) : emptyState(all));
+    [...this.list.querySelectorAll("button")].find((each) => each.ariaLabel === focused)?.focus();
+  }
+
+  #table(discounts) {
+    const button = (label, { code }, onclick) =>
+      h(
+        "button",
+        { type: "button", class: "button small", "aria-label": `${label} ${code}`, onclick },
+        `${label} …`,
+      );
+    return table(
+      "Discounts",
+      ["Code", "Discount", "State", "Used", "Valid", ""],
+      discounts.map((discount) => {
+        const { code, minimum, used, uses } = discount;
+        const [tone, state] = stateOf(discount);
+        return [
+          h("bdi", { class: "mono wrap-anywhere" }, code),
+          [
+            describeValue(discount),
+            minimum > 0 && h("div", { class: "hint" }, `Orders from ${formatMoney(minimum)}`),
+          ],
+          h("span", { class: `badge ${tone}` }, state),
+          uses === null ? formatInteger(used) : `${formatInteger(used)} of ${formatInteger(uses)}`,
+          this.#describePeriod(discount),
+          h(
+            "div",
+            { class: "row-s" },
+            button("Edit", discount, () => this.#edit(discount)),
+            button("Remove", discount, () => this.#remove(discount)),
+          ),
+        ];
+      }),
+    );
+  }
+
+  /** Describe the period by its first and last day, or with times if it has parts of days. */
+  #describePeriod({ starts_at: start, ends_at: end }) {
+    const { shop } = this;
+    const format = (time, lastSecond = time) =>
+      shop.isMidnight(time) ? shop.formatDate(lastSecond) : shop.formatDateTime(time);
+    if (end === null) return start === null ? "Always" : `From ${format(start)}`;
+    return `${start === null ? "Until" : `${format(start)} to`} ${format(end, end - 1)}`;
+  }
+
+  #edit(discount) {
+    editDiscount(this.shop, discount, this.#discounts ?? [], ({ code }) => {
+      toast(`${code} saved.`);
+      this.#load();
+    });
+  }
+
+  #remove({ code }) {
+    removeDiscount(code, () => {
+      toast(`${code} removed.`);
+      this.create.focus();
+      this.#load();
+    });
+  }
+}
+
+function describeValue({ percent, amount }) {
+  if (percent !== null) return `${Number(percent)} % off`;
+  return amount === null ? "Free shipping" : `${formatMoney(amount)} off`;
+}
+
+/** Return a code's state as `[tone, label]`. */
+function stateOf({ starts_at: start, ends_at: end, uses, used }) {
+  const now = Date.now() / 1000;
+  if (end !== null && now >= end) return ["", "Expired"];
+  if (uses !== null && used >= uses) return ["warn", "Used up"];
+  return start !== null && now < start ? ["accent", "Scheduled"] : ["ok", "Active"];
+}
+
+function emptyState(count) {
+  if (count > 0) return h("div", { class: "empty" }, h("p", {}, "No codes match your search."));
+  return h(
+    "div",
+    { class: "empty" },
+    icon("tag"),
+    h("h2", {}, "No discount codes yet"),
+    h("p", {}, "A code gives customers a percentage or an amount off, or free shipping."),
+  );
+}

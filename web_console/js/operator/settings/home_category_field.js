@@ -1,0 +1,41 @@
+// The field of the Settings view that chooses the products on the home page.
+
+import { ApiError, api } from "../../lib/api.js";
+import { setText } from "../../lib/dom.js";
+import { SelectField } from "../fields.js";
+
+const ALL_PRODUCTS = [undefined, "All products"];
+const HINT = "Customers still reach all other products through the categories.";
+
+/** The setting `home_category`. It offers the categories that have products for sale. */
+export class HomeCategoryField extends SelectField {
+  #paths = null; // All those categories, or null if they are not known.
+
+  constructor() {
+    super("home_category", "Products on the home page", [ALL_PRODUCTS], { hint: HINT });
+  }
+
+  /** Load the categories. If there are too many for a menu, offer the top level. */
+  async load() {
+    try {
+      const all = await api("GET", "/categories");
+      const { categories } = all.next ? await api("GET", "/categories?parent=") : all;
+      const paths = categories.map(({ path }) => path);
+      const offered = new Set([...paths, this.value].filter(Boolean));
+      this.#paths = all.next ? null : paths;
+      this.setChoices([ALL_PRODUCTS, ...[...offered].map((path) => [path, path])]);
+      this.update();
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setText(this.error, "The categories could not be loaded. Reload the page.");
+    }
+  }
+
+  update() {
+    const isEmpty = this.value !== undefined && this.#paths?.includes(this.value) === false;
+    setText(
+      this.element.querySelector(".hint"),
+      isEmpty ? "This category has nothing for sale, so the home page shows all products." : HINT,
+    );
+  }
+}

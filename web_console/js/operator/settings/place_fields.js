@@ -1,0 +1,165 @@
+// Form fields that choose countries and regions by name. Their values are codes.
+
+import { EU_COUNTRIES, OTHER_COUNTRIES } from "../../../generated/constants.js";
+import { ApiError, api } from "../../lib/api.js";
+import { namedCountries } from "../../lib/country_names.js";
+import { h, icon, setChildren } from "../../lib/dom.js";
+import { normaliseText } from "../../lib/input.js";
+import { reportEdit, SelectField } from "../fields.js";
+import { TextField } from "../form_dialog.js";
+import { formatList } from "../words.js";
+import { EU, EU_NAME, euExceptions, isMember } from "./european_union.js";
+
+const collator = new Intl.Collator("en", { sensitivity: "base" });
+const addressForms = new Map();
+
+/** Resolve to a Map from each country's code to its name, sorted by name. */
+export async function loadCountries() {
+  const { countries } = await api("GET", "/countries");
+  return new Map(toChoices(namedCountries(countries.map(({ code }) => code))));
+}
+
+function toChoices(places) {
+  return places.map(({ code, name }) => [code, name]).sort((a, b) => collator.compare(a[1], b[1]));
+}
+
+/** Resolve to the regions that a country's addresses name, as pairs of code and name. */
+async function loadRegions(country) {
+  if (!addressForms.has(country))
+    addressForms.set(country, await api("GET", `/countries/${country}`));
+  const { rows, regions } = addressForms.get(country);
+  return rows.flat().includes("region") ? toChoices(regions) : [];
+}
+
+/** Create the fields `country` and `region`. The region is hidden if the country has none. */
+export function placeFields(countries, { anyRegion, ...options }) {
+  const choices = [[undefined, "Choose a country"], ...countries];
+  const country = new SelectField("country", "Country", choices, options);
+  return [country, new RegionField(country, anyRegion)];
+}
+
+class RegionField extends SelectField {
+  /** @param anyRegion the label of the empty choice */
+  constructor(country, anyRegion) {
+    super("region", "State or region", [[undefined, anyRegion]]);
+    this.country = country;
+    country.input.addEventListener("input", () => this.showValue(null));
+  }
+
+  showValue(region) {
+    this.setChoices(this.choices.slice(0, 1));
+    super.showValue(region);
+    this.element.hidden = !region;
+    if (this.country.value && this.country.value !== EU) this.#load(this.country.value);
+  }
+
+  async #load(country) {
+    try {
+      const regions = await loadRegions(country);
+      if (country !== this.country.value || !regions.length) return;
+      const { value } = this;
+      this.setChoices([this.choices[0], ...regions]);
+      if (this.value !== value) super.showValue(value);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      this.showError("The regions could not be loaded. Choose the country again.");
+    }
+    this.element.hidden = false;
+    reportEdit(this.element);
+  }
+}
+
+/**
+ * A field for several countries. Each name that is typed or picked becomes a removable chip. The
+ * member states of the European Union share one chip, until the user asks to see them.
+ */
+export class CountriesField extends TextField {
+  #codes = [];
+  #showsMembers = false;
+
+  constructor(name, label, countries) {
+    super(name, label, {
+      placeholder: "Add a country or the EU",
+      hint: "“Rest of the world” stands for every country that no other method names.",
+      missing: "Add at least one country.",
+      check: (text) => text && "Choose a country from the list.",
+      onchange: () => this.#addTyped(),
+      onkeydown: (event) => {
+        if (event.key !== "Enter") return;
+        event.preventDefault(); // Do not submit the form.
+        this.#addTyped();
+        if (this.input.value) this.read();
+      },
+    });
+    this.names = new Map([[EU, EU_NAME], [OTHER_COUNTRIES, "Rest of the world"], ...countries]);
+    this.chips = h("div", { class: "chips" });
+    const options = [...this.names.values()].map((value) => h("option", { value }));
+    const list = h("datalist", { id: `${this.input.id}-options` }, options);
+    this.input.setAttribute("list", list.id);
+    this.input.before(this.chips, list);
+  }
+
+  get value() {
+    if (this.input.value.trim()) return null;
+    return this.#codes.length ? this.#codes : undefined;
+  }
+
+  showValue(codes = []) {
+    super.showValue("");
+    this.#showCodes(codes);
+  }
+
+  /** Add the country whose name was typed, or the only one that starts with the text. */
+  #addTyped() {
+    const text = normaliseText(this.input.value);
+    const names = [...this.names];
+    const exact = names.filter(([, name]) => collator.compare(name, text) === 0);
+    const matches = exact.length
+      ? exact
+      : names.filter(([, name]) => collator.compare(name.slice(0, text.length), text) === 0);
+    if (matches.length !== 1) return;
+    const [[code]] = matches;
+    if (code === EU) this.#showsMembers = false;
+    this.showValue([...new Set([...this.#codes, ...(code === EU ? EU_COUNTRIES : [code])])]);
+    reportEdit(this.element);
+  }
+
+  #showCodes(codes) {
+    this.#codes = codes;
+    const nameOf = (code) => this.names.get(code) ?? code;
+    const exceptions = this.#showsMembers ? null : euExceptions(codes);
+    const single = exceptions ? codes.filter((code) => !isMember(code)) : codes;
+    const except = exceptions?.length ? ` except ${formatList(exceptions.map(nameOf))}` : "";
+    const showMembers = () => {
+      this.#showsMembers = true;
+      this.#showCodes(codes);
+      this.chips.firstChild.focus();
+    };
+    setChildren(
+      this.chips,
+      exceptions && this.#chip(EU_NAME + except, EU_COUNTRIES),
+      single.map((code) => this.#chip(nameOf(code), [code])),
+      exceptions &&
+        h(
+          "button",
+          { type: "button", class: "link-button small", onclick: showMembers },
+          "Show the EU's countries",
+        ),
+    );
+  }
+
+  /** Create a chip that removes some codes. */
+  #chip(name, codes) {
+    const onclick = () => {
+      this.#showCodes(this.#codes.filter((each) => !codes.includes(each)));
+      this.input.focus();
+      reportEdit(this.element);
+    };
+    return h(
+      "button",
+      { type: "button", class: "chip", "aria-label": `Remove ${name}`, onclick },
+      name,
+      icon("close"),
+    );
+  }
+}

@@ -1,0 +1,215 @@
+// The Redirects view: uploads, lists, downloads and removes the redirects from an old shop.
+
+import { REDIRECT_FILE_BYTES_MAX, REDIRECTS_MAX } from "../../../generated/constants.js";
+import { ApiError, api } from "../../lib/api.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { downloadFile } from "../../lib/download.js";
+import { formatInteger, plural } from "../../lib/format.js";
+import { toast } from "../../lib/toast.js";
+import { errorNotice } from "../error_notice.js";
+import { openFormDialog } from "../form_dialog.js";
+import { icon } from "../icons.js";
+import { DropZone } from "../imports/drop_zone.js";
+import { upload } from "../imports/upload.js";
+import { formatBytes } from "../numbers.js";
+import { searchField, table } from "../sections.js";
+import { addressText, readable, redirectReport } from "./redirects_report.js";
+
+const FILE_TYPES = ".csv,.tsv,.txt,.xlsx,.xls,.ods,text/csv";
+const SEARCH_DELAY_MS = 250;
+
+/** The Redirects view. */
+export class Redirects {
+  title = "Redirects";
+  #shown = [];
+  #next = null;
+  #total = 0;
+  #loadId = 0;
+  #timer = 0;
+  #isUploading = false;
+
+  constructor() {
+    this.backLink = h(
+      "a",
+      { class: "back-link", href: "#settings?show=redirects" },
+      icon("back"),
+      "Settings",
+    );
+    this.actions = [
+      button("Download", () => this.#attempt(() => downloadFile("/redirects.csv"), true)),
+      button("Remove all …", () => this.#removeAll()),
+    ];
+    this.zone = new DropZone({
+      accept: FILE_TYPES,
+      label: "Choose a file",
+      onFiles: ([file]) => this.#upload(file),
+      children: [instructions()],
+    });
+    this.problem = h("div", { role: "alert" });
+    this.report = h("div", { class: "stack", tabindex: -1, hidden: true });
+    this.search = searchField("Search addresses", () => {
+      clearTimeout(this.#timer);
+      this.#timer = setTimeout(() => this.#load(), SEARCH_DELAY_MS);
+    });
+    this.list = h("div", {});
+    this.card = h(
+      "div",
+      { class: "card list", hidden: true },
+      h("div", { class: "list-tools" }, this.search),
+      this.list,
+    );
+    this.count = h("p", { class: "muted small", role: "status" }, "Loading redirects …");
+    this.more = button("Show more", () => this.#load(this.#next));
+    this.element = h(
+      "div",
+      { class: "stack" },
+      this.zone.element,
+      this.problem,
+      this.report,
+      this.card,
+      h("div", { class: "row-s" }, this.more, this.count),
+    );
+  }
+
+  draw() {}
+
+  opened() {
+    this.#load();
+  }
+
+  stop() {
+    clearTimeout(this.#timer);
+  }
+
+  /** Run an async function, and show its error, if any. */
+  async #attempt(action, read) {
+    try {
+      await action();
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(this.problem, errorNotice(error, { read }));
+    }
+  }
+
+  /** Show the first page of the list, or append the page that follows the source `after`. */
+  #load(after = null) {
+    this.#loadId += 1;
+    const loadId = this.#loadId;
+    const search = this.search.value.trim();
+    const query = new URLSearchParams({ ...(search && { search }), ...(after && { after }) });
+    return this.#attempt(async () => {
+      const { redirects, next, total } = await api("GET", `/redirects?${query}`);
+      if (loadId !== this.#loadId) return;
+      this.#shown = after ? [...this.#shown, ...redirects] : redirects;
+      this.#next = next;
+      this.#total = total;
+      this.#drawList();
+      if (after) this.list.querySelectorAll("a")[this.#shown.length - redirects.length]?.focus();
+    }, true);
+  }
+
+  #drawList() {
+    const isEmpty = this.#total === 0;
+    for (const element of [this.card, ...this.actions]) element.hidden = isEmpty;
+    if (isEmpty) this.search.value = "";
+    this.more.hidden = this.#next === null;
+    const { length } = this.#shown;
+    const part = length < this.#total ? `${formatInteger(length)} of ` : "";
+    setText(this.count, isEmpty ? "No redirects yet." : part + plural(this.#total, "redirect"));
+    const rows = this.#shown.map(({ source, target }) => [
+      addressText(source),
+      h("a", { href: target, target: "_blank" }, addressText(target)),
+      button("Remove …", () => this.#remove(source), {
+        class: "button small",
+        "aria-label": `Remove ${readable(source)}`,
+      }),
+    ]);
+    setChildren(
+      this.list,
+      length
+        ? table("Redirects", ["Old address", "New address", ""], rows)
+        : h("div", { class: "empty" }, h("p", {}, "No redirects match your search.")),
+    );
+  }
+
+  async #upload(file) {
+    if (this.#isUploading) return;
+    this.#isUploading = true;
+    this.zone.button.setAttribute("aria-busy", "true");
+    this.problem.replaceChildren();
+    this.report.hidden = true;
+    await this.#attempt(async () => {
+      if (file.size > REDIRECT_FILE_BYTES_MAX) {
+        const limit = formatBytes(REDIRECT_FILE_BYTES_MAX);
+        throw new ApiError("too_large", `The file is larger than ${limit}. Split it into parts.`);
+      }
+      // Drop the file's MIME type, because browsers report many different ones for spreadsheets.
+      const report = await upload("/redirects.csv", new Blob([file]));
+      setChildren(this.report, redirectReport(file.name, report));
+      this.report.hidden = false;
+      this.report.focus();
+    }, false);
+    this.#isUploading = false;
+    this.zone.button.removeAttribute("aria-busy");
+    await this.#load();
+  }
+
+  #remove(source) {
+    openFormDialog({
+      title: "Remove this redirect?",
+      description: ["Visitors to ", addressText(source), " will no longer be sent on."],
+      confirmLabel: "Remove",
+      danger: true,
+      send: (_, { key }) => api("POST", "/redirects/remove", { body: { source }, key }),
+      done: () => this.#removed("Redirect removed."),
+    });
+  }
+
+  #removeAll() {
+    openFormDialog({
+      title: `Remove ${plural(this.#total, "redirect")}?`,
+      description: "Download them first if you may need them again.",
+      confirmLabel: "Remove all",
+      danger: true,
+      send: async () => {
+        let total;
+        do ({ total } = await api("POST", "/redirects/clear", { body: {} }));
+        while (total > 0);
+      },
+      done: () => this.#removed("All redirects removed."),
+    });
+  }
+
+  async #removed(message) {
+    toast(message);
+    this.problem.replaceChildren();
+    this.report.hidden = true;
+    await this.#load();
+    (this.card.hidden ? this.zone.button : this.search).focus();
+  }
+}
+
+function button(label, onclick, properties = { hidden: true }) {
+  return h("button", { type: "button", class: "button", onclick, ...properties }, label);
+}
+
+function instructions() {
+  return h(
+    "div",
+    {},
+    h("p", { class: "title" }, "Drop a spreadsheet with two columns here"),
+    h(
+      "p",
+      { class: "muted" },
+      "Put the old address first, such as /about-us, and the new one second, such as " +
+        "/pages/about. Shopify’s export of redirects works as it is. You can have " +
+        `${formatInteger(REDIRECTS_MAX)} redirects.`,
+    ),
+    h(
+      "p",
+      { class: "muted small" },
+      "Products need no redirect if their import from Shopify or WooCommerce had their " +
+        "handle or slug.",
+    ),
+  );
+}

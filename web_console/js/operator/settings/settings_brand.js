@@ -1,0 +1,200 @@
+// The sections of the Settings view for the shop's brand and its language.
+
+import { DEFAULT_ACCENT, THUMBNAIL_WIDTHS } from "../../../generated/constants.js";
+import { announce } from "../../lib/announce.js";
+import { ApiError, api } from "../../lib/api.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { capitalise } from "../cluster/quorum.js";
+import { fieldRow, reportEdit, SelectField } from "../fields.js";
+import { TextField } from "../form_dialog.js";
+import { DropZone } from "../imports/drop_zone.js";
+import { upload } from "../imports/upload.js";
+import { pictureUrl } from "../products/item_api.js";
+import { BrandPreview } from "./brand_preview.js";
+import { HomeCategoryField } from "./home_category_field.js";
+
+export function brandSection({ draft }) {
+  const logo = new PictureField("logo", "Logo", "A wide logo replaces the name in the header.");
+  const picture = new PictureField(
+    "home_picture",
+    "Home page picture",
+    "Best at 1200 × 640 px, or 1200 × 375 px without a headline. The edges may be cropped.",
+  );
+  const accent = new ColourField("accent", "Accent colour", {
+    hint: "Links get a lighter or darker shade where they would be hard to read.",
+  });
+  const headline = new TextField("headline", "Headline", { hint: "At the top of the home page." });
+  const footer = new TextField("footer", "Footer text", {
+    lines: 2,
+    hint: "At the bottom of every page, such as your opening hours.",
+  });
+  const category = new HomeCategoryField();
+  const preview = new BrandPreview();
+  return {
+    title: "Brand",
+    description: "Give the shop your own look. Emails use the logo and the colour too.",
+    fields: [logo, picture, accent, headline, category, footer],
+    content: [
+      fieldRow(logo, picture),
+      fieldRow(accent, headline),
+      category.element,
+      footer.element,
+      preview.element,
+    ],
+    opened: () => category.load(),
+    update() {
+      category.update();
+      preview.show(draft);
+    },
+  };
+}
+
+export function languageSection() {
+  const field = new LanguageField();
+  return {
+    title: "Language",
+    description: "For the shop, its emails and its invoices. Your own texts are not translated.",
+    fields: [field],
+    content: fieldRow(field.language, field),
+  };
+}
+
+/** A colour as `#rrggbb`, which can be typed or picked. */
+class ColourField extends TextField {
+  constructor(name, label, options) {
+    const check = () => this.value === null && `Enter a colour such as ${DEFAULT_ACCENT}.`;
+    super(name, label, { check, placeholder: "Default", spellcheck: "false", ...options });
+    this.picker = h("input", {
+      type: "color",
+      "aria-label": "Colour picker",
+      oninput: () => this.showValue(this.picker.value),
+    });
+    const wrapper = h("div", { class: "colour-field" }, this.picker);
+    this.input.replaceWith(wrapper);
+    wrapper.append(this.input);
+    this.input.addEventListener("input", () => this.#showInPicker());
+  }
+
+  get value() {
+    const digits = super.value?.toLowerCase().replace(/^#/, "");
+    if (digits === undefined) return undefined;
+    const full = digits.length === 3 ? digits.replace(/./g, "$&$&") : digits;
+    return /^[0-9a-f]{6}$/.test(full) ? `#${full}` : null;
+  }
+
+  showValue(colour) {
+    super.showValue(colour);
+    this.#showInPicker();
+  }
+
+  #showInPicker() {
+    this.picker.value = this.value ?? DEFAULT_ACCENT;
+  }
+}
+
+/** One uploaded picture. Its value is the picture's name. */
+class PictureField {
+  value = undefined;
+  #upload = null; // The AbortController of the latest upload.
+
+  constructor(name, label, hint) {
+    Object.assign(this, { name, label });
+    this.content = h("div", { class: "grow muted small", role: "status" });
+    this.zone = new DropZone({
+      accept: "image/*",
+      label: "Upload",
+      onFiles: ([file]) => this.#send(file),
+      children: this.content,
+      class: "drop-zone slim single-picture",
+    });
+    const onclick = () => {
+      this.#edit(null);
+      this.zone.button.focus();
+    };
+    this.remove = h("button", { type: "button", class: "button quiet", onclick }, "Remove");
+    this.zone.button.before(this.remove);
+    this.error = h("p", { class: "field-error", role: "alert" });
+    this.element = h(
+      "div",
+      { class: "field", role: "group", "aria-label": label },
+      h("span", { class: "label" }, label),
+      this.zone.element,
+      h("p", { class: "hint" }, hint),
+      this.error,
+    );
+  }
+
+  read() {
+    return this.value;
+  }
+
+  showValue(picture) {
+    this.value = picture ?? undefined;
+    const image =
+      picture && h("img", { src: pictureUrl(picture, THUMBNAIL_WIDTHS.medium), alt: this.label });
+    setChildren(this.content, image ?? "Drop a picture here.");
+    this.remove.hidden = !picture;
+    this.showError(null);
+  }
+
+  showError(text) {
+    setText(this.error, capitalise(text ?? ""));
+  }
+
+  #edit(picture) {
+    this.#upload?.abort();
+    this.showValue(picture);
+    reportEdit(this.element);
+  }
+
+  async #send(file) {
+    this.#upload?.abort();
+    this.#upload = new AbortController();
+    const { signal } = this.#upload;
+    setChildren(this.content, "Uploading …");
+    try {
+      const { picture, warning } = await upload("/pictures", file, { signal });
+      this.#edit(picture);
+      this.showError(warning);
+      announce("Uploaded. Save to update the shop.");
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      if (signal.aborted) return;
+      this.showValue(this.value);
+      this.showError(error.message);
+    }
+  }
+}
+
+/** A tag such as `de-CH`. This list has the variants of what is chosen in the list `language`. */
+class LanguageField extends SelectField {
+  #known = [];
+
+  constructor() {
+    super("language", "Formats", [], { hint: "How prices and dates are written." });
+    this.language = new SelectField("", "Shop language", [], {
+      hint: "The translations are machine-made.",
+    });
+    this.language.input.addEventListener("input", () => this.showValue(this.language.value));
+    api("GET", "/languages").then(
+      ({ languages }) => {
+        this.#known = languages.toSorted((a, b) => a.english_name.localeCompare(b.english_name));
+        this.showValue(this.value);
+      },
+      () => setText(this.language.error, "The languages could not be loaded. Reload the page."),
+    );
+  }
+
+  showValue(value) {
+    if (value === undefined) return;
+    // A file such as pt-BR.po adds a language whose first tag has a country.
+    const firstOf = (tag) =>
+      this.#known.find((each) => each.tag.split("-")[0] === tag.split("-")[0])?.tag ?? tag;
+    const choices = (isWanted) =>
+      this.#known.filter(({ tag }) => isWanted(tag)).map((each) => [each.tag, each.english_name]);
+    this.language.setChoices(choices((tag) => tag === firstOf(tag)));
+    this.language.showValue(firstOf(value));
+    this.setChoices(choices((tag) => firstOf(tag) === firstOf(value)));
+    super.showValue(value);
+  }
+}

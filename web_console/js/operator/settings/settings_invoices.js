@@ -1,0 +1,200 @@
+// The section of the Settings view for invoices: their numbers, their timing and their notes.
+
+import {
+  FIRST_COUNT_MAX,
+  INVOICE_YEARS_MAX,
+  PREFIX_CHARACTERS_MAX,
+} from "../../../generated/constants.js";
+import { ApiError, api } from "../../lib/api.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { toast } from "../../lib/toast.js";
+import { errorNotice, warningNotice } from "../error_notice.js";
+import { fieldRow, integerField, SelectField } from "../fields.js";
+import { CheckboxField, openFormDialog, TextField } from "../form_dialog.js";
+
+export function invoicesSection({ shop }) {
+  const series = new SeriesPanel(shop);
+  const vatId = new TextField("vat_id", "VAT ID", {
+    hint: "With its country code, such as DE123456789. E-invoices need it.",
+    spellcheck: "false",
+  });
+  const invoiceAt = new SelectField(
+    "invoice_at",
+    "Write the invoice",
+    [
+      ["payment", "At payment, or at shipment if earlier"],
+      ["shipment", "At shipment"],
+    ],
+    { hint: "Only an invoice that is written at shipment states the date of supply." },
+  );
+  const note = new TextField("invoice_note", "Note on every invoice", {
+    lines: 2,
+    hint: "For example: “Registered in Leipzig, HRB 12345. Managing director: Ada Weber.”",
+  });
+  const untaxedNote = new TextField("untaxed_note", "Reason for charging no tax", {
+    lines: 2,
+    hint:
+      "Printed for places where you charge no tax. For example: “Exempt from VAT as a small " +
+      "business.” or “Exempt from VAT as an export.” Ask your accountant for the wording.",
+  });
+  const exemptNote = new TextField("exempt_note", "Reason for untaxed items", {
+    lines: 2,
+    hint: "Printed instead for places where you charge tax, if an item or the shipping has none.",
+  });
+  const address = [
+    new TextField("street", "Street and number"),
+    new TextField("postcode", "Postcode"),
+    new TextField("city", "City"),
+  ];
+  const iban = new TextField("iban", "IBAN", { spellcheck: "false" });
+  const years = integerField("invoice_years", "Keep deleted customers on invoices for", {
+    min: 1,
+    max: INVOICE_YEARS_MAX,
+    unit: "years",
+    hint: "Counted from the end of the invoice's year. Their name and address are then erased.",
+    missing: "Enter a whole number.",
+  });
+  const mailHint = document.createTextNode("");
+  const mail = new CheckboxField("mail_invoices", "Email invoices and credit notes to customers", {
+    hint: mailHint,
+  });
+  return {
+    title: "Invoices",
+    description: "Changes apply to future invoices. One that has its number never changes.",
+    fields: [vatId, invoiceAt, note, untaxedNote, exemptNote, years, mail, ...address, iban],
+    content: [
+      series.element,
+      fieldRow(vatId, invoiceAt),
+      note.element,
+      untaxedNote.element,
+      exemptNote.element,
+      years.element,
+      mail.element,
+      h("h3", {}, "E-invoices"),
+      h(
+        "p",
+        { class: "hint" },
+        "Copy these from your business address and bank details, for your customers' accounting " +
+          "software. Otherwise it gets no IBAN, and may get your address split wrongly.",
+      ),
+      fieldRow(...address),
+      iban.element,
+    ],
+    // If a printed text changes, have the server check that its fields still agree with it.
+    complete: (changes) => ({
+      ...("address" in changes && address[0].value && { street: address[0].value }),
+      ...("payment_methods" in changes && iban.value && { iban: iban.value }),
+    }),
+    opened: () => series.load(),
+    update(saved) {
+      const lacksMail = shop.info?.mail === false;
+      mail.input.disabled = lacksMail && !saved.mail_invoices;
+      setText(mailHint, lacksMail ? "This needs a [mail] section in cartnet.ini." : "");
+    },
+  };
+}
+
+/** The series of invoice numbers. A new one starts at once, without the form's Save button. */
+class SeriesPanel {
+  element = h("div", { class: "stack-s wrap-anywhere" });
+  #wasRestored = false;
+
+  constructor(shop) {
+    this.shop = shop;
+  }
+
+  async load() {
+    try {
+      const list = await api("GET", "/invoice-series");
+      this.#wasRestored = Boolean(list.was_restored);
+      this.#show(list);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(this.element, errorNotice(error, { read: true }));
+    }
+  }
+
+  #show({ series, next_number: next }) {
+    const isFirst = next === null;
+    const start = h(
+      "button",
+      { type: "button", class: "button small", onclick: () => this.#confirmStart(isFirst) },
+      isFirst ? "Start a series …" : "Start a new series …",
+    );
+    if (isFirst) {
+      const text =
+        "Invoices are not stored, and have their orders' numbers, until you start a series. " +
+        "First save the settings below, and check your shop details.";
+      setChildren(this.element, warningNotice("This shop keeps no books yet", text, start));
+      return;
+    }
+    const used = series.filter(({ first, last }) => last >= first);
+    setChildren(
+      this.element,
+      h("div", { class: "row between" }, h("p", {}, "Next number: ", h("strong", {}, next)), start),
+      used.toReversed().map((each) => h("p", { class: "hint" }, this.#describe(each))),
+    );
+  }
+
+  #describe({ prefix, first, last, started_at: startedAt, after_restore: afterRestore }) {
+    const numbers = `${prefix}${first}${last > first ? ` to ${prefix}${last}` : ""}`;
+    const reason = afterRestore ? ", started after a restore or a clock error" : "";
+    return `Used since ${this.shop.formatDate(startedAt)}: ${numbers}${reason}.`;
+  }
+
+  /** The server refuses a prefix that it knows, but a restore may have lost a whole series. */
+  #confirmStart(isFirst) {
+    if (!this.#wasRestored) {
+      this.#start(isFirst);
+      return;
+    }
+    openFormDialog({
+      title: "Do you have a prefix that was never used?",
+      description:
+        "This shop was restored, so it may have forgotten a series. If you use that prefix " +
+        "again, two invoices get the same number. Check your mailbox or your accounts first.",
+      confirmLabel: "Yes, continue",
+      send: () => null,
+      done: () => this.#start(isFirst),
+    });
+  }
+
+  #start(isFirst) {
+    const preview = h("p", { role: "status", class: "wrap-anywhere" });
+    const showPreview = () => {
+      const number = first.value && `${prefix.value ?? ""}${first.value}`;
+      setChildren(preview, number && ["The next document gets ", h("strong", {}, number), "."]);
+    };
+    const prefix = new TextField("prefix", "Prefix", {
+      hint: "Such as R- or 2027/. Each prefix can be used only once.",
+      maxlength: PREFIX_CHARACTERS_MAX,
+      spellcheck: "false",
+      oninput: showPreview,
+    });
+    const first = integerField("first", "First number", {
+      min: 1,
+      max: FIRST_COUNT_MAX,
+      value: "1",
+      missing: "Enter a whole number.",
+      oninput: showPreview,
+    });
+    showPreview();
+    openFormDialog({
+      title: "Start a series of invoice numbers",
+      description:
+        "To continue your old shop's numbers, enter its prefix and the number after its last " +
+        "one. This cannot be undone." +
+        (isFirst ? " Servers with an older release of cartnet can then no longer join." : ""),
+      fields: [prefix, first],
+      content: [fieldRow(prefix, first), preview],
+      confirmLabel: "Start series",
+      send: (values, { key }) =>
+        api("POST", "/invoice-series", { body: { ...values, prefix: values.prefix ?? "" }, key }),
+      done: (list) => {
+        this.#show(list);
+        this.element.querySelector("button").focus();
+        toast(`The next number is ${list.next_number}.`);
+      },
+    });
+  }
+}

@@ -1,0 +1,81 @@
+// The section of the Settings view that sends a test email. It has nothing to save.
+
+import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { errorNotice } from "../error_notice.js";
+import { TextField } from "../form_dialog.js";
+import { icon } from "../icons.js";
+
+export function mailSection() {
+  const to = new TextField("to", "Send a test email to", {
+    hint: "Leave this empty to use the owner's address from cartnet.ini.",
+    inputmode: "email",
+    onkeydown: (event) => {
+      if (event.key !== "Enter") return;
+      event.preventDefault(); // The form would save the settings.
+      send();
+    },
+  });
+  const button = h("button", { type: "button", class: "button", onclick: send }, "Send test email");
+  const result = h("div", { role: "status" });
+
+  async function send() {
+    if (button.hasAttribute("aria-busy")) return;
+    button.setAttribute("aria-busy", "true");
+    setChildren(result, h("p", { class: "muted" }, "Waiting for the mail server …"));
+    const request = { body: { to: to.value }, key: newIdempotencyKey() };
+    try {
+      let check;
+      do check = await api("POST", "/mail/test", request);
+      while (check.state === "sending");
+      setChildren(result, check.state === "accepted" ? acceptedNotice(check) : failedNotice(check));
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      const isAboutAddress = error.code === "bad_request" && error.message.startsWith("to ");
+      if (isAboutAddress) to.showError("Enter a valid email address.");
+      setChildren(result, !isAboutAddress && errorNotice(error, { read: true }));
+    } finally {
+      button.removeAttribute("aria-busy");
+    }
+  }
+
+  return {
+    title: "Email",
+    description: "The mail server is set in cartnet.ini. Check that its emails arrive.",
+    fields: [],
+    content: [to.element, h("div", {}, button), result],
+  };
+}
+
+function acceptedNotice({ to }) {
+  return notice(
+    "ok",
+    "check",
+    ["The mail server accepted the email to ", h("bdi", {}, to)],
+    h(
+      "p",
+      {},
+      "Check that it arrives, and not as spam. If it does not, add the SPF and DKIM records " +
+        "from your mail provider to your domain.",
+    ),
+  );
+}
+
+function failedNotice({ to, advice, why }) {
+  return notice(
+    "bad",
+    "warning",
+    ["The email to ", h("bdi", {}, to), " was not sent"],
+    h("p", {}, advice),
+    h("p", { class: "small" }, "Details: ", h("bdi", {}, why)),
+  );
+}
+
+function notice(tone, iconName, title, ...paragraphs) {
+  return h(
+    "div",
+    { class: `notice ${tone}` },
+    icon(iconName),
+    h("div", { class: "wrap-anywhere" }, h("p", { class: "title" }, title), paragraphs),
+  );
+}

@@ -1,0 +1,171 @@
+// The section of the Settings view for payment methods.
+
+import {
+  BANK_TRANSFER_DAYS_DEFAULT,
+  PAYMENT_DAYS_MAX,
+  PAYMENT_MINUTES_MAX,
+} from "../../../generated/constants.js";
+import { h } from "../../lib/dom.js";
+import {
+  areValid,
+  FieldGroup,
+  fieldRow,
+  integerField,
+  moneyField,
+  SelectField,
+} from "../fields.js";
+import { CheckboxField, TextField } from "../form_dialog.js";
+import { linkField } from "./settings_checkout.js";
+
+/** Each method's `[label, description]`. */
+const METHODS = {
+  stripe: [
+    "Stripe",
+    "Customers pay on Stripe's page, for example by card. Refunds go back automatically.",
+  ],
+  bank_transfer: ["Bank transfer", "The order waits until you mark it as paid."],
+  on_delivery: ["Payment on delivery", "You ship the order first, and mark it as paid later."],
+  outside: ["Outside provider", "Your own payment page or program confirms each payment."],
+};
+
+export function paymentSection({ draft, shop }) {
+  const url = linkField("payment_url", "Payment page", {
+    hint: "The order's id is added to the end of this address.",
+  });
+  const text = new TextField("payment_text", "Instructions", { lines: 2 });
+  const minutes = integerField("payment_minutes", "Time to pay online", {
+    min: 1,
+    max: PAYMENT_MINUTES_MAX,
+    expected: () => "a whole number of minutes, from 1 minute to a year",
+    unit: "minutes",
+    hint: "After this time, an unpaid order is cancelled and its stock is released.",
+    missing: "Enter a whole number of minutes.",
+  });
+  const methods = new PaymentMethods(draft);
+  methods.rows.outside.details.prepend(url.element, text.element);
+  const keysNote = h(
+    "p",
+    { class: "notice", id: "stripe-keys-note" },
+    "Card payments need a [stripe] section in cartnet.ini. Add one with your keys, and restart cartnet.",
+  );
+  const stripeMethods = new SelectField(
+    "stripe_methods",
+    "Methods on Stripe's page",
+    [
+      ["cards", "Cards only"],
+      ["dashboard", "All that are turned on in Stripe's dashboard"],
+    ],
+    { hint: "The dashboard can add PayPal, Klarna, iDEAL or SEPA debit. A debit takes days." },
+  );
+  methods.rows.stripe.details.prepend(stripeMethods.element);
+  const stripeToggle = methods.rows.stripe.toggle;
+  stripeToggle.element.after(keysNote);
+  const hintIds = stripeToggle.input.getAttribute("aria-describedby");
+  const note = h("p", { class: "notice" }, "Without a method, orders are placed without payment.");
+  return {
+    title: "Payment",
+    description: "Customers choose from the methods that you turn on.",
+    fields: [methods, stripeMethods, url, text, minutes],
+    content: [note, methods.element, fieldRow(minutes)],
+    update(saved) {
+      const { stripe, outside } = methods.rows;
+      const lacksKeys = shop.info?.stripe === false;
+      const wasOn = saved.payment_methods.some(({ id }) => id === "stripe");
+      // Without keys the server would refuse the whole form. Turning Stripe off is always possible.
+      stripeToggle.input.disabled = lacksKeys && !wasOn && !stripeToggle.value;
+      stripeToggle.input.setAttribute("aria-describedby", lacksKeys ? keysNote.id : hintIds);
+      keysNote.hidden = !lacksKeys;
+      keysNote.classList.toggle("warn", wasOn);
+      for (const row of Object.values(methods.rows)) row.details.hidden = !row.toggle.value;
+      url.element.hidden = text.element.hidden = !outside.toggle.value;
+      minutes.element.hidden = !stripe.toggle.value && !outside.toggle.value;
+      note.hidden = methods.value.length > 0;
+    },
+    complete: (changes) => ("payment_methods" in changes ? { payment: "none" } : {}),
+  };
+}
+
+/** The setting `payment_methods`, with a switch and further fields for each method. */
+class PaymentMethods {
+  name = "payment_methods";
+  #order = []; // The saved methods come first, because the first method is the default.
+
+  constructor(draft) {
+    this.rows = Object.fromEntries(Object.keys(METHODS).map((id) => [id, methodRow(id, draft)]));
+    this.element = h(
+      "div",
+      { class: "field-rows" },
+      Object.values(this.rows).map(({ element }) => element),
+    );
+  }
+
+  get #offered() {
+    return this.#order.map((id) => this.rows[id]).filter(({ toggle }) => toggle.value);
+  }
+
+  get value() {
+    return this.#offered.map(({ value }) => value);
+  }
+
+  read() {
+    return areValid(this.#offered) ? this.value : null;
+  }
+
+  /** Show the methods. Without any, `payment = outside` appears as the outside provider. */
+  showValue(saved, { payment }) {
+    const methods = !saved.length && payment === "outside" ? [{ id: "outside" }] : saved;
+    this.#order = [...new Set([...methods.map(({ id }) => id), ...Object.keys(METHODS)])];
+    for (const [id, row] of Object.entries(this.rows)) {
+      const method = methods.find((each) => each.id === id);
+      row.toggle.showValue(method !== undefined);
+      row.showValue(
+        method ?? { id, days: id === "bank_transfer" ? BANK_TRANSFER_DAYS_DEFAULT : undefined },
+      );
+    }
+  }
+
+  find([index, ...path]) {
+    const row = this.#offered[index];
+    return row?.find(path) ?? row?.toggle;
+  }
+}
+
+function methodRow(id, draft) {
+  const [label, hint] = METHODS[id];
+  const toggle = new CheckboxField("id", label, { hint, isSwitch: true });
+  const common = [
+    new TextField("name", "Name at checkout", { placeholder: "The usual name" }),
+    moneyField("minimum", "Minimum order", draft, { placeholder: "None" }),
+  ];
+  const own = {
+    bank_transfer: () => [
+      new TextField("instructions", "Bank details", {
+        lines: 3,
+        hint: "The account holder, the IBAN or account number, and the bank.",
+        missing: "Enter the account that customers should pay into.",
+      }),
+      integerField("days", "Time to pay", {
+        min: 1,
+        max: PAYMENT_DAYS_MAX,
+        unit: "days",
+        missing: "Enter a whole number of days.",
+      }),
+    ],
+    on_delivery: () => [new TextField("instructions", "Instructions", { lines: 2 })],
+  };
+  const [instructions, ...others] = own[id]?.() ?? [];
+  const details = h(
+    "div",
+    { class: "stack" },
+    instructions?.element,
+    fieldRow(...others, ...common),
+  );
+  const element = h(
+    "div",
+    { class: "panel stack", role: "group", "aria-label": label },
+    toggle.element,
+    details,
+  );
+  const fields = [instructions, ...others, ...common].filter(Boolean);
+  return Object.assign(new FieldGroup(fields, element), { toggle, details });
+}

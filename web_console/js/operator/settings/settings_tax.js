@@ -1,0 +1,281 @@
+// The section of the Settings view for tax.
+
+import {
+  OTHER_COUNTRIES,
+  STANDARD_CLASS,
+  TAX_CLASS_CHARACTER,
+  TAX_CLASS_CHARACTERS_MAX,
+} from "../../../generated/constants.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { capitalise } from "../cluster/quorum.js";
+import { warningNotice } from "../error_notice.js";
+import {
+  FieldGroup,
+  FieldList,
+  fieldRow,
+  percentField,
+  reportEdit,
+  SelectField,
+} from "../fields.js";
+import { openFormDialog, TextField } from "../form_dialog.js";
+import { formatList } from "../words.js";
+import {
+  EU,
+  EU_NAME,
+  euExceptions,
+  isMember,
+  membersWithout,
+  mergeEuRows,
+} from "./european_union.js";
+import { placeFields } from "./place_fields.js";
+
+/** The tax classes that are offered before the shop has any. */
+export const USUAL_TAX_CLASSES = [STANDARD_CLASS, "reduced"];
+
+/** The countries in which each state or province sets its own sales tax. */
+const TAXED_BY_REGION = ["US", "CA"];
+
+/** The values of `shipping_tax` that are not tax classes. */
+const SHIPPING_RULES = { goods: "Like the products in the order", none: "No tax" };
+
+export function taxSection({ countries, draft }) {
+  const included = new SelectField("prices_include_tax", "Prices", [
+    [true, "Include tax (usual in Europe)"],
+    [false, "Exclude tax (usual in the US)"],
+  ]);
+  const shipping = new SelectField("shipping_tax", "Tax on shipping", []);
+  const placeIn = (country) => ({
+    country,
+    region: country === draft.country && TAXED_BY_REGION.includes(country) ? draft.region : null,
+  });
+  const places = new Map([[EU, EU_NAME], ...countries]);
+  const rates = new TaxRates(places, () => placeIn(rates.rows.length ? null : draft.country));
+  const flat = percentField("tax", "Flat rate", { placeholder: "No tax" });
+  const note = h("p", { class: "notice" });
+  const warning = h("div", { role: "status" });
+  const showUntaxed = (codes) => {
+    if (warning.dataset.codes === String(codes)) return;
+    warning.dataset.codes = codes;
+    const add = (named) => rates.add(named.map(placeIn));
+    setChildren(warning, codes.length > 0 && untaxedNotice(codes, countries, add));
+  };
+  return {
+    title: "Tax",
+    description:
+      "The delivery address decides the rate. Each product has a tax class, which is standard " +
+      "unless you choose another.",
+    fields: [included, rates, shipping, flat],
+    content: [fieldRow(included, shipping), note, fieldRow(flat), rates.element, warning],
+    update(saved) {
+      const hasRates = rates.rows.length > 0;
+      flat.element.hidden = hasRates || saved.tax === null;
+      rates.update(draft.country);
+      const classes = new Set([...rates.value.map((rate) => rate.class), shipping.value]);
+      shipping.setChoices([
+        ...Object.entries(SHIPPING_RULES),
+        ...[...classes]
+          .filter((name) => !Object.hasOwn(SHIPPING_RULES, name))
+          .map((name) => [name, `At the ${name} rate`]),
+      ]);
+      setText(note, describeFlatRate(saved, hasRates));
+      const hasFlatRate = !flat.element.hidden && flat.value !== undefined;
+      showUntaxed(hasFlatRate ? [] : untaxedCountries(servedCountries(draft), rates.value));
+    },
+    complete: (changes) => (changes.tax_rates?.length ? { tax: null } : {}),
+  };
+}
+
+function describeFlatRate({ tax }, hasRates) {
+  if (tax === null)
+    return hasRates ? "" : "Without a rate, only products with a rate of their own are taxed.";
+  return hasRates
+    ? `These rates replace the flat rate of ${Number(tax)} %.`
+    : "This flat rate applies in every country until you add a rate.";
+}
+
+/** Return the countries that the shipping methods serve. A pickup is in the shop's own country. */
+function servedCountries({ shipping_methods: methods, country }) {
+  const codes = methods.flatMap(({ pickup, countries }) => (pickup ? country : countries) ?? []);
+  return [...new Set(codes)];
+}
+
+/** Return the served countries that have no rate. One code may stand for the member states. */
+function untaxedCountries(served, rates) {
+  const untaxed = served.filter((code) => !rates.some(({ country }) => country === code));
+  const lacksUnion = euExceptions(served) !== null && untaxed.filter(isMember).length > 1;
+  return lacksUnion ? [EU, ...untaxed.filter((code) => !isMember(code))] : untaxed;
+}
+
+function untaxedNotice(codes, countries, add) {
+  const named = codes.filter((code) => code !== OTHER_COUNTRIES);
+  const names = named.map((code) =>
+    code === EU ? `countries of the ${EU_NAME}` : (countries.get(code) ?? code),
+  );
+  if (codes.includes(OTHER_COUNTRIES)) names.push("the rest of the world");
+  return warningNotice(
+    `No tax rate for ${formatList(names)}`,
+    "Orders that go there are not taxed, which may be right for exports.",
+    named.length > 0 &&
+      h(
+        "button",
+        { type: "button", class: "button small", onclick: () => add(named) },
+        "Add the missing rates",
+      ),
+  );
+}
+
+/**
+ * The setting `tax_rates`, with a row for each place and a column for each tax class. A row's value
+ * has each rate under the key `rate CLASS`. A row for the European Union is saved as the rates of
+ * every member state that has no row of its own.
+ */
+class TaxRates extends FieldList {
+  #classes = [];
+
+  constructor(countries, newValue) {
+    super("tax_rates", {
+      addLabel: "Add tax rate",
+      removeLabel: "Remove tax rate",
+      createRow: (removeButton) => this.#createRow(countries, removeButton),
+      newValue,
+    });
+    this.addClassButton = h(
+      "button",
+      { type: "button", class: "button quiet", onclick: () => this.#askForClass() },
+      "Add tax class …",
+    );
+    this.buttons.append(this.addClassButton);
+    this.hint = h(
+      "p",
+      { class: "hint" },
+      "A class without a rate gets the standard rate. A region's rates replace its country's. " +
+        "Places that are not listed are not taxed.",
+    );
+    this.euHint = h(
+      "p",
+      { class: "hint" },
+      `The ${EU_NAME}'s row applies to every member state without a row of its own. ` +
+        "If you owe each country's own VAT, add a row for each.",
+    );
+    this.list.after(this.hint, this.euHint);
+  }
+
+  /** The fields behind each element of `value`. An empty row counts, so that it is an edit. */
+  get #cells() {
+    const otherMembers = membersWithout(this.rows.map(({ value }) => value));
+    return this.rows.flatMap(({ fields: [country, region, ...rates] }) => {
+      const filled = rates.filter(({ value }) => value !== undefined);
+      const codes = country.value === EU ? otherMembers : [country.value];
+      return codes.flatMap((code) =>
+        (filled.length ? filled : [rates[0]]).map((rate) => ({ code, country, region, rate })),
+      );
+    });
+  }
+
+  get value() {
+    return this.#cells.map(({ code, region, rate }) => ({
+      country: code,
+      region: region.value,
+      class: rate.taxClass,
+      rate: rate.value,
+    }));
+  }
+
+  showValue(rates) {
+    for (const name of [...USUAL_TAX_CLASSES, ...rates.map((rate) => rate.class)])
+      this.#addClass(name);
+    const places = Map.groupBy(rates, ({ country, region }) => `${country} ${region ?? ""}`);
+    const rows = [...places.values()].map((local) => ({
+      country: local[0].country,
+      region: local[0].region,
+      rates: Object.fromEntries(local.map((each) => [`rate ${each.class}`, each.rate])),
+    }));
+    super.showValue(
+      mergeEuRows(rows).map(({ rates: byClass, ...place }) => ({ ...place, ...byClass })),
+    );
+  }
+
+  find([index, name]) {
+    const cell = this.#cells[index];
+    return cell?.[name] ?? cell?.rate;
+  }
+
+  /** @param home the shop's own country, if it has been chosen */
+  update(home) {
+    this.euHint.hidden = !this.rows.some(({ value }) => value.country === EU);
+    this.hint.hidden = this.addClassButton.hidden = this.rows.length === 0;
+    const places = new Set();
+    for (const row of this.rows) {
+      const [country, region, standard, ...others] = row.fields;
+      const place = [region, country]
+        .filter(({ value }) => value)
+        .map(({ input }) => input.selectedOptions[0].text)
+        .join(", ");
+      const isRepeated = place !== "" && places.has(place);
+      places.add(place);
+      // The shop would otherwise count as being in the country of the first saved rate.
+      const needsHome = country.value === EU && !home;
+      country.check = () =>
+        (isRepeated && `${place} already has a row.`) ||
+        (needsHome && "Choose your own country under “Shop details” first.");
+      for (const { input } of others) input.placeholder = standard.value ?? "";
+      row.element.ariaLabel = place || "New tax rate";
+    }
+  }
+
+  #createRow(countries, removeButton) {
+    const place = placeFields(countries, { anyRegion: "All", missing: "Choose a country." });
+    const columns = h(
+      "div",
+      { class: "tax-row" },
+      place.map(({ element }) => element),
+    );
+    const row = new FieldGroup(
+      place,
+      h("div", { class: "removable", role: "group" }, columns, removeButton),
+    );
+    row.addClass = (taxClass) => {
+      const missing = taxClass === USUAL_TAX_CLASSES[0] && "Enter a rate, or 0.";
+      const field = percentField(`rate ${taxClass}`, `${capitalise(taxClass)} rate`, { missing });
+      row.fields.push(Object.assign(field, { taxClass }));
+      columns.append(field.element, field.error); // The column is too narrow for the error.
+    };
+    for (const name of this.#classes) row.addClass(name);
+    return row;
+  }
+
+  #addClass(name) {
+    if (this.#classes.includes(name)) return;
+    this.#classes.push(name);
+    for (const row of this.rows) row.addClass(name);
+  }
+
+  #askForClass() {
+    const check = (text) => {
+      const name = text.toLowerCase();
+      if (this.#classes.includes(name) || Object.hasOwn(SHIPPING_RULES, name))
+        return "This name is taken.";
+      const isValid = new RegExp(`^${TAX_CLASS_CHARACTER}*$`).test(name);
+      return name && !isValid && "Use only letters, digits, - and _.";
+    };
+    openFormDialog({
+      title: "Add tax class",
+      description: "Give the class its rates here, then choose it on each product that it covers.",
+      fields: [
+        new TextField("name", "Name", {
+          hint: "For example, food or exempt.",
+          missing: "Enter a name.",
+          maxlength: TAX_CLASS_CHARACTERS_MAX,
+          check,
+        }),
+      ],
+      confirmLabel: "Add class",
+      send: ({ name }) => name.toLowerCase(),
+      done: (name) => {
+        this.#addClass(name);
+        reportEdit(this.element);
+        this.rows[0].fields.at(-1).input.focus();
+      },
+    });
+  }
+}

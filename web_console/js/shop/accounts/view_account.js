@@ -1,0 +1,348 @@
+// The account page: email address, password, sessions, data download and account deletion.
+
+import { api, newIdempotencyKey } from "../../lib/api.js";
+import { openDialog } from "../../lib/dialog.js";
+import { loadDocument } from "../../lib/documents.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { gettext, interpolateNodes } from "../../lib/i18n.js";
+import { readStored, writeStored } from "../../lib/storage.js";
+import { toast } from "../../lib/toast.js";
+import { emptyState, heading, linkButton, unavailableState } from "../components.js";
+import { errorText } from "../error_texts.js";
+import { createForm } from "../form.js";
+import { navigate } from "../router.js";
+import { emailField, passwordField } from "./credentials.js";
+import { withRetry } from "./session.js";
+
+const PAGE_SIZE = 100;
+
+/** Create the view for /#/account. */
+export function accountView(shop) {
+  const { session } = shop;
+  const body = h("div", { class: "stack" });
+  const element = h(
+    "div",
+    { class: "narrow-view" },
+    h("div", { class: "page-head" }, heading(gettext("Account"))),
+    body,
+  );
+  let drawnSignature;
+
+  function draw() {
+    const signature = JSON.stringify([
+      session.user === undefined,
+      session.user,
+      session.unavailable,
+      shop.settings.mail,
+    ]);
+    if (signature === drawnSignature) return; // Redrawing would discard typed text.
+    drawnSignature = signature;
+    setChildren(body, content(), keyboardCard(shop));
+  }
+
+  function content() {
+    if (session.user === undefined)
+      return session.unavailable && h("div", { class: "card" }, unavailableState());
+    if (!session.user || session.isGuest) {
+      return h(
+        "div",
+        { class: "card" },
+        emptyState(
+          "user",
+          gettext("You are not logged in"),
+          gettext("Log in to see your cart and your orders on any device."),
+          linkButton("/#/login", gettext("Log in"), "primary"),
+          linkButton("/#/register", gettext("Create an account")),
+        ),
+      );
+    }
+    const identity = h(
+      "dl",
+      { class: "facts" },
+      h(
+        "div",
+        {},
+        h("dt", {}, gettext("Username")),
+        h("dd", { class: "wrap-anywhere" }, session.user),
+      ),
+    );
+    const logOutButton = actionButton(
+      gettext("Log out"),
+      gettext("You could not be logged out."),
+      async () => {
+        await session.logOut();
+        toast(gettext("You are logged out."));
+        navigate("/");
+      },
+    );
+    const summaryCard = (...extraButtons) =>
+      h(
+        "div",
+        { class: "card card-pad row between" },
+        identity,
+        h("div", { class: "row" }, logOutButton, extraButtons),
+      );
+    if (session.isOperator)
+      return summaryCard(linkButton("/operator", gettext("Open the operator's page")));
+    return [
+      summaryCard(logOutEverywhereButton(session)),
+      h(
+        "div",
+        { class: "card sections" },
+        emailSection(shop.settings),
+        passwordSection(),
+        downloadSection(session),
+        deletionSection(session),
+      ),
+    ];
+  }
+
+  for (const store of [session, shop.settings]) {
+    store.subscribe(() => {
+      if (element.isConnected) draw();
+    });
+  }
+  return {
+    element,
+    title: gettext("Account"),
+    enter() {
+      drawnSignature = null;
+      draw();
+    },
+  };
+}
+
+function section(title, ...content) {
+  return h(
+    "details",
+    { class: "section", name: "account" },
+    h("summary", {}, h("h2", {}, title)),
+    h("div", { class: "stack section-body" }, content),
+  );
+}
+
+/** Create a button that runs `action`. If that fails, a toast shows `failure` and the error. */
+function actionButton(label, failure, action) {
+  const button = h("button", { type: "button", class: "button", onclick: run }, label);
+  async function run() {
+    if (button.ariaBusy === "true") return;
+    button.ariaBusy = "true";
+    try {
+      await action();
+    } catch (error) {
+      toast(`${failure} ${errorText(error)}`);
+    }
+    button.ariaBusy = null;
+  }
+  return button;
+}
+
+function logOutEverywhereButton(session) {
+  return actionButton(
+    gettext("Log out everywhere"),
+    gettext("You could not be logged out."),
+    async () => {
+      await session.endSession(() =>
+        withRetry(() =>
+          api("POST", "/account/sessions/end", { body: {}, key: newIdempotencyKey() }),
+        ),
+      );
+      toast(gettext("You are logged out on all your devices."));
+      navigate("/");
+    },
+  );
+}
+
+function emailSection(settings) {
+  const email = emailField(
+    "account-email",
+    settings.mail === false
+      ? gettext("Used by the shop to contact you")
+      : gettext("Used for order updates and password resets"),
+  );
+  const currentPassword = passwordField("account-email-password", gettext("Your password"));
+  const { element } = createForm({
+    fields: [email, currentPassword],
+    label: gettext("Save"),
+    buttonClass: "",
+    failure: gettext("Your email address could not be saved"),
+    submit: async (key) => {
+      await withRetry(() =>
+        api("PATCH", "/account", {
+          body: { email: email.value, password: currentPassword.value },
+          key,
+        }),
+      );
+      currentPassword.clear();
+      toast(
+        email.value === "" ? gettext("Email address removed.") : gettext("Email address saved."),
+      );
+    },
+    mapErrors: (error) => wrongPasswordErrors(error, currentPassword),
+  });
+  const details = section(gettext("Email address"), element);
+  details.addEventListener("toggle", async () => {
+    if (!details.open || email.value !== "") return;
+    const account = await api("GET", "/account").catch(() => ({}));
+    if (email.value === "") email.input.value = account.email ?? "";
+  });
+  return details;
+}
+
+function passwordSection() {
+  const currentPassword = passwordField("account-password", gettext("Current password"));
+  const newPassword = passwordField("account-new-password", gettext("New password"), true);
+  const { element } = createForm({
+    fields: [currentPassword, newPassword],
+    label: gettext("Change password"),
+    buttonClass: "",
+    failure: gettext("Your password could not be changed"),
+    submit: async (key) => {
+      await withRetry(() =>
+        api("POST", "/account/password", {
+          body: { password: currentPassword.value, new_password: newPassword.value },
+          key,
+        }),
+      );
+      for (const each of [currentPassword, newPassword]) each.clear();
+      toast(gettext("Password changed. You have been logged out on your other devices."));
+    },
+    mapErrors: (error) => wrongPasswordErrors(error, currentPassword),
+  });
+  return section(gettext("Password"), element);
+}
+
+function wrongPasswordErrors({ code }, field) {
+  return code === "forbidden" ? [[field, gettext("Incorrect password.")]] : undefined;
+}
+
+function downloadSection({ user }) {
+  const save = actionButton(
+    gettext("Download"),
+    gettext("Your data could not be downloaded."),
+    async () => {
+      const account = await api("GET", "/account");
+      const orders = [];
+      for (let next = ""; next !== null; ) {
+        const page = await api(
+          "GET",
+          `/orders?limit=${PAGE_SIZE}${next && `&before=${encodeURIComponent(next)}`}`,
+        );
+        orders.push(...page.orders);
+        next = page.next;
+      }
+      const documents = [];
+      for (const order of orders) {
+        for (const each of order.documents ?? []) documents.push(await loadDocument(order, each));
+      }
+      const cart = await api("GET", "/cart");
+      const text = JSON.stringify({ account, cart: cart.items, orders, documents }, null, 2);
+      const link = h("a", {
+        href: URL.createObjectURL(new Blob([text], { type: "application/json" })),
+        download: `${user}.json`,
+      });
+      link.click();
+      setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+    },
+  );
+  return section(
+    gettext("Your data"),
+    h(
+      "p",
+      { class: "muted" },
+      gettext("Download your account details, cart and orders as one file."),
+    ),
+    h("div", {}, save),
+  );
+}
+
+function deletionSection(session) {
+  const open = h(
+    "button",
+    { type: "button", class: "button danger", onclick: () => confirmDeletion(session) },
+    gettext("Delete account…"),
+  );
+  return section(
+    gettext("Delete account"),
+    h(
+      "p",
+      { class: "muted" },
+      gettext(
+        "You can delete your account once you have no open orders. The shop must keep its order records, but they will no longer be linked to you.",
+      ),
+    ),
+    h("div", {}, open),
+  );
+}
+
+/** Open a dialog that explains account deletion and asks for the password. */
+function confirmDeletion(session) {
+  const password = passwordField("delete-password");
+  const { element } = createForm({
+    fields: [password],
+    label: gettext("Permanently delete account"),
+    buttonClass: "danger block",
+    failure: gettext("Your account could not be deleted"),
+    submit: async (key) => {
+      const { user } = session;
+      await session.endSession(() =>
+        withRetry(() => api("DELETE", "/account", { body: { password: password.value }, key })),
+      );
+      writeStored(`contact.${user}`, undefined);
+      dialog.close();
+      toast(gettext("Your account has been deleted."));
+      navigate("/");
+    },
+    mapErrors: (error) => wrongPasswordErrors(error, password),
+  });
+  const consequences = [
+    gettext("Your cart and email address will be deleted immediately."),
+    gettext("You will no longer be able to view your orders."),
+    gettext("This cannot be undone, and your username will become available to others."),
+  ];
+  const dialog = openDialog({
+    title: gettext("Delete your account?"),
+    body: [
+      h(
+        "ul",
+        { class: "consequences" },
+        consequences.map((text) => h("li", {}, text)),
+      ),
+      element,
+    ],
+    actions: [
+      h(
+        "button",
+        { type: "button", class: "button", onclick: () => dialog.close() },
+        gettext("Keep account"),
+      ),
+    ],
+  });
+  password.input.focus();
+}
+
+function keyboardCard(shop) {
+  const keys = h("input", {
+    type: "checkbox",
+    role: "switch",
+    onchange: () => writeStored("keys", keys.checked),
+  });
+  keys.checked = readStored("keys", true);
+  return h(
+    "div",
+    { class: "card card-pad stack-s" },
+    h("h2", {}, gettext("Keyboard")),
+    h("label", { class: "switch" }, keys, gettext("Single-key shortcuts")),
+    h(
+      "p",
+      { class: "muted small" },
+      interpolateNodes(gettext("Press %(key)s for a list."), { key: h("kbd", {}, "?") }),
+      " ",
+      h(
+        "button",
+        { type: "button", class: "link-button", onclick: () => shop.showShortcuts() },
+        gettext("Show shortcuts"),
+      ),
+    ),
+  );
+}

@@ -1,0 +1,121 @@
+// The add-to-cart form of a card or an item page, and the error message of a cart line.
+
+import { announce, announceError } from "../../lib/announce.js";
+import { h, icon, setAttribute, setChildren } from "../../lib/dom.js";
+import { formatInteger } from "../../lib/format.js";
+import { gettext, interpolate, ngettext } from "../../lib/i18n.js";
+import { errorReference } from "../components.js";
+import { cartErrorText, operatorHasNoCartText } from "../error_texts.js";
+import { isStockPublic } from "../settings.js";
+
+/**
+ * Adopt an add-to-cart form from the server. It also shows any error from adding, and a warning
+ * while the cart has more units than are in stock.
+ *
+ * @param id the item's id
+ * @param name a function that returns the item's current name
+ * @param quantity a stepper for the quantity, or null to add one unit
+ */
+export function cartForm(shop, form, id, name, quantity = null) {
+  const { cart, session } = shop;
+  const add = form.querySelector("[type=submit]");
+  const error = form.querySelector(".item-error");
+  const isSoldOut = () => form.closest("[data-sold-out]") !== null;
+  const isBeingReplaced = () => form.closest(".item-view[aria-busy]") !== null;
+  let shown = null; // The failed change or the warning that is on screen.
+  let wasRefused = false; // Whether the operator has tried to add the item.
+
+  form.addEventListener("submit", async (event) => {
+    event.preventDefault();
+    if (isBeingReplaced()) return;
+    const count = quantity ? quantity.read() : 1;
+    const label = name();
+    if (count === null) quantity.input.focus();
+    else if (session.isOperator) {
+      wasRefused = true;
+      update();
+      announceError(operatorHasNoCartText());
+    } else if (isSoldOut())
+      announceError(interpolate(gettext("%(name)s is sold out."), { name: label }));
+    else if (await shop.add(id, count, label))
+      announce(
+        shortageText(cart, id) ??
+          interpolate(gettext("%(name)s added: %(quantity)s in the cart."), {
+            name: label,
+            quantity: cart.quantity(id),
+          }),
+      );
+  });
+  if ("submitted" in form.dataset) form.requestSubmit(); // See early.js.
+
+  function update() {
+    const change = cart.change(id);
+    const isDisabled = isSoldOut() || isBeingReplaced() || session.isOperator;
+    // Only a card's button names its product.
+    add.ariaLabel &&= interpolate(gettext("Add %(name)s to cart"), { name: name() });
+    setAttribute(add, "aria-disabled", isDisabled && "true");
+    setAttribute(add, "aria-busy", change?.running && "true");
+    const problem =
+      wasRefused && session.isOperator
+        ? operatorHasNoCartText()
+        : (change?.failed ?? shortageText(cart, id));
+    if (shown === problem) return;
+    shown = problem;
+    setChildren(
+      error,
+      change?.failed
+        ? lineError(problem, () => cart.dismiss(id))
+        : problem && h("p", { class: "field-error too-many" }, icon("alert"), problem),
+    );
+  }
+
+  return { element: form, update };
+}
+
+/** Return a warning if the cart has more of an item than is left, or else null. */
+function shortageText(cart, id) {
+  const { quantity, stock } = cart.displayLines().find(({ item }) => item === id) ?? {};
+  if (!stock || quantity <= stock) return null; // A sold-out item has its own badge.
+  if (!isStockPublic()) return gettext("Your cart has more than is available.");
+  const message = ngettext(
+    "Your cart has %(quantity)s, but only %(count)s is available.",
+    "Your cart has %(quantity)s, but only %(count)s are available.",
+    stock,
+  );
+  return interpolate(message, { quantity: formatInteger(quantity), count: formatInteger(stock) });
+}
+
+/** Create the error message for a cart line, with buttons to retry and to dismiss it. */
+export function lineError({ error, retry }, dismiss) {
+  return h(
+    "div",
+    { class: "line-error" },
+    h(
+      "p",
+      { class: "field-error wrap-anywhere" },
+      icon("alert"),
+      h(
+        "span",
+        {},
+        error.outcomeUnknown
+          ? gettext("The shop did not respond. It is safe to try again.")
+          : cartErrorText(error),
+      ),
+    ),
+    error.code === "internal" && errorReference(error),
+    h(
+      "div",
+      { class: "row-s" },
+      h(
+        "button",
+        { type: "button", class: "link-button small", onclick: retry },
+        gettext("Try again"),
+      ),
+      h(
+        "button",
+        { type: "button", class: "link-button small", onclick: dismiss },
+        gettext("Dismiss"),
+      ),
+    ),
+  );
+}

@@ -1,0 +1,97 @@
+// Updates the price and the stock in the server's markup, in the server's words.
+
+import { LOW_STOCK_MAX, UNTRACKED_STOCK } from "../../../generated/constants.js";
+import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
+import { decimals, formatInteger, formatMoney } from "../../lib/format.js";
+import { gettext, interpolate, ngettext } from "../../lib/i18n.js";
+import { isStockPublic } from "../settings.js";
+import { contentText, unitPrice } from "./unit_prices.js";
+
+/**
+ * Show the stock and price of a product in its card or on its page, and return the new text of the
+ * stock if that has changed.
+ *
+ * @param variants the product's items that are for sale, which may be none
+ */
+export function showLiveValues(container, variants) {
+  const units = variants.reduce((sum, item) => sum + item.stock, 0);
+  const stock = units === 0 || isStockPublic() ? units : UNTRACKED_STOCK;
+  setAttribute(container, "data-sold-out", stock === 0);
+  if (variants.length > 0 && decimals !== null) showOffer(container, variants);
+  const badge = container.querySelector("[data-stock]");
+  const [className, text] =
+    variants.length > 0 ? stockLabel(stock) : ["bad", gettext("No longer sold")];
+  if (badge.textContent === text) return null;
+  // The server's markup has a number only if it is low, so filling one in is not a change.
+  const isFilledIn = badge.dataset.stock === "untracked" && className === "ok";
+  setAttribute(badge, "class", `badge dot ${className}`);
+  setAttribute(badge, "data-stock", stock >= UNTRACKED_STOCK ? "untracked" : stock);
+  setText(badge, text);
+  if (isFilledIn) return null;
+  void badge.offsetWidth; // Force a reflow to restart the animation.
+  badge.classList.add("changed");
+  return text;
+}
+
+/** Return the CSS class and the text of a stock badge. */
+function stockLabel(stock) {
+  if (stock === 0) return ["bad", gettext("Sold out")];
+  if (stock <= LOW_STOCK_MAX) return ["warn", lowStockText(stock)];
+  if (stock >= UNTRACKED_STOCK) return ["ok", gettext("In stock")];
+  return [
+    "ok",
+    interpolate(ngettext("%(count)s in stock", "%(count)s in stock", stock), {
+      count: formatInteger(stock),
+    }),
+  ];
+}
+
+export function lowStockText(stock) {
+  return interpolate(ngettext("Only %(count)s left", "Only %(count)s left", stock), {
+    count: formatInteger(stock),
+  });
+}
+
+/** Show the lowest price of the variants in stock, or of all if they are sold out. */
+function showOffer(container, variants) {
+  const inStock = variants.filter((item) => item.stock > 0);
+  const offered = inStock.length > 0 ? inStock : variants;
+  // Among equal prices, keep the server's choice, because net contents may differ.
+  const first = offered.find(({ id }) => id === container.dataset.item) ?? offered[0];
+  const cheapest = offered.reduce((a, b) => (b.price < a.price ? b : a), first);
+  const varies = offered.some((item) => item.price !== cheapest.price);
+  showPrice(container.querySelector(".item-price"), cheapest, varies);
+  showUnitPrice(container.querySelector(".unit-price"), cheapest);
+}
+
+function showUnitPrice(element, item) {
+  const texts = [contentText(item), unitPrice(item)].filter(Boolean);
+  if (element.textContent === texts.join(" ")) return;
+  setChildren(
+    element,
+    texts.map((text, n) => [n > 0 && " ", h("span", {}, text)]),
+  );
+}
+
+function showPrice(element, { price, compare_at_price: regular }, varies) {
+  const isOnSale = !varies && regular > price;
+  const hidden = (text) => h("span", { class: "visually-hidden" }, text, " ");
+  const next = h(
+    "p",
+    {},
+    isOnSale && hidden(gettext("Sale price")),
+    varies
+      ? interpolate(gettext("from %(price)s"), { price: formatMoney(price) })
+      : formatMoney(price),
+    isOnSale && [
+      " ",
+      h("s", { class: "was" }, hidden(gettext("Regular price")), formatMoney(regular)),
+    ],
+  );
+  if (element.textContent === next.textContent) return;
+  const { length } = formatMoney(price);
+  element.classList.toggle("on-sale", isOnSale);
+  element.classList.toggle("long", length > 12 && length <= 17);
+  element.classList.toggle("longest", length > 17);
+  setChildren(element, [...next.childNodes]);
+}

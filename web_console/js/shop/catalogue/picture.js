@@ -1,0 +1,36 @@
+// Thumbnails of items, with a generated placeholder for items that have no picture.
+
+import { THUMBNAIL_WIDTHS } from "../../../generated/constants.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { placeholderImage } from "../components.js";
+
+/** Create the thumbnail for a line of a cart or an order. Its item must be watched. */
+export function thumbnail(inventory, id) {
+  const element = h("div", { class: "line-picture" });
+  let shown;
+
+  function update() {
+    const picture = inventory.picture(id);
+    const seed = inventory.items.get(id)?.group ?? id; // Variants share a placeholder.
+    if (shown === (picture ?? seed)) return;
+    shown = picture ?? seed;
+    setChildren(element, picture ? image(picture, seed) : placeholderImage(seed));
+  }
+
+  update();
+  return { element, update };
+}
+
+function image(picture, seed) {
+  const isUploaded = !picture.includes("://");
+  return h("img", {
+    class: "picture",
+    src: isUploaded
+      ? `/pictures/${encodeURIComponent(picture)}?width=${THUMBNAIL_WIDTHS.small}`
+      : picture,
+    alt: "",
+    loading: "lazy",
+    decoding: "async",
+    onerror: ({ target }) => target.replaceWith(placeholderImage(seed)),
+  });
+}

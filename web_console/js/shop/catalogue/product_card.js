@@ -1,0 +1,48 @@
+// A product's card from the server: its live values, and its button that adds to the cart.
+
+import { announce } from "../../lib/announce.js";
+import { setAttribute, setText } from "../../lib/dom.js";
+import { formatInteger } from "../../lib/format.js";
+import { interpolate, ngettext } from "../../lib/i18n.js";
+import { cartForm } from "../cart/cart_form.js";
+import { itemIds } from "../server_page.js";
+import { showLiveValues } from "./live_values.js";
+
+/** Adopt the card of one product. */
+export function productCard(shop, element) {
+  const { inventory } = shop;
+  const { item: id, group } = element.dataset;
+  const ids = itemIds(element);
+  const link = element.querySelector(".item-name a");
+  const inCart = element.querySelector(".item-held");
+  const form = element.querySelector("form");
+  const buying = form && cartForm(shop, form, id, () => link.textContent);
+
+  return {
+    element,
+    ids,
+    focus: () => element.querySelector(".item-buy .button").focus(),
+    /** @param lines the cart's display lines */
+    update(lines) {
+      const cartQuantity = lines
+        .filter(({ item }) => item === id || (group && inventory.items.get(item)?.group === group))
+        .reduce((sum, line) => sum + line.quantity, 0);
+      setText(
+        inCart,
+        interpolate(ngettext("%(count)s in cart", "%(count)s in cart", cartQuantity), {
+          count: formatInteger(cartQuantity),
+        }),
+      );
+      setAttribute(inCart, "hidden", cartQuantity === 0);
+      const variants = inventory.forSale(ids);
+      if (variants !== null) {
+        const shown = variants.find((item) => item.id === id) ?? variants[0];
+        if (shown) setText(link, shown.title ?? shown.group ?? shown.name);
+        const newStock = showLiveValues(element, variants);
+        if (newStock && (cartQuantity > 0 || element.matches(":focus-within")))
+          announce(`${link.textContent}: ${newStock}.`);
+      }
+      buying?.update();
+    },
+  };
+}

@@ -1,0 +1,111 @@
+// The checkout's optional fields for the invoice: a billing address and a VAT ID.
+
+import { h, setText } from "../../lib/dom.js";
+import { gettext } from "../../lib/i18n.js";
+import { declineText } from "../error_texts.js";
+import { errorMessage, field, textOf } from "../field.js";
+import { addressFields } from "./address_fields.js";
+
+const INVALID_VAT_ID = gettext("Enter your VAT ID with its country code, such as DE123456789.");
+
+export function billingFields(draft, countries) {
+  const address = addressFields(draft, countries, "billing");
+  const vatId = field("vat-id", gettext("VAT ID"), {
+    type: "text",
+    name: "vat_id",
+    required: true,
+    autocomplete: "off",
+    autocapitalize: "characters",
+    spellcheck: "false",
+    oninput: () => vatId.setError(""),
+  });
+  draft.bind(vatId.input);
+  draft.subscribe(() => vatId.setError(""));
+  const addressPart = optionalPart("billing_address", draft, address.element);
+  const vatPart = optionalPart("vat_id", draft, vatId.element);
+
+  return {
+    element: h("div", { class: "stack" }, addressPart.element, vatPart.element),
+    /**
+     * Update the fields.
+     *
+     * @param isShown whether the section that contains them is shown
+     * @param isShipped false if that section's address is only for the invoice anyway
+     * @param likely the countries to preselect, best first
+     */
+    draw({ isShown, isShipped, hasAddress, likely }) {
+      const label = hasAddress
+        ? gettext("Use a different billing address")
+        : gettext("Add a billing address");
+      addressPart.draw(isShown && isShipped, label);
+      vatPart.draw(isShown, gettext("Add a VAT ID to the invoice"));
+      if (addressPart.isChosen) address.draw(null, likely);
+    },
+    /** Whether the billing address, if there is one, has the fields of its country. */
+    get isReady() {
+      return !addressPart.isChosen || address.isReady;
+    },
+    /** The arguments for the checkout. */
+    get value() {
+      return {
+        billing_address: addressPart.isChosen ? address.value : undefined,
+        vat_id: vatPart.isChosen ? textOf(vatId.input) : undefined,
+      };
+    },
+    /** Show the errors, and return the invalid controls. */
+    check() {
+      const invalid = addressPart.isChosen ? address.check() : [];
+      if (!vatPart.isChosen || textOf(vatId.input) !== "") return invalid;
+      vatId.setError(INVALID_VAT_ID);
+      return [...invalid, vatId.input];
+    },
+    /** Show the server's error. Returns the control at fault, or null if it is not shown. */
+    showError(path, error) {
+      const [argument, name] = path.split(".");
+      const part = argument === "vat_id" ? vatPart : addressPart;
+      if (!part.isChosen) return null;
+      if (name !== undefined) return address.showError(name, declineText(error));
+      const isUpgrading = error.details.field === undefined || error.details.reason === "not_yet";
+      if (isUpgrading) return part.showUnavailable();
+      vatId.setError(INVALID_VAT_ID);
+      return vatId.input;
+    },
+  };
+}
+
+/** Create a checkbox that reveals `content`. The draft remembers whether it is ticked. */
+function optionalPart(name, draft, content) {
+  const [id, entry] = [`has-${name.replace("_", "-")}`, `has_${name}`];
+  const input = h("input", {
+    type: "checkbox",
+    id,
+    "aria-describedby": `${id}-error`,
+    oninput: () => {
+      draft.set(entry, input.checked ? "yes" : "");
+      error.set("");
+    },
+  });
+  const label = h("label", { for: id });
+  const error = errorMessage(`${id}-error`, input);
+  const checkbox = h("div", { class: "check" }, input, label);
+  const element = h("div", { class: "stack" }, checkbox, error.element);
+
+  return {
+    element,
+    draw(isOffered, text) {
+      element.hidden = !isOffered;
+      setText(label, text);
+      input.checked = draft.get(entry) !== "";
+      // Unwanted fields leave the form, so that a browser cannot autofill them.
+      if (!input.checked) content.remove();
+      else if (content.parentNode === null) element.append(content);
+    },
+    get isChosen() {
+      return input.checked && !element.hidden;
+    },
+    showUnavailable() {
+      error.set(gettext("The shop cannot accept this right now. Try again in a few minutes."));
+      return input;
+    },
+  };
+}

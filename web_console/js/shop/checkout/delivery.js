@@ -1,0 +1,167 @@
+// The checkout's section for delivery: shipping or pickup, the addresses and the shipping method.
+
+import { OTHER_COUNTRIES } from "../../../generated/constants.js";
+import { h, setText } from "../../lib/dom.js";
+import { gettext, pgettext } from "../../lib/i18n.js";
+import { shippingPrice } from "../cart/totals.js";
+import { formSection } from "../components.js";
+import { declineText } from "../error_texts.js";
+import { addressFields } from "./address_fields.js";
+import { billingFields } from "./billing.js";
+import { choiceList } from "./choice_list.js";
+
+const MODES = [
+  { id: "ship", name: gettext("Ship to my address") },
+  { id: "pickup", name: pgettext("delivery", "Pick up") },
+];
+
+export function deliverySection(settings, draft, countries) {
+  const section = formSection("delivery", "");
+  const address = addressFields(draft, countries);
+  const billing = billingFields(draft, countries);
+  const modes = choiceList("delivery-mode", section.title, (id) => {
+    draft.set("delivery", id);
+    forgetMethod();
+  });
+  const methodTitle = h("h3", { id: "shipping-method-title" });
+  const methods = choiceList("shipping-method", methodTitle, (id) =>
+    draft.set("shipping_method", id),
+  );
+  const methodBox = h("div", { class: "stack-s" }, methodTitle, methods.element);
+  const addressHint = h(
+    "p",
+    { class: "small muted" },
+    gettext("Nothing in this order is shipped. Your address is for the invoice."),
+  );
+  section.body.append(modes.element, addressHint, address.element, methodBox, billing.element);
+  address.element.addEventListener("input", ({ target }) => {
+    if (target.id === "address-country") forgetMethod();
+  });
+  let isPickup = false;
+  let hasAddress = false;
+  let hasMethods = false;
+  let isMethodMissing = false; // Whether the list shows the error for an order without a method.
+  let quote = null;
+
+  function forgetMethod() {
+    draft.set("shipping_method", "");
+    methods.setError("");
+  }
+
+  /** Return the id of the method to price, or undefined for the cheapest delivery. */
+  function wantedMethod() {
+    if (!hasMethods) return undefined;
+    const wanted = settings.shipping_methods.find(({ id }) => id === draft.get("shipping_method"));
+    if (wanted !== undefined && Boolean(wanted.pickup) === isPickup) return wanted.id;
+    return isPickup ? settings.shipping_methods.find((each) => each.pickup).id : undefined;
+  }
+
+  function drawAddresses(isShipped) {
+    const served = settings.ships_to;
+    const isLimited = hasMethods && served.length > 0 && !served.includes(OTHER_COUNTRIES);
+    const browserCountry = /-([A-Z]{2})\b/.exec(navigator.language)?.[1];
+    const likely = [settings.country, browserCountry, isLimited && served[0]];
+    if (hasAddress) address.draw(isLimited ? served : null, likely);
+    billing.draw({
+      isShown: !section.element.hidden,
+      isShipped,
+      hasAddress,
+      likely: [draft.get("country"), ...likely],
+    });
+  }
+
+  return {
+    element: section.element,
+    address,
+    /**
+     * Update the section.
+     *
+     * @param quotes the quotes; without one, the section is hidden
+     * @param asksForAddress whether the shop requires an address whatever the order
+     */
+    draw(quotes, asksForAddress) {
+      quote = quotes.quote;
+      const isShipped = quote?.requires_shipping ?? false;
+      const deliveries = settings.shipping_methods.filter((method) => !method.pickup);
+      const hasPickups = deliveries.length < settings.shipping_methods.length;
+      hasMethods = isShipped && settings.shipping_methods.length > 0;
+      isPickup =
+        hasMethods && hasPickups && (deliveries.length === 0 || draft.get("delivery") === "pickup");
+      hasAddress =
+        quote !== null &&
+        !isPickup &&
+        (hasMethods || asksForAddress || settings.tax_rates.length > 0);
+
+      section.element.hidden = !hasAddress && !hasMethods;
+      setText(section.title, isShipped ? gettext("Delivery") : gettext("Billing address"));
+      modes.element.hidden = !(hasMethods && hasPickups && deliveries.length > 0);
+      modes.show(MODES, isPickup ? "pickup" : "ship");
+      addressHint.hidden = isShipped;
+      address.element.hidden = !hasAddress;
+      drawAddresses(isShipped);
+      methodBox.hidden = !hasMethods;
+      setText(methodTitle, isPickup ? gettext("Pickup location") : gettext("Shipping method"));
+    },
+    /** Update the list of shipping methods. Until a new quote arrives, it shows the last one's. */
+    drawMethods({ isCurrent, declined }) {
+      if (!hasMethods) return;
+      const options = quote.shipping_options
+        .filter((option) => Boolean(option.pickup) === isPickup)
+        .map(({ id, name, price, instructions }) => ({
+          id,
+          name,
+          price: shippingPrice(price),
+          details: instructions,
+        }));
+      let emptyText = gettext("Choose a country to see the shipping methods.");
+      if (!isCurrent) emptyText = gettext("Loading…");
+      else if (declined !== null) emptyText = declineText(declined) ?? emptyText;
+      const chosen = (!isCurrent && wantedMethod()) || quote.shipping_method;
+      methods.show(options, chosen, emptyText);
+      if (isMethodMissing && chosen !== null) methods.setError("");
+      isMethodMissing &&= chosen === null;
+    },
+    get hasAddress() {
+      return hasAddress;
+    },
+    get isReady() {
+      return (!hasAddress || address.isReady) && billing.isReady;
+    },
+    /** The arguments for the quote. */
+    get choices() {
+      const { country, region } = hasAddress ? address.value : {};
+      return {
+        address: country ? { country, region } : undefined,
+        shipping_method: wantedMethod(),
+      };
+    },
+    /** The arguments for the checkout. */
+    get value() {
+      return {
+        address: hasAddress ? address.value : undefined,
+        shipping_method: quote?.shipping_method ?? undefined,
+        ...billing.value,
+      };
+    },
+    /** Show the errors, and return the invalid controls. */
+    check() {
+      const invalid = hasAddress ? address.check() : [];
+      isMethodMissing = hasMethods && quote.shipping_method === null;
+      if (isMethodMissing)
+        invalid.push(methods.setError(gettext("This order needs a delivery method.")));
+      return [...invalid, ...billing.check()];
+    },
+    /** Show the server's error. Returns the control at fault, or null if it is not shown. */
+    showError(field, error) {
+      if (/^(billing_address|vat_id)/.test(field)) return billing.showError(field, error);
+      if (field !== "shipping_method") {
+        const [, name = "country"] = field.split(".");
+        return hasAddress ? address.showError(name, declineText(error)) : null;
+      }
+      if (!hasMethods) return null;
+      draft.set("shipping_method", "");
+      // If no method can carry the order, the list says so in place of its options.
+      return methods.setError(error.details.reason === "too_heavy" ? "" : declineText(error));
+    },
+  };
+}

@@ -1,0 +1,62 @@
+// API calls for the order in the page's URL, with the customer's session or a private link.
+
+import { api } from "../../lib/api.js";
+import { currentRoute, urlFor } from "../router.js";
+
+const PAYMENT_TIMEOUT_MS = 30_000;
+
+function orderId() {
+  return currentRoute().path[1];
+}
+
+function callPath(suffix) {
+  return `/orders/${encodeURIComponent(orderId())}${suffix}`;
+}
+
+/** Return the access key from the order's private link, or undefined. */
+export function accessKey() {
+  return currentRoute().query.get("key") ?? keptAccessKey();
+}
+
+/** Return the URL of the order, or of a page below it. A private link stays a private link. */
+export function orderUrl(...below) {
+  return urlFor(["orders", orderId(), ...below], { key: accessKey() });
+}
+
+export function fetchOrder(stale) {
+  if (accessKey()) return api("POST", callPath("/view"), { body: { access_key: accessKey() } });
+  return api("GET", callPath(stale ? "?stale=true" : ""));
+}
+
+/** Resolve to the URL of Stripe's page for paying the order. */
+export async function startPayment() {
+  keepAccessKey();
+  return (await paymentCall("/pay")).url;
+}
+
+/** Have the shop ask Stripe whether the order is paid, and resolve to the order. */
+export function checkPayment() {
+  return paymentCall("/check-payment");
+}
+
+function paymentCall(suffix) {
+  const body = { access_key: accessKey() };
+  return api("POST", callPath(suffix), { body, timeout: PAYMENT_TIMEOUT_MS });
+}
+
+// Stripe is not given the private link, so this tab keeps its key for the customer's return.
+function keepAccessKey() {
+  try {
+    if (accessKey()) sessionStorage.setItem(`cartnet.order.${orderId()}`, accessKey());
+  } catch {
+    // Storage is blocked. The customer can open the private link again.
+  }
+}
+
+function keptAccessKey() {
+  try {
+    return sessionStorage.getItem(`cartnet.order.${orderId()}`) ?? undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,119 @@
+// The labels that customers see for an order's status and history.
+
+import { h } from "../../lib/dom.js";
+import { formatInteger } from "../../lib/format.js";
+import { gettext, interpolate, ngettext, pgettext } from "../../lib/i18n.js";
+import { isMovedToCart } from "./unpaid_order.js";
+
+const DELIVERY_BADGES = {
+  open: ["ok dot", pgettext("order status", "Placed")],
+  packed: ["accent dot", pgettext("order status", "Packed")],
+  shipped: ["ok dot", pgettext("order status", "Shipped")],
+  returned: ["", pgettext("order status", "Returned")],
+};
+const CHANGE_LABELS = {
+  open: pgettext("order status", "Processing"),
+  packed: pgettext("order status", "Packed"),
+  shipped: pgettext("order status", "Shipped"),
+  returned: pgettext("order status", "Returned"),
+  paid: pgettext("order status", "Paid"),
+  cancelled: pgettext("order status", "Cancelled"),
+  refunded: pgettext("order status", "Refunded"),
+  settled: pgettext("order status", "Paid"),
+  extended: gettext("Payment deadline extended"),
+  clearing: gettext("Payment processing"),
+  payment_failed: gettext("Payment failed"),
+  refunding: gettext("Refund pending"),
+  refunding_ended: pgettext("order status", "Processing"),
+  refund_due: gettext("Refund approved"),
+  refund_pending: gettext("Refund pending"),
+  refund_done: gettext("Refund completed"),
+};
+
+/** Return a title such as "Order 1042", or "Order" if the order has no number. */
+export function orderTitle(order) {
+  return order?.number
+    ? interpolate(gettext("Order %(number)s"), { number: order.number })
+    : pgettext("heading", "Order");
+}
+
+/** Create the badge that shows an order's status. */
+export function statusBadge(order) {
+  if (order.status === "pending")
+    return h(
+      "span",
+      { class: "badge warn" },
+      h("span", { class: "spinner" }),
+      pgettext("order status", "Pending"),
+    );
+  if (order.status === "unpaid" && order.clearing && !order.payment_action)
+    return h("span", { class: "badge accent dot" }, CHANGE_LABELS.clearing);
+  if (order.status === "unpaid")
+    return h("span", { class: "badge warn dot" }, gettext("Awaiting payment"));
+  if (order.status === "cancelled" && !isReturned(order))
+    return h(
+      "span",
+      { class: "badge" },
+      isExpired(order) ? gettext("Not paid in time") : CHANGE_LABELS.cancelled,
+    );
+  const [className, label] = DELIVERY_BADGES[order.delivery] ?? DELIVERY_BADGES.open;
+  return h("span", { class: `badge ${className}` }, label);
+}
+
+/** Return whether an order was cancelled automatically because its payment deadline passed. */
+export function isExpired(order) {
+  const cancellation = (order.changes ?? []).find((change) => change.what === "cancelled");
+  return order.status === "cancelled" && cancellation !== undefined && cancellation.by === null;
+}
+
+/** Return whether an order was shipped and then returned. */
+export function isReturned(order) {
+  return order.delivery === "returned";
+}
+
+/** Return an order's history, oldest first, as `{ at, label, note }` entries. */
+export function orderHistory(order) {
+  const placement = { at: order.placed_at, label: pgettext("order status", "Ordered"), note: null };
+  const changes = (order.changes ?? []).map(({ at, by, what, note }) => {
+    if (what === "cancelled" && by === null)
+      return { at, label: gettext("Cancelled: not paid in time"), note: null };
+    if (what === "cancelled" && isMovedToCart(order))
+      return { at, label: gettext("Moved back to your cart"), note: null };
+    if (what === "clearing" && order.payment_action)
+      return { at, label: gettext("Awaiting payment"), note: null };
+    const kind = what === "cancelled" && isReturned(order) ? "returned" : what;
+    const isOwn = kind === "cancelled" && by === order.user;
+    // The note of a payment is the payment provider's reference.
+    return {
+      at,
+      label: isOwn
+        ? gettext("Cancelled by you")
+        : (CHANGE_LABELS[kind] ?? gettext("Order updated")),
+      note:
+        (what === "paid" || what === "settled") && note
+          ? interpolate(gettext("Reference %(reference)s"), { reference: note })
+          : note,
+    };
+  });
+  return [placement, ...changes];
+}
+
+/** Return the time left until a Unix timestamp in seconds, for example "28 minutes left". */
+export function timeLeftText(seconds) {
+  const minutes = Math.floor((seconds - Date.now() / 1000) / 60);
+  const hours = Math.floor(minutes / 60);
+  // Just after the order, a period of 14 days must not be shown as 13.
+  const days = Math.floor((hours + 1) / 24);
+  if (minutes < 1) return gettext("less than a minute left");
+  if (hours < 2)
+    return interpolate(ngettext("%(count)s minute left", "%(count)s minutes left", minutes), {
+      count: formatInteger(minutes),
+    });
+  if (hours < 48)
+    return interpolate(ngettext("%(count)s hour left", "%(count)s hours left", hours), {
+      count: formatInteger(hours),
+    });
+  return interpolate(ngettext("%(count)s day left", "%(count)s days left", days), {
+    count: formatInteger(days),
+  });
+}

@@ -1,0 +1,258 @@
+// The panels above a receipt, for an order that is new, unpaid or cancelled.
+
+import { copyButton } from "../../lib/clipboard.js";
+import { h, icon } from "../../lib/dom.js";
+import { formatDeadline, formatMoney } from "../../lib/format.js";
+import { gettext, interpolate, interpolateNodes } from "../../lib/i18n.js";
+import { paymentReference } from "../../lib/invoice.js";
+import { linkButton } from "../components.js";
+import { isExpired, isReturned } from "./order_labels.js";
+import { isMovedToCart } from "./unpaid_order.js";
+
+/** Return whether this is a rehearsal, whose payment links would take real money. */
+function isRehearsal() {
+  return document.querySelector("body > #rehearsal") !== null;
+}
+
+function panel(id, className, iconName, headline, text, ...actions) {
+  return h(
+    "section",
+    { class: "card thanks", id, "aria-labelledby": `${id}-title` },
+    h("span", { class: `thanks-mark ${className}` }, icon(iconName)),
+    h("div", { class: "stack-s" }, h("h2", { id: `${id}-title` }, headline), text),
+    actions.some(Boolean) && h("div", { class: "row" }, actions),
+  );
+}
+
+export function thankYouPanel(order, isGuest) {
+  const text = isGuest
+    ? gettext(
+        "You can track your order on this page. Create an account now to keep it in your order history.",
+      )
+    : gettext("You can track your order on this page.");
+  const isDue = order.payment_method?.id === "on_delivery" && !order.payment;
+  const total = formatMoney(order.total, order);
+  return panel(
+    "thanks",
+    "ok",
+    "check",
+    gettext("Thank you for your order"),
+    [
+      isDue && h("p", {}, interpolate(gettext("Pay %(total)s when you receive it."), { total })),
+      h("p", { class: "muted" }, text),
+    ],
+    linkButton("/", gettext("Continue shopping"), "primary"),
+    isGuest
+      ? linkButton("/#/register", gettext("Create an account"))
+      : linkButton("/#/orders", gettext("Your orders")),
+  );
+}
+
+/**
+ * Create the panel of an unpaid order.
+ *
+ * @param timeLeft the element that shows the time until the deadline
+ * @param ownerButtons the buttons that change and cancel the order; false for its private link
+ */
+export function paymentPanel(order, { settings, cardPayment, timeLeft, ownerButtons }) {
+  if (order.payment_action) return actionPanel(order);
+  if (order.clearing) return clearingPanel();
+  if (cardPayment.state === "checking" || cardPayment.state === "paid") {
+    const text = h("p", { class: "muted" }, gettext("This takes only a moment."));
+    return panel("checking", "", "clock", gettext("Confirming your payment"), text);
+  }
+  const isByCard = order.payment_method?.id === "stripe";
+  const [text, button] = isByCard
+    ? cardInstructions(order, cardPayment)
+    : otherInstructions(order, settings);
+  return panel(
+    "to-pay",
+    "warn",
+    "clock",
+    interpolate(gettext("%(total)s to pay"), { total: formatMoney(order.total, order) }),
+    [
+      // An unpaid card order is an interrupted checkout, so it is too early for thanks.
+      !isByCard && h("p", {}, h("strong", {}, gettext("Thank you for your order."))),
+      h(
+        "p",
+        {},
+        interpolateNodes(gettext("Your items are reserved until %(deadline)s: %(time_left)s."), {
+          deadline: formatDeadline(order.pay_by),
+          time_left: timeLeft,
+        }),
+      ),
+      text,
+      h("p", { class: "small muted" }, gettext("This page will update when your payment arrives.")),
+      !ownerButtons &&
+        h(
+          "p",
+          { class: "small muted" },
+          gettext("To change this order, use the browser or the account with which you placed it."),
+        ),
+    ],
+    button,
+    ownerButtons,
+  );
+}
+
+/** Create the panel that asks the customer to pay a voucher, or to take another step at Stripe. */
+function actionPanel(order) {
+  const { kind, url, expires_at: expiresAt = Infinity } = order.payment_action;
+  const [request, label] =
+    kind === "voucher"
+      ? [gettext("Please pay your voucher by %(deadline)s."), gettext("Show the voucher")]
+      : [
+          gettext("Please follow Stripe's instructions by %(deadline)s."),
+          gettext("Complete your payment"),
+        ];
+  const deadline = formatDeadline(Math.min(expiresAt, order.pay_by));
+  const delay = gettext("Once you have done so, your payment can take several days to arrive.");
+  return panel(
+    "payment-action",
+    "warn",
+    "clock",
+    interpolate(gettext("%(total)s to pay"), { total: formatMoney(order.total, order) }),
+    [h("p", {}, interpolate(request, { deadline })), h("p", { class: "muted" }, delay)],
+    url && !isRehearsal() && linkButton(url, label, "primary"),
+  );
+}
+
+function clearingPanel() {
+  const text = gettext("Your payment can take several days to arrive. Your items stay reserved.");
+  return panel(
+    "clearing",
+    "ok",
+    "clock",
+    gettext("Thank you for your order"),
+    h("p", {}, text),
+    linkButton("/", gettext("Continue shopping"), "primary"),
+  );
+}
+
+function instructions(text) {
+  return text && h("p", { class: "typed payment-text", id: "payment-text", dir: "auto" }, text);
+}
+
+function cardInstructions(order, cardPayment) {
+  const { state, problem } = cardPayment;
+  const unconfirmed = gettext("Your payment is not confirmed yet. If you have paid, please wait.");
+  const hasFailed = order.changes?.some(({ what }) => what === "payment_failed");
+  const label = order.payment_method.dashboard ? gettext("Pay now") : gettext("Pay by card");
+  return [
+    [
+      hasFailed &&
+        h("p", { class: "notice bad" }, gettext("Your payment has failed. Please pay again.")),
+      instructions(order.payment_method.instructions),
+      state === "unconfirmed" && !hasFailed && h("p", { class: "notice" }, unconfirmed),
+      problem !== null && h("p", { class: "notice bad", id: "payment-problem" }, problem),
+    ],
+    h(
+      "button",
+      {
+        type: "button",
+        class: "button primary large",
+        id: "pay",
+        "data-focus": "pay",
+        "aria-busy": state === "starting" && "true",
+        onclick: () => cardPayment.start(),
+      },
+      state === "starting" ? gettext("Opening the payment page…") : label,
+    ),
+  ];
+}
+
+function otherInstructions(order, settings) {
+  const method = order.payment_method ?? { id: "outside" };
+  const isOutside = method.id === "outside";
+  const link = isOutside && !isRehearsal() ? settings.paymentLink(order) : null;
+  const text = method.instructions ?? (isOutside ? settings.payment_text : null);
+  const { reference, request } = paymentReference(order);
+  return [
+    text
+      ? [instructions(text), h("p", {}, request), copyButtons(onlyIban(text), reference)]
+      : link === null && h("p", {}, gettext("The shop will tell you how to pay."), " ", request),
+    link !== null &&
+      h(
+        "a",
+        { class: "button primary large", href: link, id: "pay", "data-focus": "pay" },
+        gettext("Pay now"),
+      ),
+  ];
+}
+
+function copyButtons(iban, reference) {
+  return h(
+    "div",
+    { class: "row" },
+    iban && copyButton(iban, gettext("Copy IBAN"), { "data-focus": "iban" }),
+    copyButton(reference, gettext("Copy reference"), { "data-focus": "reference" }),
+  );
+}
+
+/** Return the IBAN in a text without its spaces, or null unless there is exactly one. */
+function onlyIban(text) {
+  const ibans = [];
+  for (const [, words] of text.matchAll(/\b(?=([A-Z]{2}\d{2}(?:\p{Zs}?[A-Z\d]){11,30})\b)/gu)) {
+    // The last words may belong to something else, such as a BIC. The checksum tells.
+    const groups = words.split(/\s/);
+    while (groups.length > 0 && !isIban(groups.join(""))) groups.pop();
+    if (groups.length > 0) ibans.push(groups.join(""));
+  }
+  return ibans.length === 1 ? ibans[0] : null;
+}
+
+function isIban(text) {
+  const digits = (text.slice(4) + text.slice(0, 4)).replace(/[A-Z]/g, (c) => parseInt(c, 36));
+  return text.length >= 15 && BigInt(digits) % 97n === 1n;
+}
+
+export function cancellationPanel(order, reorderButton) {
+  const [iconName, headline, text] = cancellationText(order);
+  return panel(
+    "cancelled",
+    "",
+    iconName,
+    headline,
+    [h("p", { class: "muted" }, text), refundSummary(order)],
+    isMovedToCart(order) ? linkButton("/#/cart", gettext("View cart"), "primary") : reorderButton,
+  );
+}
+
+/** Return the icon, headline and explanation for a cancelled order. */
+function cancellationText(order) {
+  if (isExpired(order))
+    return [
+      "clock",
+      gettext("The payment deadline has passed"),
+      gettext("The order was not paid in time, so its items are no longer reserved."),
+    ];
+  if (isMovedToCart(order))
+    return [
+      "bag",
+      gettext("You have changed this order"),
+      gettext("It was cancelled, and its items went back into your cart."),
+    ];
+  if (isReturned(order))
+    return [
+      "box",
+      gettext("This order was returned"),
+      gettext("The shop has received the returned items."),
+    ];
+  return ["close", gettext("This order was cancelled"), gettext("Nothing will be shipped.")];
+}
+
+function refundSummary(order) {
+  // An earlier release reports a refund only as part of the payment.
+  const { amount, refund: status } = order.payment ?? {};
+  const refunds = order.refunds ?? (status ? [{ amount, status }] : []);
+  const sentence = (message, isDone) => {
+    const sum = refunds
+      .filter((refund) => (refund.status === "done") === isDone)
+      .reduce((total, refund) => total + refund.amount, 0);
+    return sum > 0 && h("p", {}, interpolate(message, { amount: formatMoney(sum, order) }));
+  };
+  return [
+    sentence(gettext("You have been refunded %(amount)s."), true),
+    sentence(gettext("Your refund of %(amount)s is pending."), false),
+  ];
+}

@@ -1,0 +1,164 @@
+// The receipt of an order, which prints on one page.
+
+import { h } from "../../lib/dom.js";
+import { formatDateTime, formatInteger, formatMoney } from "../../lib/format.js";
+import { gettext, pgettext } from "../../lib/i18n.js";
+import { customerLines, labelledValues, paymentMethodName } from "../../lib/invoice.js";
+import { totalRows } from "../cart/totals.js";
+import { statusBadge } from "./order_labels.js";
+
+/** @param pictureOf a function that returns the thumbnail element for an item's id */
+export function receipt(order, pictureOf) {
+  return h(
+    "div",
+    { class: "card receipt" },
+    h(
+      "div",
+      { class: "card-head" },
+      h(
+        "div",
+        {},
+        h(
+          "h2",
+          { id: "order-details" },
+          order.status === "placed" ? gettext("Receipt") : gettext("Order summary"),
+        ),
+        h(
+          "p",
+          { class: "small muted" },
+          order.placed_at === null
+            ? gettext("Submitted, not confirmed yet.")
+            : formatDateTime(order.placed_at),
+        ),
+        !order.number && h("p", { class: "small muted mono wrap-anywhere" }, order.id),
+      ),
+      h(
+        "div",
+        { class: "row-s" },
+        statusBadge(order),
+        order.status === "placed" &&
+          h(
+            "button",
+            {
+              type: "button",
+              class: "button small",
+              "data-focus": "print",
+              onclick: () => print(),
+            },
+            gettext("Print"),
+          ),
+      ),
+    ),
+    h(
+      "div",
+      { class: "table-wrap", tabindex: "0", role: "region", "aria-labelledby": "order-details" },
+      table(order, pictureOf),
+    ),
+    deliveryDetails(order),
+  );
+}
+
+function table(order, pictureOf) {
+  const footerRow = ({ kind, label, text }) =>
+    h(
+      "tr",
+      { class: `order-${kind}` },
+      h("th", { scope: "row", colspan: 2 }, label),
+      h("td"), // Hidden on narrow screens, like the column of prices.
+      h("td", { class: "num", id: kind === "total" && "order-total" }, text),
+    );
+  return h(
+    "table",
+    { class: "table order-table" },
+    h(
+      "thead",
+      {},
+      h(
+        "tr",
+        {},
+        h("th", { scope: "col" }, gettext("Product")),
+        h("th", { scope: "col", class: "num" }, gettext("Price")),
+        h("th", { scope: "col", class: "num" }, gettext("Quantity")),
+        h("th", { scope: "col", class: "num" }, gettext("Amount")),
+      ),
+    ),
+    h(
+      "tbody",
+      {},
+      order.lines.map((line) =>
+        h(
+          "tr",
+          { "data-item": line.item },
+          h(
+            "th",
+            { scope: "row", class: "wrap-anywhere" },
+            h("div", { class: "order-product" }, pictureOf(line.item), line.name ?? line.item),
+          ),
+          h("td", { class: "num" }, formatMoney(line.price, order)),
+          h("td", { class: "num" }, formatInteger(line.quantity)),
+          h(
+            "td",
+            { class: "num" },
+            line.price === null ? "–" : formatMoney(line.price * line.quantity, order),
+          ),
+        ),
+      ),
+    ),
+    h("tfoot", {}, totalRows(order).map(footerRow)),
+  );
+}
+
+/** Create the list of the address, contact details, methods, note and tracking numbers. */
+function deliveryDetails(order) {
+  const { name, address, email, phone, note } = order.contact ?? {};
+  const { shipping_method: shipping, payment_method: payment } = order;
+  const described = (title, text) => [title, text && h("span", { class: "muted" }, `\n${text}`)];
+  // While an order is unpaid, the panel above it has the payment instructions.
+  const isDue = order.status === "placed" && !order.payment;
+  const details = [
+    (name || address) && [addressLabel(order), customerLines(order)],
+    order.billing_address && [gettext("Billing address"), billingLines(order)],
+    order.vat_id && [gettext("VAT ID"), order.vat_id],
+    (email || phone) && [pgettext("heading", "Contact"), [email, phone].filter(Boolean).join("\n")],
+    shipping && [
+      shipping.pickup ? gettext("Pickup") : gettext("Shipping method"),
+      described(shipping.name, shipping.instructions),
+    ],
+    payment && [
+      gettext("Payment method"),
+      described(paymentMethodName(payment), isDue && payment.instructions),
+    ],
+    note && [gettext("Your note"), note],
+    ...labelledValues(order.contact),
+    order.tracking && [pgettext("parcel", "Tracking"), trackingList(order)],
+  ].filter(Boolean);
+  if (details.length === 0) return null;
+  return h(
+    "dl",
+    { class: "facts receipt-facts card-pad" },
+    details.map(([label, value]) =>
+      h("div", {}, h("dt", {}, label), h("dd", { class: "typed" }, value)),
+    ),
+  );
+}
+
+function addressLabel({ contact, shipping_method: method, shipping = null }) {
+  if (!contact.address) return gettext("Name");
+  return (method ? method.pickup : shipping === null)
+    ? gettext("Address")
+    : gettext("Shipping address");
+}
+
+function billingLines({ billing_address: address, billing_label: text }) {
+  return customerLines({ contact: { name: address.name, address: text }, address });
+}
+
+function trackingList(order) {
+  return (order.tracking_numbers ?? [order.tracking]).map((text) => h("div", {}, tracking(text)));
+}
+
+/** Return a tracking number as text, or as a link if it is a URL. */
+function tracking(text) {
+  const isLink = /^https?:\/\/\S+$/i.test(text) && URL.canParse(text);
+  return isLink ? h("a", { href: text, rel: "noreferrer" }, text) : text;
+}

@@ -1,0 +1,272 @@
+// The page of one order: its status and actions, its receipt and its history.
+
+import { announce } from "../../lib/announce.js";
+import { api, newIdempotencyKey } from "../../lib/api.js";
+import { copyButton } from "../../lib/clipboard.js";
+import { confirmDialog } from "../../lib/dialog.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { formatDateTime } from "../../lib/format.js";
+import { gettext, pgettext } from "../../lib/i18n.js";
+import { testPaymentNote } from "../../lib/invoice.js";
+import { toast } from "../../lib/toast.js";
+import { withRetry } from "../accounts/session.js";
+import { thumbnail } from "../catalogue/picture.js";
+import { CardPayment } from "../checkout/card_payment.js";
+import { emptyState, heading, linkButton, sellerAddress } from "../components.js";
+import { errorText } from "../error_texts.js";
+import { currentRoute, navigate, replaceUrl, urlFor } from "../router.js";
+import { changeOrderButton } from "./change_order.js";
+import { accessKey, fetchOrder, orderUrl } from "./order_api.js";
+import { documentsCard } from "./order_documents.js";
+import { isExpired, orderHistory, orderTitle, timeLeftText } from "./order_labels.js";
+import { orderLoader, pollDelay } from "./order_loader.js";
+import { cancellationPanel, paymentPanel, thankYouPanel } from "./order_panels.js";
+import { refundsCard } from "./order_refunds.js";
+import { receipt } from "./receipt.js";
+import { withdrawalLink } from "./withdrawal_link.js";
+
+export function orderView(shop) {
+  const { inventory, session, settings } = shop;
+  const body = h("div", { class: "stack-l" });
+  const title = heading(orderTitle(null));
+  const seller = h("address", { class: "on-paper receipt-shop typed", dir: "auto" });
+  const timeLeft = h("strong", { id: "time-left" });
+  const cardPayment = new CardPayment();
+  const changeButtonFor = changeOrderButton(shop, {
+    onstart: () => cardPayment.reset(), // Stripe's page may be about to open.
+    onend: () => view.reload(),
+  });
+  let order = null;
+  let missing = null;
+  let thankedOrderId = null;
+  let thumbnails = new Map();
+
+  async function load(stale) {
+    const [, id] = currentRoute().path;
+    const before = order?.id === id ? order.status : null;
+    missing = null;
+    try {
+      order = await fetchOrder(stale);
+    } catch (error) {
+      if (error.code !== "not_found" && error.code !== "bad_request") throw error;
+      missing = before === "pending" ? "refused" : "unknown";
+      order = null;
+      return missing;
+    }
+    if (order.status === "placed" && (before === "pending" || before === "unpaid")) {
+      announce(
+        before === "unpaid"
+          ? gettext("Payment received. Your order has been placed.")
+          : gettext("Your order has been placed."),
+      );
+      thankedOrderId = order.id;
+    }
+    if (before === "unpaid" && isExpired(order))
+      announce(gettext("The payment deadline for this order has passed."));
+    shop.unpaidOrder.update(order);
+    followUp();
+    if (order.status === "unpaid") setText(timeLeft, timeLeftText(order.pay_by));
+    return order;
+  }
+
+  /** Continue after a checkout (`placed` in the URL) or the return from Stripe (`paid`), once. */
+  function followUp() {
+    const { path, query } = currentRoute();
+    if (path[1] !== order.id || !(query.has("placed") || query.has("paid"))) return;
+    thankedOrderId = order.id;
+    replaceUrl(orderUrl()); // Neither a reload nor the Back button may repeat this.
+    if (order.status !== "unpaid" || order.payment_method?.id !== "stripe") return;
+    if (query.has("paid")) cardPayment.check();
+    else cardPayment.start();
+  }
+
+  function draw() {
+    setChildren(seller, sellerAddress(order?.seller ?? settings));
+    setText(title, orderTitle(order));
+    if (order === null) {
+      setChildren(
+        body,
+        h(
+          "div",
+          { class: "card" },
+          missing === "refused"
+            ? emptyState(
+                "info",
+                gettext("This order was not placed"),
+                gettext("The checkout failed. Your cart is unchanged."),
+                linkButton("/#/cart", gettext("View cart"), "primary"),
+              )
+            : emptyState(
+                "receipt",
+                gettext("Order not found"),
+                accessKey()
+                  ? gettext("Check that the link is complete.")
+                  : gettext("This order is not in your account."),
+                linkButton("/#/orders", gettext("Your orders"), "primary"),
+              ),
+        ),
+      );
+      return;
+    }
+    thumbnails = new Map(order.lines.map(({ item }) => [item, thumbnail(inventory, item)]));
+    if (body.isConnected) inventory.watch("view", thumbnails.keys());
+    setChildren(
+      body,
+      testPaymentNote(order, "notice warn"),
+      statusPanel(),
+      receipt(order, (item) => thumbnails.get(item).element),
+      refundsCard(order),
+      documentsCard(order, settings),
+      settings.withdrawal && withdrawalLink(order),
+      order.placed_at !== null && historyCard(),
+      order.access_key && privateLinkCard(),
+    );
+  }
+
+  /** Create the panel above the receipt, if the order's status needs one. */
+  function statusPanel() {
+    if (order.status === "unpaid") {
+      const ownerButtons = order.user === session.user && [
+        changeButtonFor(order),
+        actionButton(gettext("Cancel order"), "quiet", cancelOrder),
+      ];
+      return paymentPanel(order, { settings, cardPayment, timeLeft, ownerButtons });
+    }
+    if (order.status === "cancelled")
+      return cancellationPanel(order, actionButton(gettext("Order again"), "primary", reorder));
+    const isNew = order.status === "placed" && thankedOrderId === order.id;
+    return isNew && thankYouPanel(order, session.isGuest);
+  }
+
+  function historyCard() {
+    return h(
+      "section",
+      { class: "card order-past", "aria-labelledby": "past-title" },
+      h("div", { class: "card-head" }, h("h2", { id: "past-title" }, pgettext("order", "History"))),
+      h(
+        "ol",
+        { class: "history card-pad", role: "list" },
+        orderHistory(order).map(({ at, label: text, note }) =>
+          h(
+            "li",
+            {},
+            h("strong", {}, text),
+            h("time", { class: "small muted" }, formatDateTime(at)),
+            note && h("p", { class: "typed" }, note),
+          ),
+        ),
+      ),
+    );
+  }
+
+  function privateLinkCard() {
+    const link = new URL(urlFor(["orders", order.id], { key: order.access_key }), location.href)
+      .href;
+    return h(
+      "section",
+      { class: "card order-past", "aria-labelledby": "link-title" },
+      h("div", { class: "card-head" }, h("h2", { id: "link-title" }, gettext("Private link"))),
+      h(
+        "div",
+        { class: "card-pad stack-s" },
+        h(
+          "p",
+          { class: "muted" },
+          gettext(
+            "This link opens the order on any device. Anyone who has it can see the order and the shipping address.",
+          ),
+        ),
+        h("p", { class: "small mono wrap-anywhere", id: "private-link" }, link),
+        h("div", {}, copyButton(link, gettext("Copy link"), { "data-focus": "copy" })),
+      ),
+    );
+  }
+
+  async function cancelOrder(button) {
+    const { id } = order;
+    const confirmed = await confirmDialog({
+      title: gettext("Cancel this order?"),
+      text: gettext("The items will no longer be reserved for you."),
+      confirmLabel: gettext("Cancel order"),
+      cancelLabel: gettext("Keep order"),
+      danger: true,
+    });
+    if (!confirmed) return;
+    button.ariaBusy = "true";
+    const key = newIdempotencyKey();
+    try {
+      await withRetry(() =>
+        api("POST", `/orders/${encodeURIComponent(id)}/cancel`, { body: {}, key }),
+      );
+    } catch (error) {
+      const conflict = gettext("It is no longer awaiting payment.");
+      toast(
+        [gettext("The order could not be cancelled."), errorText(error, { conflict })].join(" "),
+      );
+    }
+    button.ariaBusy = null;
+    view.reload();
+  }
+
+  /** Add the order's items to the cart again. The cart flags any that are no longer available. */
+  async function reorder(button) {
+    button.ariaBusy = "true";
+    const succeeded = await Promise.all(
+      order.lines.map(({ item, quantity, name }) => shop.add(item, quantity, name ?? item)),
+    );
+    button.ariaBusy = null;
+    toast(
+      succeeded.every(Boolean)
+        ? gettext("The items were added to your cart.")
+        : gettext("Some items could not be added to your cart."),
+    );
+    navigate("/#/cart");
+  }
+
+  const view = orderLoader(shop, body, {
+    load,
+    draw,
+    isPublic: () => Boolean(accessKey()),
+    nextDelay: () => (order === null ? null : pollDelay([order])),
+  });
+  settings.subscribe(view.redraw);
+  inventory.subscribe(() => {
+    for (const each of thumbnails.values()) each.update();
+  });
+  cardPayment.subscribe(() => {
+    view.redraw();
+    const hasEnded = !["starting", "checking"].includes(cardPayment.state);
+    if (hasEnded && body.isConnected) view.reload();
+  });
+  return {
+    ...view,
+    element: h(
+      "div",
+      { class: "narrow-view" },
+      seller,
+      h(
+        "div",
+        { class: "page-head" },
+        title,
+        linkButton("/#/orders", gettext("All orders"), "small"),
+      ),
+      body,
+    ),
+    title: orderTitle(null),
+    leave() {
+      thankedOrderId = null;
+      view.leave();
+      cardPayment.reset();
+    },
+  };
+}
+
+/** Create a button that passes itself to `action`. */
+function actionButton(text, className, action) {
+  const onclick = ({ currentTarget }) => action(currentTarget);
+  return h(
+    "button",
+    { type: "button", class: `button ${className}`, "data-focus": text, onclick },
+    text,
+  );
+}

@@ -1,0 +1,13 @@
+// The link from an order's page to the withdrawal form.
+
+import { h } from "../../lib/dom.js";
+import { gettext } from "../../lib/i18n.js";
+import { linkButton } from "../components.js";
+
+/** Create the button that opens the form for an order, unless there is no contract to leave. */
+export function withdrawalLink({ id, status, access_key: key }) {
+  if (status === "pending" || status === "cancelled") return null;
+  // The key is in the hash, so that it reaches no server's log.
+  const url = `/withdraw#${new URLSearchParams({ order: id, ...(key && { key }) })}`;
+  return h("div", { class: "order-past" }, linkButton(url, gettext("Withdraw from contract here")));
+}
