@@ -3,8 +3,8 @@
 
 ``tests/test_shared_rules.py`` runs them in Python, and its namesake in ``browser/``
 runs them in Chromium. Three more rules are compared on generated cases: refunds in
-``browser/test_invoices.py``, and placeholder images and the symbols of all currencies
-in ``browser/test_server_pages.py``.
+``browser/orders/test_invoices.py``, and placeholder images and the symbols of all currencies
+in ``browser/storefront/test_server_pages.py``.
 """
 
 from __future__ import annotations

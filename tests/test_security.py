@@ -33,7 +33,7 @@ EVIDENCE = {
     " simulator/test_members.py test_the_configuration_changes_no_majority"
     " supervisor/test_membership_admin.py test_other_members",
     6: "replication/rpc/tls/test_cluster.py test_renewed"
-    " system/test_tls.py test_ssl_port_reloads_certificate test_authority_replaced",
+    " system/hosts/test_tls.py test_ssl_port_reloads_certificate test_authority_replaced",
     7: "config/test_configuration.py test_packaged_demo"
     " shop/api/test_inventory_handlers.py"
     " test_first_leader_generates_one_working_password"
@@ -62,7 +62,7 @@ EVIDENCE = {
     18: "replication/replica/test_listener.py test_unfinished_line test_silent_client",
     19: "replication/replica/test_listener.py test_too_many_connections"
     " test_few_descriptors"
-    " system/test_descriptors.py test_idle_clients",
+    " system/faults/test_descriptors.py test_idle_clients",
     20: "replication/replica/test_listener.py test_client_that_never_reads_is_dropped"
     " test_slow_watcher_is_woken",
     21: "ops/admin/test_lines.py test_negotiation_is_skipped"
@@ -88,7 +88,7 @@ EVIDENCE = {
     " system/test_audit.py test_actions_on_every_port_are_logged_once",
     30: "ops/admin/test_protocol.py test_quit test_exit"
     " test_remote_exit_needs_confirmation",
-    31: "system/test_faults.py test_faults_need_chaos_setting"
+    31: "system/faults/test_faults.py test_faults_need_chaos_setting"
     " replication/replica/test_fault_gate.py test_faults_expire",
     32: "shop/accounts/test_rights.py test_each_right_allows_only_its_calls"
     " web/test_dispatcher.py test_others_are_rejected"
@@ -98,7 +98,7 @@ EVIDENCE = {
     " shop/accounts/test_logins.py test_login_rehashes_a_weak_password",
     34: "shop/accounts/test_passwords.py test_concurrent_hashes_are_limited"
     " test_full_queue_is_overloaded"
-    " system/test_busy.py test_no_election_while_leaders_are_busy",
+    " system/faults/test_busy.py test_no_election_while_leaders_are_busy",
     35: "shop/accounts/test_passwords.py test_long_passwords"
     " shop/api/test_arguments.py test_errors_never_contain_the_password",
     37: "shop/api/test_shard_handlers.py"
@@ -141,7 +141,7 @@ EVIDENCE = {
     " shop/api/test_arguments.py test_errors_name_the_wrong_call_argument_or_key",
     54: "shop/api/test_dispatcher.py"
     " test_internal_call_is_forbidden_to_untrusted_callers"
-    " system/test_bad_lines.py test_untrusted_client_cannot_act_as_member",
+    " system/faults/test_bad_lines.py test_untrusted_client_cannot_act_as_member",
     55: "shop/orders/test_routes.py test_unpaid_units_are_limited"
     " test_unpaid_order_is_restocked",
     56: "shop/machines/test_idempotency.py"
@@ -152,8 +152,8 @@ EVIDENCE = {
     57: "web/http/test_site.py test_security_headers",
     58: "web/http/test_site.py test_security_headers"
     " web/http/test_app.py test_login_over_tls",
-    59: "browser/test_shop.py test_markup_in_names_is_text"
-    " browser/test_shop_orders.py test_what_was_typed_is_text"
+    59: "browser/storefront/test_shop.py test_markup_in_names_is_text"
+    " browser/storefront/test_shop_orders.py test_what_was_typed_is_text"
     " shop/notifications/test_mail_html.py"
     " test_html_has_all_of_the_plain_text_and_no_markup_from_users"
     " shop/pages/test_markdown.py test_unsafe_markup_stays_text",
@@ -162,7 +162,7 @@ EVIDENCE = {
     61: "web/http/test_app.py test_internal_error web/http/test_site.py test_methods",
     62: "web/monitoring/test_metrics.py test_metrics_access"
     " test_indirect_loopback_is_rejected test_token"
-    " system/test_nginx.py test_bare_proxy_pass test_metrics",
+    " system/hosts/test_nginx.py test_bare_proxy_pass test_metrics",
     63: "web/pages/test_static_files.py test_own_pages",
     64: "web/http/test_app.py test_forwarded"
     " web/http/test_proxies.py test_chain_of_proxies",
@@ -179,7 +179,7 @@ EVIDENCE = {
     " replication/replica/test_listener.py test_replica_request_limit",
     69: "web/http/test_app.py test_bad_queries",
     # Files, logs, releases
-    70: "system/test_storm.py test_process_each"
+    70: "system/faults/test_storm.py test_process_each"
     " shop/api/test_audit.py test_secrets_are_never_logged"
     " web/http/test_app.py test_passwords_are_not_repeated"
     " tools/test_databases.py test_hashes_are_never_whole",

@@ -15,7 +15,7 @@ from cartnet.shop.redirects.commands import ClearRedirects
 from tests.postgres.shop import DatabaseShop
 from tests.shop.redirects.test_lookup import check_handles, handle_commands, put
 from tests.system.clusters import temporary_cluster
-from tests.system.test_moving import move_in
+from tests.system.hosts.test_moving import move_in
 
 
 def test_shopify_export_moves_in(tmp_path, engine):

@@ -3,11 +3,17 @@
 from __future__ import annotations
 
 from tests.shop.pictures.photos import small
+from tests.system.backups.test_offsite import (
+    buy,
+    folder_settings,
+    lag,
+    operator,
+    orders_of,
+)
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 from tests.system.picture_client import download, upload
-from tests.system.test_offsite import buy, folder_settings, lag, operator, orders_of
 
 
 def test_a_base_is_restored_into_another_database(tmp_path, engine, server):

@@ -20,9 +20,9 @@ from tests.released.stored.record import CONTACT
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
+from tests.system.faults.test_lost_files import files
 from tests.system.line_clients import ErrorResponse, LineClient, NoResponse
-from tests.system.test_lost_files import files
-from tests.system.test_receivers import ScriptedWebhook
+from tests.system.shop.test_receivers import ScriptedWebhook
 
 PASSWORD = "of the operator"
 SETTINGS = f"""[operator]

@@ -26,6 +26,7 @@ from cartnet.server.system_environment import system_environment
 from cartnet.tools.certificates import create_missing
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
+from tests.system.hosts.test_tls import REQUIRED
 from tests.system.storm.namespaces import (
     HOSTS,
     PASSWORD,
@@ -34,7 +35,6 @@ from tests.system.storm.namespaces import (
     is_isolated,
     isolated_command,
 )
-from tests.system.test_tls import REQUIRED
 
 NAMES = ("first", "second", "third", "fourth")
 ITEM = "Marmalade of quinces"

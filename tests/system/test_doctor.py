@@ -20,10 +20,10 @@ from tests.replication.rpc.tls.authorities import root, trust
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
+from tests.system.faults.test_full_disk import mount_namespace_command
+from tests.system.faults.test_lost_groups import expect_data
 from tests.system.https import NGINX, SINGLE, nginx
 from tests.system.minio import ENCRYPTION_KEY, SECRET_KEY, needs_minio, running_minio
-from tests.system.test_full_disk import mount_namespace_command
-from tests.system.test_lost_groups import expect_data
 
 needs_nginx = pytest.mark.skipif(NGINX is None, reason="nginx is not installed")
 

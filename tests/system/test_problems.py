@@ -19,12 +19,12 @@ from tests.replication.rpc.tls.authorities import root
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import free_ports, temporary_cluster
 from tests.system.conditions import eventually
+from tests.system.faults.test_full_disk import mount_namespace_command
+from tests.system.hosts.test_tls import REQUIRED
 from tests.system.line_clients import LineClient
 from tests.system.probes import metrics
-from tests.system.test_full_disk import mount_namespace_command
-from tests.system.test_mail import SMALL, engine, mail_section, place_orders
-from tests.system.test_receivers import SECRET, ScriptedWebhook
-from tests.system.test_tls import REQUIRED
+from tests.system.shop.test_mail import SMALL, engine, mail_section, place_orders
+from tests.system.shop.test_receivers import SECRET, ScriptedWebhook
 
 __all__ = ["engine"]
 

@@ -28,7 +28,7 @@ from tests.system.clusters import (
     temporary_cluster,
 )
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
-from tests.system.test_receivers import ScriptedWebhook
+from tests.system.shop.test_receivers import ScriptedWebhook
 
 STORED_RELEASES: Final = (BEFORE_V7, BEFORE_V8, LATEST)
 OPERATOR_PASSWORD: Final = "of the operator"

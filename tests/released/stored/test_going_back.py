@@ -22,7 +22,7 @@ from tests.released.stored.test_opening import install
 from tests.system.clusters import BOOKS_WARNINGS, free_ports, temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import RetryingClient
-from tests.system.test_full_disk import mount_namespace_command
+from tests.system.faults.test_full_disk import mount_namespace_command
 
 ONE_REPLICA_EACH = {"lb": 1, "s1": 1, "it": 1}
 ADVICE = re.compile(r"(?m)^upgrade  to go back, .* run: (.+)$")

@@ -21,7 +21,7 @@ from tests.released.stored.record import Record
 from tests.released.stored.shop import STORED_RELEASES, Shop, shop_in
 from tests.system.clusters import BOOKS_WARNINGS
 from tests.system.conditions import eventually
-from tests.system.test_receivers import ScriptedWebhook
+from tests.system.shop.test_receivers import ScriptedWebhook
 
 Rows = dict[tuple[str, str], list[dict[str, Any]]]
 """The rows of each table, by group and table name."""

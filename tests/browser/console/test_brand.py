@@ -1,0 +1,120 @@
+"""An owner gives the shop a brand and a language, and a customer sees them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+from PIL import Image
+from playwright.sync_api import Browser, Page, expect
+
+from cartnet.web.pages.listings import PRODUCTS_PER_PAGE
+from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
+from tests.browser.console.test_operator_settings import (
+    GROUPS,
+    field,
+    fill,
+    save,
+    saved,
+)
+from tests.browser.operator_page import open_page
+from tests.browser.shops import change_settings
+from tests.shop.pictures.photos import encode
+from tests.system.clusters import temporary_cluster
+
+YELLOW = "rgb(255, 204, 0)"
+LINE_COUNT = """(element) => {
+  element.style.hyphens = "none";
+  const range = new Range();
+  range.selectNodeContents(element);
+  return range.getClientRects().length;
+}"""
+
+
+@pytest.fixture(scope="module")
+def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
+    """Run a cluster of its own, because saved settings would affect other tests."""
+    folder = tmp_path_factory.mktemp("brand") / "cluster"
+    with temporary_cluster(folder, GROUPS, console=True) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            yield ShopHelper(cluster, operator)
+
+
+@pytest.fixture
+def browsers(chromium: Browser, shop: ShopHelper) -> Iterator[Browsers]:
+    with open_browsers(chromium, shop.cluster) as browsers:
+        yield browsers
+
+
+def upload(page: Page, label: str, data: bytes) -> None:
+    field(page, label).locator("[type=file]").set_input_files(
+        {"name": "picture.png", "mimeType": "image/png", "buffer": data}
+    )
+
+
+def test_brand(browsers: Browsers, shop: ShopHelper) -> None:
+    browsers.allow_error("415")
+    page = open_page(browsers, shop, "settings?show=brand")
+    upload(page, "Logo", b"not a picture")
+    expect(field(page, "Logo")).to_contain_text("Expected a picture")
+    for label, size in (("Logo", (300, 60)), ("Home page picture", (1200, 500))):
+        upload(page, label, encode(Image.new("RGB", size, "teal"), "PNG"))
+        expect(page.get_by_role("img", name=label)).to_be_visible()
+    fill(page, {"Accent colour": "FC0", "Headline": "Hello", "Footer text": "Open"})
+    for button in page.locator(".brand-preview .primary").all():
+        expect(button).to_have_css("background-color", YELLOW)
+    field(page, "Shop language").select_option(label="German")
+    field(page, "Formats").select_option("de-CH")
+    assert violations(page) == []
+    save(page)
+    assert (saved(shop)["accent"], saved(shop)["language"]) == ("#ffcc00", "de-CH")
+    expect(page.get_by_text("Uploaded. Save")).to_have_count(0)
+    change_settings(shop, {"name": "Lumen"})
+
+    for theme in ("light", "dark"):
+        visitor = browsers.page(theme)
+        visitor.goto("/")
+        expect(visitor.locator(".hero-panel")).to_have_css("background-color", YELLOW)
+        expect(visitor.locator(".logo")).to_have_attribute("data-shape", "wide")
+        expect(visitor.locator("#brand span")).to_be_hidden()
+        expect(visitor.locator(".logo")).to_have_css("box-shadow", "none")
+        assert violations(visitor) == []
+
+    visitor.get_by_role("link", name="Produkte ansehen").click()
+    expect(visitor.get_by_role("heading", level=1)).to_be_focused()
+    visitor.get_by_role("link", name="Item A").click()
+    expect(visitor.locator("article")).to_be_visible()
+    visitor.go_back()
+    expect(visitor.locator("#hero")).to_be_visible()
+
+
+def test_long_word_in_the_headline(browsers: Browsers, shop: ShopHelper) -> None:
+    """The word fits on one line, even in a browser that cannot hyphenate it."""
+    change_settings(shop, {"headline": "Wohnzimmereinrichtungen"})
+    page = browsers.page()
+    page.goto("/")
+    for width in (375, 800, 1280):
+        page.set_viewport_size({"width": width, "height": 800})
+        assert page.locator("#hero p").evaluate(LINE_COUNT) == 1
+
+
+@pytest.mark.parametrize("language", ["en", "de", "fr", "es"])
+def test_first_load_is_small(
+    browsers: Browsers, shop: ShopHelper, language: str
+) -> None:
+    """A full first page transfers at most 150 kB, apart from the shop's pictures."""
+    for n in range(PRODUCTS_PER_PAGE):
+        shop.put_item(f"LAMP-{n}", f"Desk lamp, model {n}")
+    change_settings(shop, {"language": language, "accent": "#1a7f5a"})
+    page = browsers.page()
+    page.goto("/")
+    expect(page.locator("#connection")).to_have_attribute("data-state", "live")
+
+    size = page.evaluate(
+        """performance.getEntries()
+          .filter((entry) => entry.transferSize && !entry.name.includes("/pictures/"))
+          .reduce((sum, entry) => sum + entry.transferSize, 0)"""
+    )
+
+    assert 10_000 < size <= 150_000

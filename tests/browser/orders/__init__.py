@@ -1,0 +1,1 @@
+"""Orders, payments and invoices, in a real browser."""

@@ -1,0 +1,1 @@
+"""Backups, restores and rehearsals, with real processes."""

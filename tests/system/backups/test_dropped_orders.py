@@ -1,0 +1,41 @@
+"""``restore --until`` lists the orders that it drops, whichever copy took them."""
+
+from __future__ import annotations
+
+import math
+import time
+from datetime import UTC, datetime
+
+from tests.system.backups.test_offsite import ONE_SERVER, buy, folder_settings
+from tests.system.backups.test_offsite_moves import wait_for_chains
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
+
+
+def test_repeated_restores_list_the_orders_of_every_attempt(tmp_path):
+    address, extra = folder_settings(tmp_path)
+    orders = []
+
+    def sell_and_stop(cluster):
+        with RetryingClient("ada", cluster.balancers) as ada:
+            ada.sign_up()
+            orders.append(buy(ada))
+        cluster.stop()
+
+    with temporary_cluster(tmp_path / "old", ONE_SERVER, extra=extra) as old:
+        old.start_all()
+        wait_for_chains(old)
+        second = math.ceil(time.time())  # The times of rounds are rounded up.
+        eventually(lambda: time.time() > second, "the next second")
+        sell_and_stop(old)
+    until = f"--until={datetime.fromtimestamp(second, UTC).isoformat()}"
+
+    with temporary_cluster(tmp_path / "new", ONE_SERVER, extra=extra) as new:
+        assert "drops 1 order," in new.tool("restore", until, address).stdout
+        new.start_all()
+        wait_for_chains(new)
+        sell_and_stop(new)
+        report = new.tool("restore", "--data=again", until, address).stdout
+
+    assert [report.count(f"({each})") for each in orders] == [1, 1], report

@@ -1,0 +1,1 @@
+"""Crashes, overload and other faults, with real processes."""

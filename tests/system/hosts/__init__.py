@@ -1,0 +1,1 @@
+"""Hosts, addresses, proxies and TLS, with real processes."""

@@ -1,0 +1,1 @@
+"""Added, missing and lost shards, with real processes."""

@@ -1,0 +1,1 @@
+"""The shop's features, with real processes."""
