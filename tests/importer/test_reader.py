@@ -294,6 +294,6 @@ def test_damaged_files_are_read_or_rejected(data: st.DataObject) -> None:
 
 
 def test_example_catalogue_is_read() -> None:
-    path = Path(__file__).parents[4] / "examples" / "catalogue.csv"
+    path = Path(__file__).parents[2] / "examples" / "catalogue.csv"
     found = items(path.read_bytes())
     assert summarise(found)[:1] == [("mug-stoneware", "Stoneware Mug", 859, 120)]

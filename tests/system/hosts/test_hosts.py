@@ -22,7 +22,7 @@ from tests.system.customers import PASSWORD, RetryingClient
 from tests.system.line_clients import LineClient
 from tests.system.machines import Machine, SharedNetwork, connected
 
-EXAMPLE = Path(__file__).resolve().parents[2] / "deploy" / "cartnet.ini"
+EXAMPLE = Path(__file__).resolve().parents[3] / "deploy" / "cartnet.ini"
 SECRET = "what only the three hosts know"
 USER = "ada.of.the.three.hosts"
 SCRIPTS = Path(sysconfig.get_path("scripts"))

@@ -26,7 +26,7 @@ def test_ports_are_reserved_outside_the_machines():
     _, ours = reserve_ports()
 
     theirs = subprocess.check_output(
-        [sys.executable, "-c", FIRST_PORT_ON_A_MACHINE], cwd=Path(__file__).parents[2]
+        [sys.executable, "-c", FIRST_PORT_ON_A_MACHINE], cwd=Path(__file__).parents[3]
     )
 
     assert int(theirs) != ours.start

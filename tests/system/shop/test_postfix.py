@@ -175,7 +175,7 @@ def test_postfix() -> None:
     with tempfile.TemporaryDirectory() as folder:
         done = subprocess.run(
             [*unshare, sys.executable, "-m", __name__, folder],
-            cwd=Path(__file__).parents[2],
+            cwd=Path(__file__).parents[3],
             check=False,
         )
         log = Path(folder, "log")
