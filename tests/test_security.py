@@ -33,7 +33,8 @@ EVIDENCE = {
     " simulator/test_members.py test_the_configuration_changes_no_majority"
     " supervisor/test_membership_admin.py test_other_members",
     6: "replication/rpc/tls/test_cluster.py test_renewed"
-    " system/hosts/test_tls.py test_ssl_port_reloads_certificate test_authority_replaced",
+    " system/hosts/test_tls.py test_ssl_port_reloads_certificate"
+    " test_authority_replaced",
     7: "config/test_configuration.py test_packaged_demo"
     " shop/api/test_inventory_handlers.py"
     " test_first_leader_generates_one_working_password"
