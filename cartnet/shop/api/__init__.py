@@ -3,6 +3,7 @@
 Read in this order::
 
     call.py             the definition of a call
+    sender.py           sends a call and decodes its response
     field_types.py      the types and limits of argument values
     marks.py            marks on arguments, such as trusted or safe to log
     arguments.py        helpers for defining and describing arguments

@@ -14,6 +14,7 @@ from cartnet.base.limits import SESSIONS_CACHED_MAX
 from cartnet.base.logs.audit import AuditRecord
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.marks import SafeToLog, marked_fields
 from cartnet.shop.api.throttle import RateLimit
 from cartnet.shop.sessions.tokens import hash_token
@@ -25,7 +26,6 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.shop.api.call import Call
     from cartnet.shop.api.request_context import Handler, RequestContext
     from cartnet.shop.api.session_cache import SessionUserCache
 
@@ -62,7 +62,7 @@ class Audit:
         self._cancelled: OrderedDict[str, None] = OrderedDict()
         self._staff: OrderedDict[str, None] = OrderedDict()
 
-    def wrap(self, call: Call[Arguments], handler: Handler) -> Handler:
+    def wrap(self, call: AnyCall, handler: Handler) -> Handler:
         """Return a call's handler, wrapped if the call is audited."""
         return handler if call.audit is None else partial(self.call_and_log, handler)
 

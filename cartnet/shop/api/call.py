@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass
-from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, Literal, TypeAlias, cast
 
 import msgspec
+from typing_extensions import ParamSpec, TypeVar
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
@@ -21,7 +22,10 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.sessions.users import Right
 
-A_co = TypeVar("A_co", bound=Arguments, covariant=True)
+A = TypeVar("A", bound=Arguments)
+R = TypeVar("R", default=object)
+R_co = TypeVar("R_co", covariant=True)
+P = ParamSpec("P", default=...)
 
 Access = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
 """The kinds of caller to which a call can be restricted.
@@ -61,13 +65,25 @@ AuditKind = Literal["staff", "account", "username"]
 """
 
 
+@dataclass(frozen=True, slots=True)
+class BoundCall(Generic[R_co]):
+    """A call with its arguments, ready for :func:`cartnet.shop.api.sender.send`."""
+
+    name: str
+    args: Any
+    decode_response: Callable[[msgspec.Raw | bytes], R_co]
+
+
 @dataclass(eq=False)
-class Call(Generic[A_co]):
+class Call(Generic[A, R, P]):
     """The definition of one call, shared by the line protocol, HTTP and WebSockets.
 
     A call that has a ``command`` or a ``query`` needs no handler.
 
-    :ivar arguments: The struct type of its arguments; see also
+    Write its type as ``Call[Arguments, Response]``. The third type parameter is the
+    signature of the arguments' constructor, which mypy infers from a definition.
+
+    :ivar struct: The struct type of its arguments; see also
         :mod:`cartnet.shop.api.marks`.
     :ivar access: The callers who may make the call.
     :ivar description: Text for the documentation. The first sentence is the summary.
@@ -99,10 +115,10 @@ class Call(Generic[A_co]):
     """
 
     name: str
-    arguments: type[A_co]
+    struct: Callable[P, A]
     access: Access
     description: str = ""
-    response: type[msgspec.Struct] | None = None
+    response: type[R] | None = None
     _: KW_ONLY
     group: Destination
     right: Right | None = None
@@ -112,20 +128,23 @@ class Call(Generic[A_co]):
     is_read: bool = False
     is_large: bool = False
     command: type[Command] | None = None
-    query: Callable[[Tables, A_co], object] | None = None
+    query: Callable[[Tables, A], R] | None = None
     since: int = versions.FIRST
     too_early: Callable[[], ApiError] | None = None
-    shuts_out_older: bool | Callable[[A_co], int] = False
+    shuts_out_older: bool | Callable[[A], int] = False
     audit: AuditKind | None = None
-    count_nested_keys: Callable[[A_co], int] | None = None
+    count_nested_keys: Callable[[A], int] | None = None
 
     def __post_init__(self) -> None:
+        self.arguments = cast("type[A]", self.struct)
         decoder = ArgumentDecoder(self.name, self.arguments, self.count_nested_keys)
         self.decode = decoder.decode
         self.count_keys = decoder.count_keys
         self.trusted_fields = decoder.trusted_fields
         self.logged_fields = frozenset(marked_fields(self.arguments, SafeToLog))
         names = self.arguments.__struct_fields__
+        json_names = self.arguments.__struct_encode_fields__
+        self._json_names = dict(zip(names, json_names, strict=True))
         if "by" in names and self.access != "replica":
             assert "by" in self.trusted_fields, f"{self.name} must mark by as Trusted"
         if self.access == "staff" or self.shuts_out_older is True:
@@ -144,6 +163,26 @@ class Call(Generic[A_co]):
             ]
             if self.access in ("staff", "operator"):
                 self.audit = self.audit or "staff"
+
+    def __call__(self, /, *values: P.args, **named: P.kwargs) -> BoundCall[R]:
+        """Bind the call to arguments, which will be sent exactly as they are given.
+
+        This builds no struct: validation is left to the receiver, and a value is sent
+        even if it is the default.
+        """
+        given = dict(zip(self._json_names, values, strict=False), **named)
+        args = {self._json_names.get(key, key): value for key, value in given.items()}
+        return BoundCall(self.name, args, self.decode_response)
+
+    def bind(self, args: A | None) -> BoundCall[R]:
+        """Bind the call to a struct. With None, the request will have no ``args``."""
+        return BoundCall(self.name, args, self.decode_response)
+
+    def decode_response(self, encoded: msgspec.Raw | bytes) -> R:
+        """Decode the call's response. Return None if the call declares none."""
+        if self.response is None:
+            return cast("R", None)
+        return msgspec.json.decode(encoded, type=self.response)
 
     @property
     def kinds(self) -> tuple[Kind, ...]:
@@ -167,3 +206,6 @@ class Call(Generic[A_co]):
         if self._is_keyed:
             fields["session"], fields["key"] = session, key
         return self.command(**fields)
+
+
+AnyCall: TypeAlias = Call[Any, Any]

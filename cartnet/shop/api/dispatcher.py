@@ -18,10 +18,16 @@ from cartnet.replication.objects.group import time_at
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api import calls
 from cartnet.shop.api.audit import Audit
+from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.errors import read_timed_out, still_upgrading
 from cartnet.shop.api.idle_sessions import SessionKeepAlive
 from cartnet.shop.api.marks import Needs, marked_fields
-from cartnet.shop.api.request_context import Handler, RequestContext
+from cartnet.shop.api.request_context import (
+    Handler,
+    RequestContext,
+    Response,
+    StaleResponse,
+)
 from cartnet.shop.api.session_cache import SessionUserCache
 from cartnet.shop.machines.stored_rejections import reword
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
@@ -94,7 +100,7 @@ class Dispatcher:
             store, environment.clock, idle_minutes
         )
         self.guard: Callable[[RequestContext], Awaitable[None] | None] | None = None
-        self._served: dict[str, tuple[Call[Arguments], Handler]] = {}
+        self._served: dict[str, tuple[AnyCall, Handler]] = {}
         self.listeners: list[Listener] = []
         # A dict serves as an ordered set, so that cancellation order is deterministic.
         self._in_flight: dict[Deferred[object], None] = {}
@@ -108,7 +114,7 @@ class Dispatcher:
         """Return whether a handler is registered for a call."""
         return call in self._served
 
-    def serve(self, call: Call[A], handler: Handler[A]) -> None:
+    def serve(self, call: Call[A, T], handler: Handler[A, T]) -> None:
         """Register the handler of a call."""
         assert not self.serves(call.name), f"{call.name} has a handler already"
         if needs := marked_fields(call.arguments, Needs):
@@ -120,7 +126,7 @@ class Dispatcher:
             handler = partial(self._audited, handler)
         self._served[call.name] = call, self.session_keep_alive.wrap(handler)
 
-    def serve_rest(self, definitions: Iterable[Call[Arguments]]) -> None:
+    def serve_rest(self, definitions: Iterable[AnyCall]) -> None:
         """Register default handlers for this group's calls that have no handler yet.
 
         This applies only to calls that define a command or a query.
@@ -182,14 +188,14 @@ class Dispatcher:
             return _call_after(admission, handler, context)
         return handler(context)
 
-    async def _check_version(self, handler: Handler, context: RequestContext) -> object:
+    async def _check_version(self, handler: Handler, context: RequestContext) -> Any:
         if self.store.version < context.call.since:
             raise (context.call.too_early or self._still_upgrading)()
         return await handler(context)
 
     async def _check_arguments(
         self, needs: Mapping[str, Needs], handler: Handler, context: RequestContext
-    ) -> object:
+    ) -> Any:
         for name, mark in needs.items():
             is_given = getattr(context.args, name) is not None
             if is_given and self.store.version < mark.since:
@@ -204,7 +210,7 @@ class Dispatcher:
         name = self.store.group.name
         return still_upgrading(name, "try again when the upgrade has finished")
 
-    def _audited(self, handler: Handler, context: RequestContext) -> Awaitable[object]:
+    def _audited(self, handler: Handler, context: RequestContext) -> Awaitable[Any]:
         """Run a handler, and write the call to the audit log.
 
         A call that a balancer has forwarded is not logged here, as the balancer logs
@@ -256,7 +262,7 @@ class Dispatcher:
         command: KeyedCommand = context.call.build_command(session, key, context.args)
         return command
 
-    async def propose_command(self, context: RequestContext) -> CommandResult:
+    async def propose_command(self, context: RequestContext) -> Any:
         """Propose the call's command.
 
         This is the default handler of a call that defines a command. If the call is
@@ -307,13 +313,13 @@ class Dispatcher:
 
     async def read_response(
         self, context: RequestContext, query: Callable[[Tables], T]
-    ) -> object:
+    ) -> Response[T]:
         """Run a query for a response, and mark the response if it may be stale."""
         result = await self.read(context, query)
         if not context.request.stale:
             return result
         fields: dict[str, Any] = msgspec.to_builtins(result)
-        return {**fields, "stale": True}
+        return StaleResponse({**fields, "stale": True})
 
     def wait_until(
         self,

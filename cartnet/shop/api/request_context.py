@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, Generic, TypeAlias
+from typing import TYPE_CHECKING, Any, Generic, NewType, TypeAlias
 
 import msgspec
 from typing_extensions import TypeVar
@@ -11,10 +11,11 @@ from typing_extensions import TypeVar
 if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.api.call import Call
+    from cartnet.shop.api.call import AnyCall
 
 A_co = TypeVar("A_co", covariant=True, default=object)
 A = TypeVar("A", default=Any)
+R = TypeVar("R", default=Any)
 
 
 class RequestContext(msgspec.Struct, Generic[A_co]):
@@ -27,10 +28,16 @@ class RequestContext(msgspec.Struct, Generic[A_co]):
 
     request: Request
     caller: Caller
-    call: Call[Any]
+    call: AnyCall
     args: A_co
     deadline: float
 
 
-Handler: TypeAlias = Callable[[RequestContext[A]], Awaitable[object]]
+StaleResponse = NewType("StaleResponse", dict[str, Any])
+"""The fields of a response, and ``"stale": true``."""
+
+Response: TypeAlias = R | msgspec.Raw | StaleResponse
+"""A handler's result: the call's response, which may be encoded or marked as stale."""
+
+Handler: TypeAlias = Callable[[RequestContext[A]], Awaitable[Response[R]]]
 """Handles a call in its group, or routes it at a balancer."""

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Final, get_args
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.replication.rpc.call_table import CallTable
+from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.marks import Omittable, marked_fields
 from cartnet.shop.assembly.feature import Topic
 from cartnet.shop.assembly.features import FEATURES
@@ -19,7 +20,6 @@ if TYPE_CHECKING:
     import msgspec
 
     from cartnet.replication.rpc.arguments import Arguments
-    from cartnet.shop.api.call import Call
 
 PUBLIC_CALLS: Final = {
     topic: {
@@ -40,7 +40,7 @@ INTERNAL: Final = {
 }
 """The calls that only the cluster's own processes may make."""
 
-CALLS: Final[dict[str, Call[Arguments]]] = {
+CALLS: Final[dict[str, AnyCall]] = {
     name: call
     for calls in (*PUBLIC_CALLS.values(), INTERNAL)
     for name, call in calls.items()

@@ -11,9 +11,8 @@ from twisted.internet.defer import Deferred, ensureDeferred, fail
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
-from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.audit import Audit
-from cartnet.shop.api.call import Call
+from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.request_context import Handler, RequestContext
 from cartnet.shop.api.session_cache import SessionUserCache
 from cartnet.shop.assembly.definitions import ROUTED
@@ -127,7 +126,7 @@ class Router:
         audit = Audit(self.users, clock, logger)
         limits = CallRateLimits(settings.config, self.users, routes.rights, clock)
         self.rate_limits = limits
-        self._routed: dict[str, tuple[Call[Arguments], Handler]] = {}
+        self._routed: dict[str, tuple[AnyCall, Handler]] = {}
         for name, call in ROUTED.items():
             route = gate.wrap(call, routes.find(call), routes.require_right)
             self._routed[name] = call, limits.wrap(name, audit.wrap(call, route))

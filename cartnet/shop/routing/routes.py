@@ -8,7 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.api.request_context import RequestContext, Response
 from cartnet.shop.routing.rights import RightsChecker
 
 if TYPE_CHECKING:
@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from cartnet.shop.routing.rights import CallerRights
 
 A = TypeVar("A", bound=Arguments)
+R = TypeVar("R")
 
 _CHECKED_BY_DEFAULT: Final[dict[Destination, tuple[Access, ...]]] = {
     "session": ("anyone", "shopper", "user", "operator"),
@@ -50,7 +51,7 @@ class Routes:
             "inventory": self.forward_to_inventory,
         }
 
-    def add(self, call: Call[A], route: Handler[A]) -> None:
+    def add(self, call: Call[A, R], route: Handler[A, R]) -> None:
         """Give a call a route of its own."""
         assert call.name not in self._own, f"{call.name} has a route already"
         self._own[call.name] = route
@@ -59,12 +60,12 @@ class Routes:
         """Set the default route of the calls to a group."""
         self._defaults[group] = route
 
-    def replace(self, call: Call[A], route: Handler[A]) -> Handler[A]:
+    def replace(self, call: Call[A, R], route: Handler[A, R]) -> Handler[A, R]:
         """Replace a call's route. Return the old route, which the new one may call."""
         former, self._own[call.name] = self.find(call), route
         return former
 
-    def find(self, call: Call[A]) -> Handler[A]:
+    def find(self, call: Call[A, R]) -> Handler[A, R]:
         """Return the route of a call."""
         if call.name in self._own:
             return self._own[call.name]
@@ -74,7 +75,9 @@ class Routes:
         )
         return self._defaults[call.group]
 
-    async def call(self, call: Call[A], args: A, context: RequestContext) -> object:
+    async def call(
+        self, call: Call[A, R], args: A, context: RequestContext
+    ) -> Response[R]:
         """Route another call on behalf of a request's caller, within its deadline."""
         encoded = msgspec.Raw(msgspec.json.encode(args))
         request = replace(context.request, call=call.name, args=encoded, key=None)

@@ -18,6 +18,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.replication.objects.store import Versions
+from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.shards.clients import ShardClients
@@ -29,8 +30,6 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.cluster.topology import Topology
-    from cartnet.replication.rpc.arguments import Arguments
-    from cartnet.shop.api.call import Call
     from cartnet.shop.api.request_context import Handler, RequestContext
     from cartnet.shop.shards.follower import ShardMap
 
@@ -77,9 +76,7 @@ class ReleaseGate:
         # groups are therefore known to require it too.
         return [self._balancers, *shards, self._inventory]
 
-    def wrap(
-        self, call: Call[Arguments], handler: Handler, check_right: Handler
-    ) -> Handler:
+    def wrap(self, call: AnyCall, handler: Handler, check_right: Handler) -> Handler:
         """Wrap a call's route so that it first shuts out older processes, if needed.
 
         This applies to calls with ``shuts_out_older``. The group that handles such a
