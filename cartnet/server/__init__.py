@@ -10,7 +10,7 @@ Read in this order::
     clients.py             creates the clients of the groups and of Stripe
     pictures.py            assembles the picture store
     postgres_groups.py     creates the groups of a shop on PostgreSQL
-    background_jobs.py     webhooks, mail, card payments and scheduled backups
+    background_jobs.py     creates the jobs that the inventory's leader runs
     alerts.py              assembles the alert mails and the ping
     process.py             starts and stops one process
     last_upload.py         has a stopping process wait for the off-site backup

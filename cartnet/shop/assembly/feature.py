@@ -22,10 +22,12 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.shard_locator import LocalLookup
     from cartnet.shop.api.call import Call
     from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.carts.proposer import CartProposer
     from cartnet.shop.catalogue.cache_tracker import ItemTracker
     from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.discounts.guess_limit import GuessLimit
+    from cartnet.shop.job_context import JobContext
     from cartnet.shop.notifications.sending.mail_check import MailChecker
     from cartnet.shop.notifications.subscriber_list import SubscriberList
     from cartnet.shop.orders.feed import OrderFeed
@@ -133,6 +135,10 @@ class Feature:
     :ivar in_directory: Creates its handlers in a balancer's replica, as ``in_shard``
         and ``in_inventory`` do in the other groups. Handlers register themselves.
     :ivar in_router: Creates its routes at a balancer or web server.
+    :ivar jobs: The functions that create its background jobs, which run while their
+        process leads the inventory. Each returns None if its job is not configured.
+    :ivar outside_jobs: Like ``jobs``, but for jobs that only serve the outside world.
+        They do not start in a rehearsal.
     """
 
     topic: Topic
@@ -145,3 +151,5 @@ class Feature:
     in_shard: Callable[[InShard], object] | None = None
     in_inventory: Callable[[InInventory], object] | None = None
     in_router: Callable[[InRouter], object] | None = None
+    jobs: Sequence[Callable[[JobContext], LeaderTask | None]] = ()
+    outside_jobs: Sequence[Callable[[JobContext], LeaderTask | None]] = ()

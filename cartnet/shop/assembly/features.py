@@ -26,6 +26,7 @@ from cartnet.shop.assembly.witnesses import WitnessHandlers
 from cartnet.shop.books import calls as books_calls
 from cartnet.shop.books import machine as books_machine
 from cartnet.shop.books.handlers import LedgerHandlers
+from cartnet.shop.books.job import BooksJob
 from cartnet.shop.books.routes import BooksRoutes
 from cartnet.shop.books.shard_handlers import DocumentHandlers
 from cartnet.shop.carts import calls as carts_calls
@@ -51,6 +52,11 @@ from cartnet.shop.machines import common
 from cartnet.shop.notifications import calls as notifications_calls
 from cartnet.shop.notifications import machine as notifications_machine
 from cartnet.shop.notifications.handlers import SubscriberHandlers
+from cartnet.shop.notifications.jobs import (
+    make_document_job,
+    make_notice_job,
+    make_notification_job,
+)
 from cartnet.shop.notifications.sending.mail_check_handler import MailCheckHandler
 from cartnet.shop.orders import calls as orders_calls
 from cartnet.shop.orders import machine as orders_machine
@@ -70,6 +76,7 @@ from cartnet.shop.payments.handlers import (
     UnmatchedPaymentHandlers,
 )
 from cartnet.shop.payments.routes import PaymentRoutes
+from cartnet.shop.payments.stripe.job import make_stripe_job
 from cartnet.shop.picture_copies import calls as picture_copies_calls
 from cartnet.shop.picture_copies import machine as picture_copies_machine
 from cartnet.shop.pictures import calls as pictures_calls
@@ -86,6 +93,7 @@ from cartnet.shop.refunds import machine as refunds_machine
 from cartnet.shop.restores import calls as restores_calls
 from cartnet.shop.restores import machine as restores_machine
 from cartnet.shop.restores.handlers import ReviewFollower, ReviewReader
+from cartnet.shop.restores.job import ReviewJob
 from cartnet.shop.restores.routes import ReviewRoutes
 from cartnet.shop.search import calls as search_calls
 from cartnet.shop.search.handlers import SearchHandlers
@@ -102,6 +110,7 @@ from cartnet.shop.shards.handlers import ShardMapHandlers
 from cartnet.shop.withdrawals import calls as withdrawals_calls
 from cartnet.shop.withdrawals import machine as withdrawals_machine
 from cartnet.shop.withdrawals.handlers import WithdrawalHandlers
+from cartnet.shop.withdrawals.job import make_withdrawals_job
 from cartnet.shop.withdrawals.routes import WithdrawalRoutes
 
 FEATURES: Final = (
@@ -251,6 +260,7 @@ FEATURES: Final = (
         in_router=lambda r: PaymentRoutes(
             r.routes, r.payments, r.stripe, r.settings, r.environment.clock
         ),
+        outside_jobs=[make_stripe_job],
     ),
     Feature("orders", refunds_calls.CALLS, shard=refunds_machine.SHARD),
     Feature(
@@ -261,6 +271,11 @@ FEATURES: Final = (
         in_shard=lambda s: ReviewFollower(s.dispatcher, s.coordinator),
         in_inventory=lambda i: ReviewReader(i.dispatcher),
         in_router=lambda r: ReviewRoutes(r.routes),
+        jobs=[
+            lambda j: ReviewJob(
+                j.store, j.shards, j.clock, j.timeout, j.logger, j.on_loss
+            )
+        ],
     ),
     Feature(
         "orders",
@@ -270,6 +285,11 @@ FEATURES: Final = (
         in_shard=lambda s: DocumentHandlers(s.dispatcher),
         in_inventory=lambda i: LedgerHandlers(i.dispatcher, i.shop),
         in_router=lambda r: BooksRoutes(r.routes, r.shard_ids, r.environment.clock),
+        jobs=[
+            lambda j: BooksJob(
+                j.store, j.inventory, j.shards, j.settings, j.clock, j.timeout, j.logger
+            )
+        ],
     ),
     Feature(
         "orders",
@@ -277,6 +297,7 @@ FEATURES: Final = (
         shard=withdrawals_machine.SHARD,
         in_shard=lambda s: WithdrawalHandlers(s.dispatcher),
         in_router=lambda r: WithdrawalRoutes(r.routes, r.settings, r.environment.clock),
+        jobs=[make_withdrawals_job],
     ),
     Feature(
         "accounts",
@@ -305,6 +326,8 @@ FEATURES: Final = (
             SubscriberHandlers(i.dispatcher),
             MailCheckHandler(i.dispatcher, i.mail_checker),
         ),
+        jobs=[make_document_job],
+        outside_jobs=[make_notification_job, make_notice_job],
     ),
     Feature(
         "catalogue",
@@ -335,7 +358,7 @@ FEATURES: Final = (
         in_inventory=lambda i: WitnessHandlers(i.dispatcher),
     ),
 )
-"""The features, in the order in which their handlers and routes are created.
+"""The features, in the order in which their handlers, routes and jobs are created.
 
 If one feature overrides a route of another, it must be listed later. The API
 documentation also lists the calls of each topic in this order.

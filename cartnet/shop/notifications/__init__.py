@@ -25,6 +25,7 @@ Read in this order::
     ping.py             requests the URL of a heartbeat monitor
     document_job.py     mails invoices and credit notes
     notice_job.py       mails the owner about changed access, payments and restores
+    jobs.py             creates the background jobs from the configuration
     mails/              what the mails say, and how they look
     sending/            submits mails to the mail server, and retries them
 """

@@ -16,7 +16,7 @@ from cartnet.shop.restores.tables import ReviewRow
 from cartnet.shop.shards.job import ShardJob
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
+    from collections.abc import Callable, Mapping, Sequence
 
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
@@ -28,9 +28,9 @@ if TYPE_CHECKING:
 class ReviewJob(ShardJob):
     """Passes the inventory's review to the shards, and a shard's recovery back.
 
-    :ivar on_loss: Called with the start of the lost period, whenever this leader learns
-        of a loss that is under review.
     :param store: The store of the inventory group, whose leader runs this job.
+    :param on_loss: The functions to call with the start of the lost period, whenever
+        this leader learns of a loss that is under review.
     """
 
     def __init__(
@@ -40,9 +40,10 @@ class ReviewJob(ShardJob):
         clock: IReactorTime,
         request_timeout: float,
         logger: Logger,
+        on_loss: Sequence[Callable[[int], None]],
     ) -> None:
         super().__init__("update the restore review", shards, clock, logger)
-        self.on_loss: Callable[[int], None] = lambda since: None
+        self._on_loss = on_loss
         self._store = store
         self._request_timeout = request_timeout
         self._announced: ReviewRow | None = None
@@ -69,7 +70,8 @@ class ReviewJob(ShardJob):
 
     def _announce(self, review: ReviewRow) -> None:
         self._announced = review
-        self.on_loss(review.lost_since)
+        for notify in self._on_loss:
+            notify(review.lost_since)
 
     async def _send(
         self, shard: Client, review: ReviewRow | None, reported: int | None = None

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final, TypeAlias, TypeVar, assert_never
+from typing import TYPE_CHECKING, Any, Final, TypeVar, assert_never
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred
@@ -13,6 +13,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.jobs import make_mail_sender
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.shards.job import POLL_SECONDS, ShardJob
 from cartnet.shop.withdrawals.calls import is_not_upgraded
@@ -21,17 +22,16 @@ from cartnet.shop.withdrawals.queries import contract_numbers
 from cartnet.shop.withdrawals.results import Match, Matches, Outcome, Task, Tasks
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
+    from collections.abc import Mapping
 
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
-    from cartnet.shop.notifications.mails.mail_layout import MailMessage
+    from cartnet.shop.job_context import JobContext
+    from cartnet.shop.notifications.jobs import SendMail
     from cartnet.shop.settings.cache import SettingsCache
-
-    SendMail: TypeAlias = Callable[[MailMessage, str], Awaitable[None]]
 
 IDLE_POLL_SECONDS: Final = 60
 """The interval between polls of each shard while the withdrawal form is turned off."""
@@ -48,6 +48,21 @@ GIVE_UP_SECONDS: Final = 5 * 24 * 3600
 _NO_MAIL: Final = "cartnet.ini has no [mail] section"
 
 T = TypeVar("T")
+
+
+def make_withdrawals_job(context: JobContext) -> WithdrawalsJob:
+    """Return the job, with the configured mail server and owner's address."""
+    mail = context.configuration.mail
+    return WithdrawalsJob(
+        context.shards,
+        context.settings,
+        make_mail_sender(context),
+        mail.owner if mail else None,
+        context.clock,
+        context.timeout,
+        context.logger,
+        context.store,
+    )
 
 
 class WithdrawalsJob(ShardJob):

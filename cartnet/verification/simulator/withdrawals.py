@@ -14,10 +14,10 @@ from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
-from cartnet.server import background_jobs
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.subscriber_list import SubscriberList
 from cartnet.shop.withdrawals import job
+from cartnet.shop.withdrawals.job import WithdrawalsJob
 from cartnet.shop.withdrawals.results import WithdrawalReceipt
 
 if TYPE_CHECKING:
@@ -59,7 +59,7 @@ class SimulatedWithdrawals:
     def add_to(self, patches: MonkeyPatcher) -> None:
         """Add patches so that ``WithdrawalsJob``, and no other job, sends mail here."""
         patches.addPatch(SubscriberList, "has_mail", True)
-        patches.addPatch(background_jobs, "WithdrawalsJob", self._make_job)
+        patches.addPatch(job, "WithdrawalsJob", self._make_job)
         patches.addPatch(job, "RETRY_SECONDS_MAX", job.RETRY_SECONDS_MIN)
 
     def _make_job(
@@ -70,14 +70,14 @@ class SimulatedWithdrawals:
         _owner: None,
         clock: IReactorTime,
         *others: Any,
-    ) -> job.WithdrawalsJob:
+    ) -> WithdrawalsJob:
         async def send(message: MailMessage, _message_id: str) -> None:
             # The process may crash before the mail is accepted, or just afterwards.
             await pause(clock, self._mail_random.expovariate(10))
             self._receive(message)
             await pause(clock, self._mail_random.expovariate(10))
 
-        return job.WithdrawalsJob(shards, settings, send, OWNER, clock, *others)
+        return WithdrawalsJob(shards, settings, send, OWNER, clock, *others)
 
     def _receive(self, message: MailMessage) -> None:
         if message.to == BOUNCING:

@@ -29,8 +29,9 @@ HOUR = 3600
 class RecoveredShop(CardShop):
     def __init__(self, stripe: FakeStripe, version: int = versions.NEWEST) -> None:
         super().__init__(stripe, version)
-        self.review_job = ReviewJob(self.log("it"), self.shards, self.clock, 3, quiet())
-        self.review_job.on_loss = self.job.read_again
+        self.review_job = ReviewJob(
+            self.log("it"), self.shards, self.clock, 3, quiet(), [self.job.read_again]
+        )
         self.review_job.on_elected()
 
     def log(self, group: str) -> MemoryLog:

@@ -15,6 +15,9 @@ from typing_extensions import override
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.base.timeouts import Backoff, pause
+from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.payments.records import PaymentRecords
+from cartnet.shop.payments.stripe.service import make_stripe_service
 from cartnet.shop.refunds.failures import is_indeterminate
 from cartnet.shop.shards.job import POLL_SECONDS, ShardJob
 
@@ -26,7 +29,7 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.base.stripe_api import Event
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.payments.records import PaymentRecords
+    from cartnet.shop.job_context import JobContext
     from cartnet.shop.payments.results import StripeTask
     from cartnet.shop.payments.stripe.service import StripeService
 
@@ -50,6 +53,21 @@ have been down, or restored from a backup.
 """
 
 _REPLAY_PERIOD_SECONDS: Final = STRIPE_REPLAY_DAYS * 24 * 3600
+
+
+def make_stripe_job(context: JobContext) -> StripeJob | None:
+    """Return the job, or None if the shop does not use Stripe."""
+    environment, logger = context.environment, context.logger
+    if environment.stripe is None:
+        return None
+    ids = ShardIds(context.shards, context.shard_map)
+    records = PaymentRecords(context.inventory, ids, context.clock, context.timeout)
+    url = context.configuration.shop.url
+    service = make_stripe_service(environment, records, url, logger)
+    assert service is not None, "a shop that uses Stripe has a URL"
+    job = StripeJob(service, records, context.shards, environment, logger)
+    context.on_loss.append(job.read_again)
+    return job
 
 
 class _Schedule(msgspec.Struct):

@@ -1,0 +1,49 @@
+"""The objects from which the features build their background jobs."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
+    from twisted.python.failure import Failure
+
+    from cartnet.base.environment import Environment
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.objects.store import Store
+    from cartnet.shop.pictures.store import PictureStore
+    from cartnet.shop.settings.cache import SettingsCache
+    from cartnet.shop.shards.clients import ShardClients
+    from cartnet.shop.shards.follower import ShardMap
+
+
+@dataclass(frozen=True)
+class JobContext:
+    """The objects that the inventory's leader shares among its background jobs.
+
+    :ivar timeout: The time limit for one request, in seconds.
+    :ivar store: This process's access to the inventory.
+    :ivar shard_map: None if the configured shards are fixed, as on PostgreSQL.
+    :ivar on_loss: The functions to call when a restore has lost changes. Each receives
+        the start of the lost period.
+    """
+
+    configuration: Configuration
+    settings: SettingsCache
+    pictures: PictureStore
+    reactor: Any
+    environment: Environment
+    clock: IReactorTime
+    timeout: float
+    logger: Logger
+    on_fatal_error: Callable[[Failure], None]
+    store: Store
+    inventory: Client
+    shards: ShardClients
+    shard_map: ShardMap | None
+    on_loss: list[Callable[[int], None]] = field(default_factory=list)

@@ -1,0 +1,104 @@
+"""Creates the background jobs that send webhooks and mail.
+
+The HTTP and SMTP clients are slow to import, so each function imports them only if the
+configuration needs them.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING, TypeAlias
+
+from cartnet.shop.documents.pdf.renderer import PdfRenderer
+from cartnet.shop.notifications.document_job import DocumentMailJob
+from cartnet.shop.notifications.mails.mail_logo import LogoCache
+from cartnet.shop.notifications.notice_job import NoticeJob, Owner
+from cartnet.shop.orders.feed import OrderFeed
+from cartnet.shop.orders.shard_ids import ShardIds
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    from cartnet.shop.api.leader_tasks import LeaderTask
+    from cartnet.shop.job_context import JobContext
+    from cartnet.shop.notifications.mails.mail_layout import MailMessage
+
+    SendMail: TypeAlias = Callable[[MailMessage, str], Awaitable[None]]
+
+
+def make_notification_job(context: JobContext) -> LeaderTask | None:
+    """Return the job that delivers order events, or None if nobody subscribes."""
+    configuration, environment = context.configuration, context.environment
+    if not configuration.webhooks and configuration.mail is None:
+        return None
+    from cartnet.shop.notifications.delivery import SubscriberDelivery
+    from cartnet.shop.notifications.subscribers import NotificationJob, make_subscribers
+
+    ids = ShardIds(context.shards, context.shard_map)
+    feed = partial(OrderFeed, context.inventory, ids, context.clock, context.timeout)
+    subscribers = make_subscribers(
+        configuration, context.settings, context.reactor, environment, _logos(context)
+    )
+    deliver = partial(
+        SubscriberDelivery,
+        store=context.store,
+        environment=environment,
+        request_timeout=context.timeout,
+        logger=context.logger,
+        on_fatal_error=context.on_fatal_error,
+    )
+    return NotificationJob(subscribers, feed(), feed(with_access_keys=True), deliver)
+
+
+def make_document_job(context: JobContext) -> DocumentMailJob:
+    """Return the job that mails invoices and credit notes."""
+    files = context.configuration.fonts, context.configuration.shop.translations
+    find_logo = partial(_logos(context).for_document, context.settings)
+    return DocumentMailJob(
+        context.store,
+        ShardIds(context.shards, context.shard_map),
+        context.settings,
+        make_mail_sender(context),
+        partial(PdfRenderer, context.environment, context.logger, *files, find_logo),
+        context.clock,
+        context.timeout,
+        context.logger,
+    )
+
+
+def make_notice_job(context: JobContext) -> NoticeJob:
+    """Return the job that mails notices to the owner.
+
+    The recipient is not a setting, so that staff cannot change it.
+    """
+    mail, clock, owner = context.configuration.mail, context.clock, None
+    if mail is not None and (to := mail.owner or context.configuration.alerts.mail):
+        from cartnet.shop.notifications.sending.mail import Mailer
+
+        owner = Owner(to, Mailer(replace(mail, owner=to), context.reactor, clock).send)
+    return NoticeJob(
+        context.store, context.settings, owner, clock, context.timeout, context.logger
+    )
+
+
+def make_mail_sender(context: JobContext) -> SendMail | None:
+    """Return a function that sends a mail, or None if the shop sends no mail.
+
+    In a rehearsal, the function discards the mail.
+    """
+    if (mail := context.configuration.mail) is None:
+        return None
+    from cartnet.shop.notifications.sending.mail import Mailer
+
+    mailer = Mailer(mail, context.reactor, context.clock, _logos(context))
+
+    async def send(message: MailMessage, message_id: str) -> None:
+        if context.environment.outside.is_open:
+            await mailer.send(message, message_id)
+
+    return send
+
+
+def _logos(context: JobContext) -> LogoCache:
+    return LogoCache(context.pictures, context.environment, context.logger)
