@@ -15,12 +15,11 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.config.shop import ShopConfig
     from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.rpc.arguments import Arguments
     from cartnet.shop.accounts.handlers import MailLink
     from cartnet.shop.accounts.operator import OperatorAccount
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.accounts.shard_locator import LocalLookup
-    from cartnet.shop.api.call import Call
+    from cartnet.shop.api.call import AnyCall
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.carts.proposer import CartProposer
@@ -142,7 +141,7 @@ class Feature:
     """
 
     topic: Topic
-    calls: Sequence[Call[Arguments]] = ()
+    calls: Sequence[AnyCall] = ()
     _: KW_ONLY
     directory: Part = field(default_factory=Part)
     shard: Part = field(default_factory=Part)

@@ -29,10 +29,18 @@ from cartnet.shop.books.commands import (
 )
 from cartnet.shop.books.results import (
     AssignedNumber,
+    DocumentCounts,
+    DocumentTasks,
+    LedgerCounts,
     LedgerEntry,
     LedgerPage,
     Letterhead,
+    Numbered,
+    PartialReport,
+    Progress,
+    Reconciled,
     SeriesList,
+    ShardEntries,
     TaxReport,
 )
 from cartnet.shop.documents.results import Document
@@ -208,13 +216,18 @@ class ReconcileLedgerArgs(Arguments, frozen=True):
 
 
 NUMBER_DOCUMENTS: Final = Call(
-    "number_documents", NumberDocumentsArgs, "replica", group="inventory"
+    "number_documents",
+    NumberDocumentsArgs,
+    "replica",
+    response=Numbered,
+    group="inventory",
 )
 
 SUM_LEDGER: Final = Call(
     "sum_ledger",
     SumLedgerArgs,
     "replica",
+    response=PartialReport,
     is_large=True,
     group="inventory",
     query=reports.sum_page,
@@ -225,6 +238,7 @@ COUNT_LEDGER: Final = Call(
     "count_ledger",
     CountLedgerArgs,
     "replica",
+    response=LedgerCounts,
     group="inventory",
     query=lambda tables, args: ledger.counts(tables, args.group_id),
 )
@@ -233,6 +247,7 @@ RECONCILE_LEDGER: Final = Call(
     "reconcile_ledger",
     ReconcileLedgerArgs,
     "replica",
+    response=Reconciled,
     group="inventory",
     command=ReconcileLedger,
 )
@@ -264,13 +279,19 @@ class EraseBuyersArgs(Arguments, frozen=True):
 
 
 READ_DOCUMENT: Final = Call(
-    "read_document", ReadDocumentArgs, "replica", is_large=True, group="shard"
+    "read_document",
+    ReadDocumentArgs,
+    "replica",
+    response=Document,
+    is_large=True,
+    group="shard",
 )
 
 LIST_DOCUMENT_TASKS: Final = Call(
     "list_document_tasks",
     NoArguments,
     "replica",
+    response=DocumentTasks,
     is_large=True,
     group="shard",
     query=lambda tables, _: shard_rules.list_tasks(tables),
@@ -289,6 +310,7 @@ STORE_LEGACY_DOCUMENTS: Final = Call(
     "store_legacy_documents",
     StoreLegacyDocumentsArgs,
     "replica",
+    response=Progress,
     group="shard",
     since=versions.V8,
 )
@@ -297,6 +319,7 @@ COUNT_DOCUMENTS: Final = Call(
     "count_documents",
     NoArguments,
     "replica",
+    response=DocumentCounts,
     group="shard",
     query=lambda tables, _: shard_rules.count(tables),
 )
@@ -305,12 +328,15 @@ LIST_SHARD_ENTRIES: Final = Call(
     "list_shard_entries",
     ListShardEntriesArgs,
     "replica",
+    response=ShardEntries,
     is_large=True,
     group="shard",
     query=lambda tables, args: shard_rules.list_entries(tables, args.after),
 )
 
-ERASE_BUYERS: Final = Call("erase_buyers", EraseBuyersArgs, "replica", group="shard")
+ERASE_BUYERS: Final = Call(
+    "erase_buyers", EraseBuyersArgs, "replica", response=Progress, group="shard"
+)
 
 CALLS: Final = (
     START_INVOICE_SERIES,

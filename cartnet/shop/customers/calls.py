@@ -8,10 +8,11 @@ from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.accounts.calls import IdentityArgs
+from cartnet.shop.accounts.results import AccountList, UsernameList
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Email, PageCursor
 from cartnet.shop.customers.commands import RaiseEpoch
-from cartnet.shop.customers.results import ErasedOrders, GuestData
+from cartnet.shop.customers.results import ErasedOrders, GuestData, OpenOrders
 
 
 class GuestArgs(Arguments, frozen=True):
@@ -66,11 +67,16 @@ ERASE_GUEST: Final = Call(
 )
 
 LIST_OPEN_GUEST_ORDERS: Final = Call(
-    "list_open_guest_orders", GuestArgs, "replica", is_read=True, group="shard"
+    "list_open_guest_orders",
+    GuestArgs,
+    "replica",
+    response=OpenOrders,
+    is_read=True,
+    group="shard",
 )
 
 ERASE_GUEST_ORDERS: Final = Call(
-    "erase_guest_orders", GuestArgs, "replica", group="shard"
+    "erase_guest_orders", GuestArgs, "replica", response=ErasedOrders, group="shard"
 )
 
 GUEST_CALLS: Final = (
@@ -85,13 +91,23 @@ RAISE_EPOCH: Final = Call(
 )
 
 LIST_ACCOUNTS: Final = Call(
-    "list_accounts", ListNamesArgs, "replica", is_read=True, group="shard"
+    "list_accounts",
+    ListNamesArgs,
+    "replica",
+    response=AccountList,
+    is_read=True,
+    group="shard",
 )
 
 RELEASE_NAME: Final = Call("release_name", IdentityArgs, "replica", group="shard")
 
 LIST_RELEASED_NAMES: Final = Call(
-    "list_released_names", ListNamesArgs, "replica", is_read=True, group="shard"
+    "list_released_names",
+    ListNamesArgs,
+    "replica",
+    response=UsernameList,
+    is_read=True,
+    group="shard",
 )
 
 CALLS: Final = (RAISE_EPOCH, LIST_ACCOUNTS, RELEASE_NAME, LIST_RELEASED_NAMES)

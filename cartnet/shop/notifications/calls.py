@@ -12,7 +12,12 @@ from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Email, OrderId, SingleLine
 from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.notifications import document_rules
-from cartnet.shop.notifications.results import MailCheck, Receivers, UndeliveredMails
+from cartnet.shop.notifications.results import (
+    MailCheck,
+    Receivers,
+    Recipient,
+    UndeliveredMails,
+)
 
 
 class ResumeSubscriberArgs(Arguments, frozen=True):
@@ -118,6 +123,7 @@ READ_RECIPIENT: Final = Call(
     "read_recipient",
     ReadRecipientArgs,
     "replica",
+    response=Recipient,
     group="shard",
     query=lambda tables, args: document_rules.recipient(tables, args.order),
     since=versions.V8,

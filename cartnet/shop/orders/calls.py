@@ -41,7 +41,13 @@ from cartnet.shop.orders.commands import (
     MarkOrder,
     NoteOrder,
 )
-from cartnet.shop.orders.results import OrderEvents, OrdersPage, PlacedOrder
+from cartnet.shop.orders.results import (
+    EventOrders,
+    OffsetRanges,
+    OrderEvents,
+    OrdersPage,
+    PlacedOrder,
+)
 from cartnet.shop.settings.field_types import VatId, at_most
 
 ORDERS_PER_PAGE_DEFAULT: Final = 100
@@ -442,12 +448,20 @@ PLACE_EVENTS: Final = Call(
     "place_events", AssignOffsetsArgs, "replica", group="inventory"
 )
 
-LIST_PLACES: Final = Call("list_places", ListOffsetsArgs, "replica", group="inventory")
+LIST_PLACES: Final = Call(
+    "list_places", ListOffsetsArgs, "replica", response=OffsetRanges, group="inventory"
+)
 
 WATCH_PLACES: Final = Call("watch_places", NoArguments, "replica", group="inventory")
 
 LIST_EVENTS: Final = Call(
-    "list_events", ListEventsArgs, "replica", is_read=True, is_large=True, group="shard"
+    "list_events",
+    ListEventsArgs,
+    "replica",
+    response=EventOrders,
+    is_read=True,
+    is_large=True,
+    group="shard",
 )
 
 CALLS: Final = (

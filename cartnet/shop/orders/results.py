@@ -198,6 +198,12 @@ class OrderEvents(msgspec.Struct, frozen=True):
     events: tuple[OrderEvent, ...]
 
 
+class EventOrders(msgspec.Struct, frozen=True):
+    """The orders of some of a shard's events, each as it was just after its event."""
+
+    orders: list[Order]
+
+
 class OffsetRange(msgspec.Struct, frozen=True):
     """A range of consecutive order feed offsets whose events belong to one shard.
 

@@ -15,7 +15,7 @@ from cartnet.shop.api.call import Call
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.field_types import Timestamp
 from cartnet.shop.overview import queries
-from cartnet.shop.overview.results import Overview
+from cartnet.shop.overview.results import OrderCounts, Overview, SalesPart, UserCount
 
 OVERVIEW_DAYS_MAX: Final = 92
 """The most days for which the overview lists sales."""
@@ -68,6 +68,7 @@ COUNT_ORDERS: Final = Call(
     "count_orders",
     NoArguments,
     "replica",
+    response=OrderCounts,
     is_read=True,
     group="shard",
     query=lambda tables, _: queries.count_orders(tables),
@@ -79,15 +80,17 @@ COUNT_USERS: Final = Call(
     "count_users",
     NoArguments,
     "replica",
+    response=UserCount,
     is_read=True,
     group="shard",
-    query=lambda tables, _: {"users": queries.count_users(tables)},
+    query=lambda tables, _: UserCount(queries.count_users(tables)),
 )
 
 SUM_SALES: Final = Call(
     "sum_sales",
     SumSalesArgs,
     "replica",
+    response=SalesPart,
     is_read=True,
     group="shard",
     query=lambda tables, args: queries.sum_sales(tables, args.midnights, args.after),

@@ -102,3 +102,9 @@ class SalesPart(msgspec.Struct, frozen=True):
 
     subtotals: tuple[Subtotal, ...]
     next: tuple[int, int] | None
+
+
+class UserCount(msgspec.Struct, frozen=True):
+    """The number of a shard's users."""
+
+    users: int

@@ -26,8 +26,16 @@ from cartnet.shop.payments.commands import (
     ResolveUnmatchedPayment,
     UpdateClearing,
 )
-from cartnet.shop.payments.results import PaymentPage, StripeStatus, UnmatchedPayments
+from cartnet.shop.payments.results import (
+    DisputedOrders,
+    PaymentPage,
+    PaymentState,
+    StripeStatus,
+    StripeTasks,
+    UnmatchedPayments,
+)
 from cartnet.shop.payments.stripe.tasks import list_disputed_orders
+from cartnet.shop.payments.tables import PaymentSessionRow
 
 
 class PayOrderArgs(GetOrderArgs, frozen=True):
@@ -143,15 +151,24 @@ class RecordUnmatchedPaymentArgs(Arguments, frozen=True):
 
 
 GET_PAYMENT_STATE: Final = Call(
-    "get_payment_state", GetOrderArgs, "replica", group="shard"
+    "get_payment_state", GetOrderArgs, "replica", response=PaymentState, group="shard"
 )
 
 LIST_STRIPE_TASKS: Final = Call(
-    "list_stripe_tasks", ListStripeTasksArgs, "replica", is_large=True, group="shard"
+    "list_stripe_tasks",
+    ListStripeTasksArgs,
+    "replica",
+    response=StripeTasks,
+    is_large=True,
+    group="shard",
 )
 
 OPEN_PAYMENT_SESSION: Final = Call(
-    "open_payment_session", OpenPaymentSessionArgs, "replica", group="shard"
+    "open_payment_session",
+    OpenPaymentSessionArgs,
+    "replica",
+    response=PaymentSessionRow,
+    group="shard",
 )
 
 CLOSE_PAYMENT_SESSION: Final = Call(
@@ -178,6 +195,7 @@ LIST_DISPUTED_ORDERS: Final = Call(
     "list_disputed_orders",
     NoArguments,
     "replica",
+    response=DisputedOrders,
     group="shard",
     query=list_disputed_orders,
     since=versions.V8,

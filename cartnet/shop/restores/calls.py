@@ -9,7 +9,7 @@ from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.restores import queries
 from cartnet.shop.restores.commands import FinishRestoreReview
-from cartnet.shop.restores.results import OpenRestoreReview
+from cartnet.shop.restores.results import OpenRestoreReview, ShardOrders, StoredReview
 from cartnet.shop.restores.tables import ReviewRow
 
 
@@ -54,17 +54,26 @@ class FollowRestoreReviewArgs(Arguments, frozen=True):
 
 
 READ_RESTORE_REVIEW: Final = Call(
-    "read_restore_review", NoArguments, "replica", group="inventory"
+    "read_restore_review",
+    NoArguments,
+    "replica",
+    response=StoredReview,
+    group="inventory",
 )
 
 FOLLOW_RESTORE_REVIEW: Final = Call(
-    "follow_restore_review", FollowRestoreReviewArgs, "replica", group="shard"
+    "follow_restore_review",
+    FollowRestoreReviewArgs,
+    "replica",
+    response=StoredReview,
+    group="shard",
 )
 
 LIST_ORDERS_TO_REVIEW: Final = Call(
     "list_orders_to_review",
     NoArguments,
     "replica",
+    response=ShardOrders,
     is_large=True,
     group="shard",
     query=queries.list_orders,

@@ -29,8 +29,10 @@ from cartnet.shop.withdrawals.commands import (
 )
 from cartnet.shop.withdrawals.results import (
     DiscardedWithdrawals,
+    Matches,
     Outcome,
     TaskName,
+    Tasks,
     Withdrawal,
     WithdrawalReceipt,
     Withdrawals,
@@ -188,18 +190,25 @@ STORE_WITHDRAWAL: Final = Call(
     "store_withdrawal",
     StoreWithdrawalArgs,
     "replica",
+    response=WithdrawalReceipt,
     group="shard",
     command=StoreWithdrawal,
 )
 
 LIST_WITHDRAWAL_TASKS: Final = Call(
-    "list_withdrawal_tasks", NoArguments, "replica", group="shard", since=versions.V8
+    "list_withdrawal_tasks",
+    NoArguments,
+    "replica",
+    response=Tasks,
+    group="shard",
+    since=versions.V8,
 )
 
 MATCH_ORDERS: Final = Call(
     "match_orders",
     MatchOrderArgs,
     "replica",
+    response=Matches,
     group="shard",
     query=queries.match_orders,
 )
