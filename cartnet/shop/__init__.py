@@ -14,6 +14,7 @@ A package imports only those above it in this list, except that ``checkout``,
     pages/          the shop's own pages, such as its terms
     pictures/       product pictures and their thumbnails
     settings/       the shop's settings
+    job_context.py  the objects from which features build their background jobs
     accounts/       accounts, logins, passwords and staff
     catalogue/      items, stock, and spreadsheet imports
     search/         search and listing, from an index of the catalogue
