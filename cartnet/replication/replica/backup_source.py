@@ -131,7 +131,7 @@ class BackupSource:
             self._expiry_timer = None
 
     def _copy(self, copy: str) -> None:
-        copied = maybeDeferred(self._storage.snapshot)
+        copied = maybeDeferred(self._storage.scans.snapshot)
         copied.addCallbacks(self._on_snapshot, self._on_failure, (copy,), {}, (copy,))
 
     def _on_snapshot(self, snapshot: Snapshot, copy: str) -> None:

@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
     from cartnet.replication.replica.bootstrap import Bootstrap
     from cartnet.replication.replica.driver import Driver
-    from cartnet.replication.storage.storage import Storage
+    from cartnet.replication.storage.files import DatabaseFiles
 
 GUARD_POLL_SECONDS: Final = 0.2
 """While a replica blocks its group's bootstrap, it waits this long before it asks the
@@ -59,7 +59,7 @@ class BootstrapGuard:
         self,
         bootstrap: Bootstrap,
         driver: Driver,
-        storage: Storage,
+        files: DatabaseFiles,
         find_witness: FindWitness,
         clock: IReactorTime,
         logger: Logger,
@@ -71,7 +71,7 @@ class BootstrapGuard:
     ) -> None:
         self._bootstrap = bootstrap
         self._driver = driver
-        self._storage = storage
+        self._files = files
         self._find_witness = find_witness
         self._clock = clock
         self._logger = logger
@@ -98,14 +98,14 @@ class BootstrapGuard:
 
         Otherwise the group would also start empty after a later loss of its data.
         """
-        if self._bootstrap.founders and self._storage.traces.may_start_empty:
+        if self._bootstrap.founders and self._files.traces.may_start_empty:
             deleted = Deferred.fromCoroutine(self._delete_start_empty_file())
             deleted.addErrback(self._on_error)
 
     async def _delete_start_empty_file(self) -> None:
         with suppress(ApiError):  # The next tick tries again.
             if await self._driver.read_applied(group_id):
-                await self._storage.delete_start_empty_file()
+                await self._files.delete_start_empty_file()
 
     async def confirm_new(self) -> None:
         """Wait until the group is known to be new, or is allowed to start empty.
@@ -114,7 +114,7 @@ class BootstrapGuard:
         """
         bootstrap, obstacle = self._bootstrap, None
         try:
-            while not (self._is_new or self._storage.traces.may_start_empty):
+            while not (self._is_new or self._files.traces.may_start_empty):
                 try:
                     if not bootstrap.held_reason and (evidence := await self._ask()):
                         bootstrap.held_reason = self._describe(evidence)
@@ -128,7 +128,7 @@ class BootstrapGuard:
             bootstrap.held_reason = None
 
     async def _run(self) -> None:
-        bootstrap, traces = self._bootstrap, self._storage.traces
+        bootstrap, traces = self._bootstrap, self._files.traces
         evidence = None
         if not traces.may_start_empty:
             with suppress(ApiError):  # The leader asks again.
@@ -140,7 +140,7 @@ class BootstrapGuard:
         self._on_lifted()
 
     def _find_local_evidence(self) -> str | None:
-        if (trace := self._storage.traces.find()) is not None:
+        if (trace := self._files.traces.find()) is not None:
             return f"{trace} shows that it once had data"
         if self._has_lost_files:
             return "its files were deleted while it ran"
@@ -158,11 +158,11 @@ class BootstrapGuard:
             return None
         # Record on disk that this group once had data, because the group that told us
         # so may be down at the next start.
-        await self._storage.write_data_marker()
+        await self._files.write_data_marker()
         return f"{witness} knows that it once had data"
 
     def _describe(self, evidence: str) -> str:
-        traces, way_back = self._storage.traces, "put the files back"
+        traces, way_back = self._files.traces, "put the files back"
         if traces.find_quarantined() is not None:
             way_back = f"run `cartnet recover {traces.group}` if that file is intact"
         return (

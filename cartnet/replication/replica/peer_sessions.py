@@ -99,7 +99,7 @@ class PeerSessions:
         """Adapt to a new cluster configuration, which may not be on disk yet."""
         raft = self._driver.raft
         if raft.configurations.latest.index:
-            self._storage.write_join_marker(self._bootstrap.epoch).addErrback(
+            self._storage.files.write_join_marker(self._bootstrap.epoch).addErrback(
                 self._on_failure
             )
         self._bootstrap.voters = raft.voters
@@ -278,7 +278,7 @@ class PeerSessions:
                 "another file, or restored from a backup"
             )
             self._driver.stop()
-            marked = self._storage.write_join_marker(identity.epoch)
+            marked = self._storage.files.write_join_marker(identity.epoch)
             marked.addCallback(lambda _: Failure(error)).addErrback(self._on_failure)
             return False
         return identity.epoch >= bootstrap.epoch or not identity.founders

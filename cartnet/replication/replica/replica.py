@@ -220,7 +220,7 @@ class Replica:
             return None
         is_storage_error = is_damage(reason.value) or is_disk_error(reason)
         if reason.check(StartError) or not (
-            is_storage_error or self._storage.is_unverified
+            is_storage_error or self._storage.scans.is_unverified
         ):
             return reason
         self.on_failure(reason)
@@ -277,7 +277,7 @@ class Replica:
         if not self.must_quarantine:
             return
         try:
-            quarantined = self._storage.quarantine()
+            quarantined = self._storage.files.quarantine()
         except OSError as error:
             self._logger.error(
                 "could not quarantine the database ({why}): move it away "
@@ -346,7 +346,7 @@ class Replica:
             components.reporter.log_lost_files(ticks)
             components.guard.tick()
             try:
-                self._storage.check_files()
+                self._storage.files.check()
             except FileLostError:
                 self.has_lost_files = True
                 self.on_failure(Failure())
@@ -455,7 +455,7 @@ class Replica:
         self._open_components.reporter.log_role()
         if self.leader is not None:
             # From now on the group can store data.
-            self._storage.write_data_marker().addErrback(self.on_failure)
+            self._storage.files.write_data_marker().addErrback(self.on_failure)
 
     def on_serving_changed(self, may_serve: bool) -> None:
         components = self._open_components
@@ -476,7 +476,7 @@ class Replica:
         """Stop this replica, because of a violated invariant or a disk error."""
         if self._ended:
             return
-        if self._storage.is_unverified and is_unexplained(reason):
+        if self._storage.scans.is_unverified and is_unexplained(reason):
             # Damaged rows may have caused the error, which would then recur at every
             # start.
             self._logger.error(
@@ -484,7 +484,7 @@ class Replica:
                 why=reason.value,
             )
             self._cut_off()
-            diagnose(reason, self._storage.scrub_after_failure(), self._fail)
+            diagnose(reason, self._storage.scans.scrub_after_failure(), self._fail)
         else:
             self._fail(reason)
 

@@ -150,7 +150,7 @@ class SnapshotTransfers:
         flushed.addErrback(self._on_failure)
 
     def _copy_for(self, voter: str, term: int, _: object) -> None:
-        copied = maybeDeferred(self._storage.snapshot)
+        copied = maybeDeferred(self._storage.scans.snapshot)
         copied.addCallbacks(
             partial(self._on_copied, voter, term), partial(self._on_copy_failed, voter)
         )

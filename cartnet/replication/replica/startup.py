@@ -72,7 +72,7 @@ def build_components(
     """
     driver = Driver(
         _restore_raft(
-            recovered, config, environment, checked=not storage.is_unverified
+            recovered, config, environment, checked=not storage.scans.is_unverified
         ),
         storage,
         environment.clock,
@@ -88,9 +88,9 @@ def build_components(
         recovered.founders,
         recovered.incarnations,
         recovered.epoch,
-        (recovered.marker_epoch or 0)
+        (storage.files.marker_epoch or 0)
         if config.group.vacant
-        else recovered.marker_epoch,
+        else storage.files.marker_epoch,
     )
     upgrader = VersionUpgrader(
         config,
@@ -119,7 +119,7 @@ def build_components(
     guard = BootstrapGuard(
         bootstrap,
         driver,
-        storage,
+        storage.files,
         find_witness,
         environment.clock,
         logger,
@@ -146,7 +146,7 @@ def build_components(
         driver,
         bootstrap,
         upgrader,
-        storage.file_bytes,
+        storage.files.size_bytes,
         connections,
         environment.clock,
         logger,
@@ -155,7 +155,7 @@ def build_components(
     schedule = ScrubSchedule(order.index(config.name), len(order), environment.wall)
     scrubber = Scrubber(
         driver,
-        storage.scrub,
+        storage.scans.scrub,
         scrub_lock,
         schedule,
         environment.clock,

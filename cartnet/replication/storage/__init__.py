@@ -3,6 +3,10 @@
 Read in this order::
 
     storage.py            the Storage class, which the replica uses
+    workers.py            runs jobs on the connections, and closes them
+    opening.py            prepares a database, and reads its state at start-up
+    files.py              writes the markers; watches and quarantines the files
+    scans.py              runs snapshots and scrubs beside reads and writes
     transaction.py        the transactions that append, apply and flush
     journal.py            the tables of the log and the hard state
     apply.py              applies one entry, including schema migrations

@@ -160,7 +160,7 @@ class ScrubTests(SynchronousTestCase):
         """A scrub that cannot open the file is logged, and the next one finds the
         damage.
         """
-        self.scrubber(self.store.scrub)
+        self.scrubber(self.store.scans.scrub)
         with closing(sqlite.connect(self.path, isolation_level=None)) as connection:
             connection.execute("UPDATE till SET sum = 7")
 
@@ -178,7 +178,7 @@ class ScrubTests(SynchronousTestCase):
 
     def test_damaged(self) -> None:
         """A bad checksum fails the replica at once."""
-        self.scrubber(self.store.scrub)
+        self.scrubber(self.store.scans.scrub)
         with closing(sqlite.connect(self.path, isolation_level=None)) as connection:
             connection.execute("UPDATE hard_state SET commit_index = 7")
 

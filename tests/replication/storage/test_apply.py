@@ -85,7 +85,7 @@ class MigrationTests(SynchronousTestCase):
 
     def assert_intact(self, store: Storage | None = None) -> None:
         """Assert that a scrub finds the tables equal to their digest."""
-        found = self.successResultOf((store or self.store).scrub())
+        found = self.successResultOf((store or self.store).scans.scrub())
         self.assertIsNone(found.difference)
 
     def order(self, index: int) -> None:
@@ -159,7 +159,7 @@ class MigrationTests(SynchronousTestCase):
     def test_snapshot_migrates_a_lagging_replica(self) -> None:
         self.apply(*commands(*SHOPPING), entry(5, 1, UPGRADE))
         self.order(6)
-        copy = self.successResultOf(self.store.snapshot())
+        copy = self.successResultOf(self.store.scans.snapshot())
         self.addCleanup(copy.close)
         lagging, _ = self.opened("lagging")
         self.apply(*commands(*SHOPPING[:2]), store=lagging)

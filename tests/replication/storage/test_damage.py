@@ -270,7 +270,7 @@ class QuarantineTests(DamageCase):
     def quarantine(self) -> None:
         store = storage(self.path, InlineDisk())
         self.successResultOf(store.close())
-        store.quarantine()
+        store.files.quarantine()
 
     def test_all_files_are_moved_and_a_new_database_opens(self) -> None:
         held = len(self.files())

@@ -89,30 +89,34 @@ def test_database_with_a_log_gets_a_marker(path: Path) -> None:
     store = opened(path)
     store.close()
 
-    assert store.traces.find() == path.with_name("s1r0.has-data")
+    assert store.files.traces.find() == path.with_name("s1r0.has-data")
 
 
 def test_quarantined_file_is_a_trace(path: Path) -> None:
     store = storage(path, InlineDisk())
     store.close()
-    assert store.traces.find() is None
+    assert store.files.traces.find() is None
 
-    quarantined = store.quarantine()
+    quarantined = store.files.quarantine()
 
-    assert store.traces.find() == quarantined == path.with_name("s1r0.db.set-aside-1")
+    assert (
+        store.files.traces.find()
+        == quarantined
+        == path.with_name("s1r0.db.set-aside-1")
+    )
 
 
 @pytest.mark.parametrize("name", ["s1r0.db", "s1r0.db-wal"])
 def test_deleted_or_replaced_file_is_noticed(path: Path, name: str) -> None:
     store, file = opened(path), path.with_name(name)
-    store.check_files()
+    store.files.check()
 
     moved = file.rename(path.with_name("elsewhere"))
     with pytest.raises(FileLostError, match=f"{name} was deleted or moved"):
-        store.check_files()
+        store.files.check()
     shutil.copy(moved, file)
     with pytest.raises(FileLostError, match=f"{name} was replaced"):
-        store.check_files()
+        store.files.check()
     store.crash()
 
 
@@ -122,7 +126,7 @@ def test_wal_of_a_moved_database_is_kept(path: Path) -> None:
     path.rename(path.with_name("elsewhere"))
     store.crash()
 
-    store.quarantine()
+    store.files.quarantine()
 
     assert path.with_name("s1r0.db.set-aside-1-wal").stat().st_size > 0
 

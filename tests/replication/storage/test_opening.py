@@ -64,7 +64,7 @@ class StartTests(TestCase):
 
         store, was_scrubbed = await self.opened()
 
-        self.assertEqual((was_scrubbed, store.is_unverified), (True, False))
+        self.assertEqual((was_scrubbed, store.scans.is_unverified), (True, False))
 
     async def test_free_pages_do_not_make_a_database_large(self) -> None:
         await (await self.written()).close()
@@ -81,18 +81,18 @@ class StartTests(TestCase):
         await self.large()
 
         store, was_scrubbed = await self.opened()
-        self.assertEqual((was_scrubbed, store.is_unverified), (False, True))
-        await store.scrub()
+        self.assertEqual((was_scrubbed, store.scans.is_unverified), (False, True))
+        await store.scans.scrub()
 
-        self.assertFalse(store.is_unverified)
+        self.assertFalse(store.scans.is_unverified)
 
     async def test_altered_large_database_stays_unverified(self) -> None:
         await self.large()
         self.edit("UPDATE till SET sum = sum + 1")
         store, _ = await self.opened()
 
-        self.assertIsNotNone((await store.scrub()).difference)
-        self.assertTrue(store.is_unverified)
+        self.assertIsNotNone((await store.scans.scrub()).difference)
+        self.assertTrue(store.scans.is_unverified)
 
     async def test_hard_state_of_a_large_database_is_verified_at_once(self) -> None:
         await self.large()

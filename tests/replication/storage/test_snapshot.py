@@ -53,15 +53,15 @@ class TakeTests(SynchronousTestCase):
         self.successResultOf(store.open())
         self.patch(snapshot, "SNAPSHOT_MEMORY_BYTES_MAX", 1)
         self.patch(snapshot, "SNAPSHOT_PART_BYTES_MAX", 1)
-        copy = self.successResultOf(store.snapshot())
+        copy = self.successResultOf(store.scans.snapshot())
         size = sum(len(copy.part(number)) for number in range(copy.parts))
         copy.close()
 
         with no_room(above=size - 1):
-            failure = self.failureResultOf(store.snapshot(), OSError)
+            failure = self.failureResultOf(store.scans.snapshot(), OSError)
 
         self.assertEqual(failure.value.errno, errno.EFBIG)
-        self.successResultOf(store.snapshot()).close()
+        self.successResultOf(store.scans.snapshot()).close()
         self.successResultOf(store.close())
 
 
@@ -74,7 +74,7 @@ class InstallTests(SynchronousTestCase):
         self.path = folder / "to.db"
         self.source = self.filled(folder / "from.db", 5)
         self.store = self.filled(self.path, 2)
-        self.copy = self.successResultOf(self.source.snapshot())
+        self.copy = self.successResultOf(self.source.scans.snapshot())
 
     def tearDown(self) -> None:
         self.copy.close()
@@ -110,7 +110,7 @@ class InstallTests(SynchronousTestCase):
         self.assertEqual(
             self.successResultOf(read_flushed(self.store, till)), (total, count)
         )
-        found = self.successResultOf(self.store.scrub())
+        found = self.successResultOf(self.store.scans.scrub())
         self.assertEqual((found.applied_index, found.difference), (count, None))
 
     def test_valid_snapshot_installs_rows_and_storage_ids(self) -> None:
@@ -168,7 +168,7 @@ class InstallTests(SynchronousTestCase):
                 if next(calls, None) is None:
                     raise StorageClosedError
 
-            self.patch(self.store, "_raise_if_stopped", check)
+            self.patch(self.store._workers, "raise_if_stopped", check)
             self.successResultOf(self.store.stage(0, self.copy.part(0)))
             installing = self.store.install(5, 1, {}, self.copy.digest, 2)
             self.failureResultOf(installing, StorageClosedError)

@@ -188,7 +188,7 @@ class ThreadedTests(StorageCase):
 
         self.assertIn("s1r0.db-wal", modes)
         self.assertEqual(
-            store.file_bytes(),
+            store.files.size_bytes(),
             self.path.stat().st_size
             + self.path.with_name("s1r0.db-wal").stat().st_size,
         )

@@ -149,12 +149,12 @@ class DamagedTests(DigestCase):
     def test_scrub_finds_a_change_even_after_further_writes(self) -> None:
         store = self.opened("s1r0.db")
         self.written(store, Write(HardState(1), numbered(1, 3), 2, flush=True))
-        result = self.successResultOf(store.scrub())
+        result = self.successResultOf(store.scans.scrub())
         self.assertEqual((result.applied_index, result.difference), (2, None))
         edit(self.folder / "s1r0.db", "UPDATE machine SET log_time = 8")
-        self.assertIsNotNone(self.successResultOf(store.scrub()).difference)
+        self.assertIsNotNone(self.successResultOf(store.scans.scrub()).difference)
         self.written(store, Write(commit_index=3, flush=True))
-        self.assertIsNotNone(self.successResultOf(store.scrub()).difference)
+        self.assertIsNotNone(self.successResultOf(store.scans.scrub()).difference)
 
 
 def threaded_disk() -> ThreadedDisk:
@@ -177,13 +177,13 @@ class ThreadedTests(TestCase):
             store, path = await self.opened()
             scrubs = []
             for index in range(51, 60):
-                scrubs.append(store.scrub())
+                scrubs.append(store.scans.scrub())
                 await store.write(Write(None, numbered(index, index), index))
             for result in scrubs:
                 self.assertIsNone((await result).difference)
             self.assertEqual((await read_flushed(store, till))[1], 59)
             edit(path, "UPDATE till SET sum = 8")
-            self.assertIsNotNone((await store.scrub()).difference)
+            self.assertIsNotNone((await store.scans.scrub()).difference)
             await store.close()
 
         return Deferred.fromCoroutine(test())
@@ -192,11 +192,11 @@ class ThreadedTests(TestCase):
 
         async def test() -> None:
             store, _ = await self.opened()
-            result = store.scrub()
+            result = store.scans.scrub()
             await store.close()
             with contextlib.suppress(StorageClosedError):
                 self.assertIsNone((await result).difference)
-            await self.assertFailure(store.scrub(), StorageClosedError)
+            await self.assertFailure(store.scans.scrub(), StorageClosedError)
 
         return Deferred.fromCoroutine(test())
 
@@ -205,7 +205,7 @@ class ThreadedTests(TestCase):
         async def test() -> None:
             store, path = await self.opened()
             results: list[object] = []
-            store.scrub().addBoth(results.append)
+            store.scans.scrub().addBoth(results.append)
             await store.crash()
             self.assertEqual(results, [])
             again = storage(path, threaded_disk())

@@ -345,7 +345,7 @@ class ApplyTests(StorageCase):
         store, _ = self.opened()
         self.successResultOf(store.write(Write(None, numbered(1, 3), 1)))
         self.successResultOf(
-            store._writer.run(  # type: ignore[union-attr]  # opened above
+            store._workers._writer.run(  # type: ignore[union-attr]  # opened above
                 lambda connection: connection.execute(
                     "UPDATE log SET command = X'39' WHERE idx = 3"
                 )
