@@ -10,7 +10,7 @@ from cartnet.replication.raft.leader import Leader
 from cartnet.replication.raft.quorum import reached_by_majority
 from cartnet.replication.raft.raft import Raft
 from cartnet.replication.replica.reconfiguration import Reconfiguration
-from cartnet.replication.storage import storage
+from cartnet.replication.storage import opening
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
@@ -49,7 +49,7 @@ def _(replace: Replace) -> None:
 @mutant("M124", "a restart forgets the configurations that are not applied")
 def _(replace: Replace) -> None:
     original: Any = replace(
-        storage, "read_configurations", lambda cursor: original(cursor)[:1]
+        opening, "read_configurations", lambda cursor: original(cursor)[:1]
     )
 
 
