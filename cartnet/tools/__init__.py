@@ -5,17 +5,15 @@ The checks behind ``cartnet check`` are in :mod:`cartnet.verification`.
 Read in this order::
 
     main.py                the entry point, which reports errors
-    arguments.py           the subcommands' options and help texts
-    subcommands.py         one function for each subcommand
+    commands/              each subcommand's arguments and its run function
+    progress.py            shows the current step and warnings
     ctl_http.py            cartnet ctl --url
     talk.py                cartnet talk
     databases.py           cartnet databases
     certificates.py        cartnet certs
     translations.py        cartnet translations
     simulate.py            cartnet simulate
-    simulate_options.py    the options of simulate
     catalogue.py           cartnet import-catalog and export-catalog
-    catalogue_options.py   the options of those two commands
     catalogue_upload.py    uploads a catalogue to the inventory
     sample.py              cartnet sample
     operator_client.py     calls the shop as its operator, with retries

@@ -8,13 +8,69 @@ import sys
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import Final
 
+from cartnet import __version__
 from cartnet.base.logs.terminal import escape_unencodable_output
 from cartnet.config.configuration import Configuration, load
 from cartnet.config.sections import ConfigurationError
 from cartnet.ops.errors import CANNOT_CHECK, ToolError
-from cartnet.tools.arguments import make_parser
-from cartnet.tools.subcommands import run_check
+from cartnet.tools.commands import (
+    backup,
+    certs,
+    check,
+    config,
+    copy,
+    copy_pictures,
+    ctl,
+    databases,
+    doctor,
+    export_catalog,
+    import_catalog,
+    init,
+    recover,
+    restore,
+    sample,
+    simulate,
+    talk,
+    translations,
+)
+
+COMMANDS: Final = (
+    init,
+    ctl,
+    talk,
+    databases,
+    check,
+    copy,
+    backup,
+    restore,
+    recover,
+    config,
+    doctor,
+    import_catalog,
+    copy_pictures,
+    certs,
+    export_catalog,
+    sample,
+    translations,
+    simulate,
+)
+"""The subcommands, in the order of ``cartnet --help``."""
+
+
+def make_parser() -> argparse.ArgumentParser:
+    """Return the parser. Each subcommand sets ``run`` to its function."""
+    parser = argparse.ArgumentParser(
+        prog="cartnet",
+        description="Manage a cartnet shop and its servers. To start the shop, run: "
+        "twistd cartnet",
+    )
+    parser.add_argument("--version", action="version", version=f"cartnet {__version__}")
+    commands = parser.add_subparsers(required=True, metavar="TOOL")
+    for command in COMMANDS:
+        command.add_parser(commands)
+    return parser
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -30,7 +86,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         sys.stderr.write("".join(f"cartnet: {line}\n" for line in lines))
         status = error.status if isinstance(error, ToolError) else 1
         # For ``check``, status 1 is reserved for a broken guarantee.
-        return CANNOT_CHECK if parsed.run is run_check else status
+        return CANNOT_CHECK if parsed.run is check.run else status
     except BrokenPipeError:
         # The program that read our output has exited. Redirect the output, so that
         # Python does not fail again when it flushes at exit.

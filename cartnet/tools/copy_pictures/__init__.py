@@ -2,7 +2,6 @@
 
 Read in this order::
 
-    options.py           the command's options and exit statuses
     command.py           runs the command, and reports its progress
     copier.py            finds the links, and copies a few pictures at a time
     shop_client.py       calls the shop's web server, with retries

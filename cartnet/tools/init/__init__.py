@@ -2,10 +2,10 @@
 
 Read in this order::
 
-    options.py    the options, and the parsing of domains and hosts
-    command.py    writes the folders, and says what remains to be done
-    ini_file.py   the text of cartnet.ini, for one server or several hosts
-    caddyfile.py  the text of the Caddyfile
-    service.py    the commands that install and start the service
-    expect_data.py  sets expect_data once the shop is open
+    option_types.py  parses domains and hosts
+    command.py       writes the folders, and says what remains to be done
+    ini_file.py      the text of cartnet.ini, for one server or several hosts
+    caddyfile.py     the text of the Caddyfile
+    service.py       the commands that install and start the service
+    expect_data.py   sets expect_data once the shop is open
 """

@@ -18,7 +18,7 @@ from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.tools import certificates
 from cartnet.tools.init import caddyfile, expect_data, ini_file, service
-from cartnet.tools.init.options import parse_domain
+from cartnet.tools.init.option_types import parse_domain
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping

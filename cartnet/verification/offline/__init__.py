@@ -7,5 +7,4 @@ Read in this order::
     raft_logs.py  checks one group's logs (S1 to S3)
     digests.py    checks one group's tables (S4)
     shard_map.py  finds the shards that are not configured
-    help.py       the text of --help, which loads quickly
 """

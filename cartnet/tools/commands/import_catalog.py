@@ -1,25 +1,38 @@
-"""The options of ``import-catalog`` and ``export-catalog``.
-
-They have their own module so that parsing the command line does not import the
-spreadsheet readers, which is slow.
-"""
+"""``cartnet import-catalog``: imports items from a file."""
 
 from __future__ import annotations
 
 import argparse
+import sys
 from pathlib import Path
+from typing import Final
 
 from cartnet.base.limits import STOCK_MAX
+from cartnet.config.configuration import Configuration
 from cartnet.ops.option_types import integer_between
+from cartnet.tools import progress
+from cartnet.tools.commands.options import CONFIG, CONSOLE, DATA, Subparsers
 
-DESCRIPTION = """\
+DESCRIPTION: Final = """\
 Import items into the catalogue from a CSV file, an Excel or LibreOffice workbook, a
 product feed, or another shop's export. The import is atomic: it applies all of its
 changes or none.
 """
 
 
-def add_import_options(parser: argparse.ArgumentParser) -> None:
+def add_parser(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "import-catalog",
+        parents=[CONFIG, DATA, CONSOLE],
+        help="import items from a CSV file (id,name,price,stock), a spreadsheet or "
+        "another shop's export",
+        description=DESCRIPTION,
+    )
+    add_options(parser)
+    parser.set_defaults(run=run)
+
+
+def add_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("file", type=Path, metavar="FILE")
     parser.add_argument(
         "--dry-run",
@@ -147,29 +160,10 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
     )
 
 
-def add_export_options(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument(
-        "file",
-        nargs="?",
-        type=Path,
-        metavar="FILE",
-        help="the CSV file to write [default: standard output]",
-    )
-    parser.add_argument(
-        "--for-editing",
-        action="store_true",
-        help="add a column by which an import finds the cells that you have edited,"
-        " and leaves the others as they are in the shop",
-    )
-    parser.add_argument(
-        "--separator",
-        choices=(",", ";"),
-        default=",",
-        help="the character between the columns of the CSV file [default: ,]",
-    )
-    parser.add_argument(
-        "--decimal",
-        choices=(".", ","),
-        default=".",
-        help="the decimal separator in prices [default: .]",
-    )
+def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.tools import catalogue
+
+    with progress.cleared():
+        lines = catalogue.import_catalogue(parsed, configuration, progress.show)
+    sys.stdout.write("".join(f"{line}\n" for line in lines))
+    return 0

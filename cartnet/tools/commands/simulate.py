@@ -1,4 +1,4 @@
-"""The options of ``cartnet simulate``, kept separate to avoid a slow import."""
+"""``cartnet simulate``: simulates a cluster under faults."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Final
 
 from cartnet.ops.option_types import integer_between
+from cartnet.tools.commands.options import Subparsers
 
 DESCRIPTION: Final = """\
 Run a cluster's production code on a simulated clock, network and disks, while
@@ -27,8 +28,14 @@ MINUTES_MAX: Final = 1440
 JOBS_MAX: Final = 256
 
 
-def add_options(parser: argparse.ArgumentParser) -> None:
-    """Add the options that select the seeds, their duration and the parallelism."""
+def add_parser(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "simulate",
+        help="simulate a whole cluster under injected faults",
+        description=DESCRIPTION,
+        epilog=EPILOG,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
     seed_options = parser.add_mutually_exclusive_group()
     seed_options.add_argument(
         "--seed",
@@ -67,6 +74,13 @@ def add_options(parser: argparse.ArgumentParser) -> None:
         action="store_true",
         help="print a line for each event of the simulation",
     )
+    parser.set_defaults(run=run)
+
+
+def run(parsed: argparse.Namespace) -> int:
+    from cartnet.tools import simulate
+
+    return simulate.run(parsed)
 
 
 def _minutes(text: str) -> float:

@@ -1,9 +1,8 @@
-"""The options of ``cartnet init``."""
+"""Parses the domain and the hosts that are given to ``cartnet init``."""
 
 from __future__ import annotations
 
 import argparse
-from pathlib import Path
 from typing import Final
 
 from cartnet.replication.cluster.address import is_loopback, join, split
@@ -12,51 +11,6 @@ HOSTS_MIN: Final = 3
 """The fewest hosts that still have a majority after one of them is lost."""
 
 HOSTS_MAX: Final = 9
-
-DESCRIPTION: Final = """\
-Write cartnet.ini, cartnet.service and Caddyfile for a public shop, and print the
-commands that start the shop. Existing files in FOLDER are kept.
-
-  cartnet init --domain shop.example --start /etc/cartnet
-      set up this server and open the shop
-  cartnet init --start /etc/cartnet
-      replace a lost server: if the folder has its cartnet.ini and there is no data
-      yet, restore the shop from its bucket first
-  cartnet init --domain shop.example --hosts 10.0.0.1,10.0.0.2,10.0.0.3 hosts
-      write one folder for each host, with its certificates
-"""
-
-
-def add_options(parser: argparse.ArgumentParser) -> None:
-    """Add the options of ``cartnet init`` to its parser."""
-    parser.add_argument(
-        "--domain",
-        type=parse_domain,
-        metavar="NAME",
-        help="the shop's domain name [default: from [shop] url in an existing file]",
-    )
-    either = parser.add_mutually_exclusive_group()
-    either.add_argument(
-        "--start",
-        action="store_true",
-        help="also run the commands that install and start (or restart) the service",
-    )
-    either.add_argument(
-        "--hosts",
-        type=parse_hosts,
-        default=(),
-        metavar="A,B,C",
-        help="the addresses at which the hosts reach each other",
-    )
-    parser.add_argument(
-        "--from",
-        dest="source",
-        type=Path,
-        metavar="FILE",
-        help="with --hosts: keep the settings in FILE, the cartnet.ini of a shop that "
-        "runs on the first host",
-    )
-    parser.add_argument("folder", type=Path, metavar="FOLDER")
 
 
 def parse_domain(text: str) -> str:

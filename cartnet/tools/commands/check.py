@@ -1,10 +1,17 @@
-"""The text of ``cartnet check --help``, in a module that is quick to import."""
+"""``cartnet check``: checks a shop against the guarantees."""
 
 from __future__ import annotations
 
+import argparse
+import sys
 from typing import Final
 
-CHECK_DESCRIPTION: Final = """\
+from cartnet.config.configuration import Configuration
+from cartnet.tools import progress
+from cartnet.tools.commands.options import CONFIG, DATA, Subparsers
+from cartnet.verification.live import options as live_options
+
+DESCRIPTION: Final = """\
 Check the files of a stopped cluster against cartnet's guarantees. The files are copied
 to a temporary folder (see TMPDIR) and are never changed. Missing files are listed, and
 checks that need them are skipped.
@@ -34,8 +41,52 @@ checks that need them are skipped.
   P7     money that a customer's bank may return is not also refunded or due
   W1     every withdrawal's acknowledgement is sent, queued, or listed as undelivered
 """
-CHECK_EPILOG: Final = """\
+
+EPILOG: Final = """\
 exit status: 0 if no problem was found, 1 if a guarantee is violated, 2 if the check
 could not run (the configuration is unreadable, there are no files, a running process
 has a file locked, or with --live the cluster does not respond)
 """
+
+
+def add_parser(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "check",
+        parents=[CONFIG, DATA],
+        help="check that the shop's data is consistent, in a stopped cluster's "
+        "database files or on a running cluster",
+        description=DESCRIPTION + live_options.DESCRIPTION,
+        epilog=EPILOG,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    live_options.add_options(parser)
+    parser.set_defaults(run=run, misused=parser.error)
+
+
+def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    if (problem := live_options.usage_error(parsed)) is not None:
+        parsed.misused(problem)
+    if parsed.live:
+        return _check_live(parsed, configuration)
+    from cartnet.verification.offline import check
+
+    with progress.cleared():
+        report = check.run(configuration, progress.show)
+    for line in report.lines():
+        sys.stdout.write(f"{line}\n")
+    return 0 if report.clean else 1
+
+
+def _check_live(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.ops.rehearsal import with_rehearsal
+    from cartnet.tools.operator_client import operator_password
+    from cartnet.verification.live import command
+
+    return command.run(
+        with_rehearsal(configuration),
+        operator_password(parsed.password_file, configuration, url=None),
+        live_options.options(parsed),
+        parsed.report,
+        parsed.history,
+        progress.show,
+    )

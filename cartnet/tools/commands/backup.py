@@ -1,0 +1,161 @@
+"""``cartnet backup``: writes, verifies and lists backups."""
+
+from __future__ import annotations
+
+import argparse
+import os
+import sys
+import time  # noqa: TID251 (commands use the real system)
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Final
+
+from cartnet.config.configuration import Configuration
+from cartnet.ops.errors import ToolError
+from cartnet.tools import progress
+from cartnet.tools.commands.options import CONFIG, DATA, Subparsers, is_bucket
+
+DESCRIPTION: Final = """\
+Write the shop's users, carts, orders, items and other data to one file, while the shop
+keeps running. Sessions are never included. Passwords are included only with
+--with-credentials; without them, every user needs a new password after a restore.
+
+With --data, read the files of a stopped shop instead. That folder must hold a majority
+of each group's files.
+
+With --verify, write no backup, but test the existing FILE by restoring it into a
+temporary folder (TMPDIR). That needs room for twice the shop's data.
+
+With --list or --verify, FILE may be the address of the off-site backup, such as
+s3://NAME/PREFIX. The server uploads that backup by itself.
+"""
+
+
+def add_parser(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "backup",
+        parents=[CONFIG, DATA],
+        help="back up the whole shop to one file",
+        description=DESCRIPTION,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument("file", nargs="?", metavar="FILE")
+    parser.add_argument(
+        "--with-credentials",
+        action="store_true",
+        help="include password hashes, second factors and API tokens; the backup must "
+        "then be kept secret",
+    )
+    parser.add_argument(
+        "--running",
+        action="store_true",
+        help="with --data: back up from the running replicas instead of reading "
+        "their database files",
+    )
+    parser.add_argument(
+        "--share-pictures",
+        action="store_true",
+        help="store the pictures in the folder 'pictures' beside FILE, and copy only "
+        "those that are not there yet",
+    )
+    instead = parser.add_mutually_exclusive_group()
+    instead.add_argument(
+        "--verify",
+        action="store_true",
+        help="check that the existing backup FILE can be restored, instead of "
+        "creating a backup",
+    )
+    instead.add_argument(
+        "--list",
+        action="store_true",
+        help="list the shops in a bucket, and the times to which each can be restored",
+    )
+    # The server runs this as a child process.
+    instead.add_argument("--upload", action="store_true", help=argparse.SUPPRESS)
+    parser.set_defaults(run=run, misused=parser.error)
+
+
+def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.ops.rehearsal import with_rehearsal
+
+    configuration = with_rehearsal(configuration)
+    if parsed.upload:
+        from cartnet.tools.backup import upload
+        from cartnet.tools.rehearsal import refuse_in_rehearsal
+
+        refuse_in_rehearsal(configuration, "upload backups")
+        upload.run(configuration)
+        return 0
+    if parsed.file is None and parsed.list and configuration.offsite is not None:
+        parsed.file = configuration.offsite.bucket
+    if parsed.file is None:
+        parsed.misused("the following arguments are required: FILE")
+    if parsed.verify:
+        return _verify_backup(parsed.file, configuration)
+    if parsed.list:
+        from cartnet.tools.backup.offsite import list_chains
+
+        print(*list_chains(configuration, parsed.file), sep="\n")
+        return 0
+    if is_bucket(parsed.file):
+        parsed.misused(
+            "this command cannot back up to a bucket: give a file name instead. The"
+            " running shop uploads to [backup] bucket automatically"
+        )
+    from cartnet.tools.audit import audited
+    from cartnet.tools.backup import backup
+
+    path = Path(parsed.file)
+    credentials: bool = parsed.with_credentials
+    with (
+        progress.cleared(),
+        audited(
+            configuration.logs,
+            progress.warn,
+            "backup",
+            file=str(path),
+            credentials=credentials,
+        ),
+    ):
+        written = backup.run(
+            configuration,
+            path,
+            progress.show,
+            progress.warn,
+            credentials=credentials,
+            files=parsed.data is not None and not parsed.running,
+            share_pictures=parsed.share_pictures,
+        )
+    sys.stdout.write(f"{path}: {written}\n")
+    if not credentials:
+        sys.stdout.write(
+            "The backup has no passwords, so every user needs a new one after "
+            "a restore. Use --with-credentials to include them.\n"
+        )
+    return 0
+
+
+def _verify_backup(backup: str, configuration: Configuration) -> int:
+    from cartnet.tools.backup.verification import verify
+
+    with progress.cleared(), ExitStack() as stack:
+        path, name = Path(backup), None
+        if is_bucket(backup):
+            from cartnet.tools.backup.offsite import download
+
+            found = stack.enter_context(
+                download(configuration, backup, None, progress.show, latest_shop=True)
+            )
+            path, name = found.file, found.address
+            if warnings := found.outcome.warnings():
+                raise ToolError("\n".join(warnings))
+        lines = verify(
+            path,
+            progress.show,
+            progress.warn,
+            os.urandom,  # noqa: TID251 (commands use the real system)
+            int(time.time()),
+            name=name,
+        )
+    sys.stdout.write("".join(f"{line}\n" for line in lines))
+    return 0

@@ -1,0 +1,54 @@
+"""``cartnet ctl``: runs one admin command."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from functools import partial
+
+from cartnet.config.configuration import Configuration
+from cartnet.ops.errors import ToolError
+from cartnet.tools.commands.options import CONFIG, CONSOLE, DATA, Subparsers
+
+
+def add_parser(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "ctl",
+        parents=[CONFIG, DATA, CONSOLE],
+        help="run one admin command, such as: list, kill s1r0",
+    )
+    parser.add_argument(
+        "--admin",
+        metavar="ENDPOINT",
+        help="the admin port to connect to, such as tcp:8023:interface=127.0.0.1 "
+        "[default: [admin] listen in the configuration]",
+    )
+    parser.add_argument("command", nargs=argparse.REMAINDER, metavar="COMMAND")
+    parser.set_defaults(run=run)
+
+
+def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.ops import ctl
+    from cartnet.tools.operator_client import operator_password
+
+    if not " ".join(parsed.command).strip():
+        raise ToolError("ctl needs a command, such as: cartnet ctl help")
+    if parsed.url is None:
+        reply, succeeded = ctl.run(configuration, parsed.command, parsed.admin)
+    else:
+        from cartnet.server import command_reactor
+        from cartnet.tools import ctl_http
+
+        reply, succeeded = command_reactor.run_reactor(
+            partial(
+                ctl_http.run_command,
+                url=parsed.url,
+                password=operator_password(
+                    parsed.password_file, configuration, parsed.url
+                ),
+                words=parsed.command,
+                timeout=ctl.REPLY_SECONDS_MAX,
+            )
+        )
+    (sys.stdout if succeeded else sys.stderr).write(reply)
+    return 0 if succeeded else 1

@@ -1,0 +1,37 @@
+"""``cartnet databases``: shows the tables in the replicas' files."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from typing import Final
+
+from cartnet.config.configuration import Configuration
+from cartnet.ops.option_types import integer_between
+from cartnet.tools.commands.options import CONFIG, DATA, Subparsers
+
+ROWS_MAX: Final = 1_000_000
+
+
+def add_parser(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "databases",
+        parents=[CONFIG, DATA],
+        help="show the tables in each replica's database file",
+    )
+    parser.add_argument(
+        "--rows",
+        type=integer_between(0, ROWS_MAX),
+        default=3,
+        metavar="N",
+        help="the number of rows to show per table [default: 3]",
+    )
+    parser.set_defaults(run=run)
+
+
+def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.tools import databases
+
+    for line in databases.describe(configuration, parsed.rows):
+        sys.stdout.write(f"{line}\n")
+    return 0

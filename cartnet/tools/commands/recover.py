@@ -1,0 +1,81 @@
+"""``cartnet recover``: rebuilds a group from one surviving replica."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+import time  # noqa: TID251 (commands use the real system)
+from typing import Final
+
+from cartnet.config.configuration import Configuration
+from cartnet.tools import progress
+from cartnet.tools.commands.options import CONFIG, DATA, Subparsers
+
+DESCRIPTION: Final = """\
+Recover a group that has permanently lost most of its replicas. Stop the surviving
+replicas first, and collect their files in one folder. This command describes each file
+and what would be lost, asks for confirmation, and makes one replica the group's only
+voter. The other replicas rebuild their files when they connect to it.
+"""
+
+
+def add_parser(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "recover",
+        parents=[CONFIG, DATA],
+        help="rebuild a group that has lost most of its replicas, using one "
+        "surviving database file",
+        description=DESCRIPTION,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument(
+        "group",
+        metavar="GROUP",
+        help="the group to recover: lb (the balancers), a shard such as s1, or it "
+        "(the inventory)",
+    )
+    parser.add_argument(
+        "--from",
+        dest="source",
+        metavar="NAME",
+        help="the replica or file to recover from [default: the intact file with "
+        "the newest log]",
+    )
+    parser.add_argument(
+        "--yes", action="store_true", help="do not ask for confirmation"
+    )
+    parser.set_defaults(run=run)
+
+
+def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.ops.rehearsal import with_rehearsal
+    from cartnet.tools.audit import audited
+    from cartnet.tools.backup import recover
+    from cartnet.tools.backup.ownership import keeping_owners
+
+    def confirm() -> bool:
+        if parsed.yes:
+            return True
+        sys.stdout.write(f"To go ahead, type the group's name ({parsed.group}): ")
+        sys.stdout.flush()
+        return bool(sys.stdin.readline().strip() == parsed.group)
+
+    configuration = with_rehearsal(configuration)
+    now_ms = int(1000 * time.time())
+    with (
+        keeping_owners(configuration.data, configuration.logs),
+        audited(
+            configuration.logs,
+            progress.warn,
+            "recover",
+            group=parsed.group,
+            source=parsed.source,
+        ),
+    ):
+        configuration = recover.with_added_shard(configuration, parsed.group)
+        group = recover.require_leaderless_group(configuration, parsed.group)
+        for line in recover.run(
+            configuration, group, parsed.source, confirm, progress.show, now_ms
+        ):
+            sys.stdout.write(f"{line}\n")
+    return 0

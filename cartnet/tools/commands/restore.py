@@ -1,0 +1,119 @@
+"""``cartnet restore``: restores a backup."""
+
+from __future__ import annotations
+
+import argparse
+import os
+import time  # noqa: TID251 (commands use the real system)
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Final
+
+from cartnet.config.configuration import Configuration
+from cartnet.ops.option_types import unix_time
+from cartnet.tools import progress
+from cartnet.tools.commands.options import CONFIG, DATA, Subparsers, is_bucket
+
+DESCRIPTION: Final = """\
+Create the files of all replicas from a backup, in a data folder that has no replica
+files yet. If [cluster] engine names a database, fill that empty database instead.
+
+The configuration may have other addresses, other numbers of replicas and more shards
+than the backup. If it has other addresses, it must list every shard in the backup. Copy
+the files to their replicas' hosts before you start any replica. First stop all replicas
+of the former cluster, including removed ones, or use another [cluster] name or secret.
+With --rehearsal, the real shop can keep running.
+
+FILE may be the address of the off-site backup, such as s3://NAME/PREFIX. The keys to
+access and decrypt that backup come from [backup] in the configuration.
+"""
+
+
+def add_parser(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "restore",
+        parents=[CONFIG, DATA],
+        help="restore a backup into new replica files or an empty PostgreSQL database",
+        description=DESCRIPTION,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument("file", metavar="FILE")
+    parser.add_argument(
+        "--until",
+        type=unix_time,
+        metavar="TIME",
+        help="when restoring from a bucket, restore the shop as it was at TIME."
+        " Include a time zone, as in 2026-12-31T17:59+01:00",
+    )
+    parser.add_argument(
+        "--rehearsal",
+        action="store_true",
+        help="make a copy for practice, which uses no mail, Stripe, webhooks, pings,"
+        " uploads or scheduled backups, and can never become the real shop",
+    )
+    parser.set_defaults(run=run, misused=parser.error)
+
+
+def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.ops.rehearsal import NOTICE
+    from cartnet.shop.search.sqlite_index import is_index
+    from cartnet.tools.audit import audited
+    from cartnet.tools.backup import live_shop, restore
+    from cartnet.tools.backup.ownership import keeping_owners
+
+    if parsed.until is not None and not is_bucket(parsed.file):
+        parsed.misused(
+            "--until needs a bucket, because a backup file holds the shop"
+            " at only one point in time"
+        )
+    with (
+        progress.cleared(),
+        keeping_owners(configuration.data, configuration.logs),
+        audited(
+            configuration.logs,
+            progress.warn,
+            "restore",
+            file=parsed.file,
+            rehearsal=parsed.rehearsal,
+        ),
+        _backup_file(parsed, configuration) as (path, notes),
+    ):
+        # If the folder has replica files, the restore fails with a clearer error.
+        databases = configuration.data.glob("*.db")
+        if not (parsed.rehearsal or parsed.data) and all(map(is_index, databases)):
+            live_shop.refuse_if_running(configuration, path)
+        restored = restore.restore(
+            configuration,
+            path,
+            progress.show,
+            os.urandom,  # noqa: TID251 (commands use the real system)
+            int(time.time()),
+            as_rehearsal=parsed.rehearsal,
+        )
+        is_real = NOTICE not in restored.splitlines()
+        if is_real and live_shop.is_running(configuration, path):
+            notes.append(live_shop.WARNING)
+    print(f"restored: {restored}", *notes, sep="\n")
+    return 0
+
+
+@contextmanager
+def _backup_file(
+    parsed: argparse.Namespace, configuration: Configuration
+) -> Iterator[tuple[Path, list[str]]]:
+    """Yield the file to restore, and notes about it for the end of the report."""
+    if not is_bucket(parsed.file):
+        yield Path(parsed.file), []
+        return
+    from cartnet.tools.backup.file_writer import require_no_replica_files
+    from cartnet.tools.backup.offsite import download
+
+    workspace = None
+    if configuration.engine is None:
+        require_no_replica_files(configuration)  # The download may take long.
+        workspace = configuration.data
+    with download(
+        configuration, parsed.file, parsed.until, progress.show, workspace
+    ) as found:
+        yield found.file, found.notes()

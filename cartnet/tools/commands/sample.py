@@ -1,0 +1,36 @@
+"""``cartnet sample``: loads or removes the sample catalogue."""
+
+from __future__ import annotations
+
+import argparse
+from functools import partial
+
+from cartnet.config.configuration import Configuration
+from cartnet.tools.commands.options import CONFIG, CONSOLE, DATA, Subparsers
+
+
+def add_parser(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "sample",
+        parents=[CONFIG, DATA, CONSOLE],
+        help="load a sample catalogue with pictures",
+        description="Load a sample catalogue through the shop's web server. Your own "
+        "products stay as they are. In a new shop, the sample replaces the demo "
+        "items A, B and C.",
+    )
+    parser.add_argument(
+        "--remove", action="store_true", help="remove the sample catalogue instead"
+    )
+    parser.set_defaults(run=run)
+
+
+def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.server import command_reactor
+    from cartnet.tools import sample
+    from cartnet.tools.operator_client import operator_password
+
+    url = parsed.url or sample.console_url(configuration)
+    password = operator_password(parsed.password_file, configuration, parsed.url)
+    job = partial(sample.run, url=url, password=password, remove=parsed.remove)
+    print(command_reactor.run_reactor(job))
+    return 0
