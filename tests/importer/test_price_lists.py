@@ -16,7 +16,7 @@ from cartnet.importer.fields.context import (
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem
-from cartnet.tools.catalogue_options import add_import_options
+from cartnet.tools.commands.import_catalog import add_options
 from tests.importer.files import (
     changes,
     compare,
@@ -290,7 +290,7 @@ def test_report_names_the_fields_of_release_0_6():
 @pytest.mark.parametrize("abbreviation", ["--r", "--re", "--sk"])
 def test_abbreviated_options_of_release_0_6_stay_unambiguous(abbreviation):
     parser = ArgumentParser()
-    add_import_options(parser)
+    add_options(parser)
     parsed = parser.parse_args(["list.csv", abbreviation])
     assert parsed.replace or parsed.skip_bad_rows
 

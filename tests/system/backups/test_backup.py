@@ -18,14 +18,14 @@ LATER = {"lb": 1, "s1": 1, "it": 3}
 
 PAUSED_BACKUP = """
 import sys
-from cartnet.tools import main, subcommands
+from cartnet.tools import main, progress
 
 def pause(step):
     if step == "copying it":
         print("paused", flush=True)
         sys.stdin.read()
 
-subcommands._progress = pause
+progress.show = pause
 sys.exit(main.main(["backup", "--with-credentials", "during.backup"]))
 """
 """Makes a backup that waits after the shards, until its standard input is closed."""
