@@ -310,7 +310,7 @@ RULES: Final = {
     # A cart mentions shipping only if its total does not include it yet.
     "note on tax and shipping": Rule(
         price_note,
-        "shop/catalogue/price_notes.js",
+        "shop/cart/price_notes.js",
         "(m, settings, items) => m.cartPriceNote(settings, items)",
         [
             (shipping(), [{}], ""),

@@ -14,16 +14,16 @@ import { loginView, logOut, noAccessView } from "./accounts/login.js";
 import { secondFactorButton } from "./accounts/second_factor.js";
 import { formatClockTime } from "./cluster/chart.js";
 import { Model, usesPostgres } from "./cluster/model.js";
-import { showCurrencyNotice } from "./currency_notice.js";
 import { icon } from "./icons.js";
 import { Navigation } from "./navigation.js";
 import { PackingSlips } from "./orders/packing_slips.js";
 import { watchRestoreReview } from "./orders/restore_review.js";
 import { watchStripe } from "./orders/stripe_notices.js";
 import { DEMO_IDS } from "./products/demo_items.js";
+import { showCurrencyNotice } from "./settings/currency_notice.js";
+import { showShopSectionNotice } from "./settings/shop_section_notice.js";
 import { SetupChecklist } from "./setup.js";
 import { Shop } from "./shop.js";
-import { showShopSectionNotice } from "./shop_section_notice.js";
 import { Views } from "./views.js";
 
 const ANNOUNCED_KINDS = [

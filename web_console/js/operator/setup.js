@@ -6,8 +6,8 @@ import { h, isRendered, setChildren } from "../lib/dom.js";
 import { plural } from "../lib/format.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { icon } from "./icons.js";
-import { SampleCatalogue } from "./imports/sample_catalogue.js";
 import { getStockSummary } from "./products/item_api.js";
+import { SampleCatalogue } from "./products/sample_catalogue.js";
 
 /** The steps on the Settings page, by section, each as `[title, explanation, isDone(settings)]`. */
 const SETTINGS_STEPS = {

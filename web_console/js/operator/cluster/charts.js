@@ -4,10 +4,10 @@ import { HISTORY_SECONDS_MAX } from "../../../generated/constants.js";
 import { h, setText } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
 import { formatMilliseconds, formatRate } from "../numbers.js";
-import { StockHistory } from "../products/stock_history.js";
 import { Chart } from "./chart.js";
 import { History } from "./history.js";
 import { HISTORY_SECONDS } from "./model.js";
+import { StockHistory } from "./stock_history.js";
 
 const RANGES = [60, 300, HISTORY_SECONDS, 6 * 3600, 86400, HISTORY_SECONDS_MAX];
 const LINES_MAX = 6;

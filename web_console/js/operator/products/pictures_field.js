@@ -11,11 +11,11 @@ import { ApiError } from "../../lib/api.js";
 import { h, KeyedList, setAttribute, setText, icon as sharedIcon } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { capitalise } from "../cluster/quorum.js";
+import { DropZone } from "../drop_zone.js";
 import { errorNotice, warningNotice } from "../error_notice.js";
 import { reportEdit } from "../fields.js";
 import { icon } from "../icons.js";
-import { DropZone } from "../imports/drop_zone.js";
-import { upload } from "../imports/upload.js";
+import { upload } from "../upload.js";
 import { pictureUrl } from "./item_api.js";
 
 const PHOTO_MIB_MAX = UPLOADED_PICTURE_BYTES_MAX / 2 ** 20;

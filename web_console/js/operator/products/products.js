@@ -8,16 +8,16 @@ import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { formatInteger, formatMoney, plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { usesPostgres } from "../cluster/model.js";
+import { DropZone } from "../drop_zone.js";
 import { errorNotice } from "../error_notice.js";
 import { icon } from "../icons.js";
-import { DropZone } from "../imports/drop_zone.js";
 import { FILE_TYPES, openImport } from "../imports/import_file.js";
-import { SampleCatalogue } from "../imports/sample_catalogue.js";
 import { Poller } from "../poller.js";
 import { formatList } from "../words.js";
 import { findItems, getStockSummary, listCategories, PAGE_SIZE } from "./item_api.js";
 import { ProductFilters } from "./product_filters.js";
 import { ProductTable } from "./product_table.js";
+import { SampleCatalogue } from "./sample_catalogue.js";
 
 const LOADING = "Loading products …";
 

@@ -6,13 +6,13 @@ import { h, setChildren, setText } from "../../lib/dom.js";
 import { downloadFile } from "../../lib/download.js";
 import { formatInteger, plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
+import { DropZone } from "../drop_zone.js";
 import { errorNotice } from "../error_notice.js";
 import { openFormDialog } from "../form_dialog.js";
 import { icon } from "../icons.js";
-import { DropZone } from "../imports/drop_zone.js";
-import { upload } from "../imports/upload.js";
 import { formatBytes } from "../numbers.js";
 import { searchField, table } from "../sections.js";
+import { upload } from "../upload.js";
 import { addressText, readable, redirectReport } from "./redirects_report.js";
 
 const FILE_TYPES = ".csv,.tsv,.txt,.xlsx,.xls,.ods,text/csv";

@@ -5,11 +5,11 @@ import { announce } from "../../lib/announce.js";
 import { ApiError, api } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { capitalise } from "../cluster/quorum.js";
+import { DropZone } from "../drop_zone.js";
 import { fieldRow, reportEdit, SelectField } from "../fields.js";
 import { TextField } from "../form_dialog.js";
-import { DropZone } from "../imports/drop_zone.js";
-import { upload } from "../imports/upload.js";
 import { pictureUrl } from "../products/item_api.js";
+import { upload } from "../upload.js";
 import { BrandPreview } from "./brand_preview.js";
 import { HomeCategoryField } from "./home_category_field.js";
 

@@ -7,10 +7,10 @@ import {
   STOCK_MAX,
 } from "../../../generated/constants.js";
 import { h, setChildren } from "../../lib/dom.js";
-import { changesPrices, conversionWarning } from "../currency_notice.js";
 import { warningNotice } from "../error_notice.js";
 import { fieldRow, integerField, reportEdit, SelectField } from "../fields.js";
 import { CheckboxField, TextField } from "../form_dialog.js";
+import { changesPrices, conversionWarning } from "./currency_notice.js";
 import { placeFields } from "./place_fields.js";
 
 /** The current names of time zones that some browsers list by a name which servers may lack. */

@@ -8,7 +8,6 @@ import { errorNotice, warningNotice } from "../error_notice.js";
 import { areValid, findField } from "../fields.js";
 import { showFieldError } from "../form_dialog.js";
 import { IdempotencyKeys } from "../idempotency.js";
-import { disputedValues } from "../shop_section_notice.js";
 import { formatList } from "../words.js";
 import { loadCountries } from "./place_fields.js";
 import { brandSection, languageSection } from "./settings_brand.js";
@@ -22,6 +21,7 @@ import { redirectsSection } from "./settings_redirects.js";
 import { shippingSection } from "./settings_shipping.js";
 import { taxSection } from "./settings_tax.js";
 import { withdrawalSection } from "./settings_withdrawal.js";
+import { disputedValues } from "./shop_section_notice.js";
 
 /**
  * The sections, by the name in their URL (`#settings?show=tax`).

@@ -4,7 +4,7 @@ import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
 import { readStored, writeStored } from "../../lib/storage.js";
 import { Store, sleep } from "../../lib/store.js";
 import { withRetry } from "../accounts/session.js";
-import { totalOf } from "../catalogue/offer.js";
+import { totalOf } from "./offer.js";
 
 const FALLBACK_DELAY_MS = 4000;
 

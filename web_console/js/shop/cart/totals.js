@@ -3,7 +3,7 @@
 import { h } from "../../lib/dom.js";
 import { formatMoney, formatPercent, isolateText } from "../../lib/format.js";
 import { gettext, interpolate, pgettext } from "../../lib/i18n.js";
-import { totalOf } from "../catalogue/offer.js";
+import { totalOf } from "./offer.js";
 
 /** Format the price of shipping, which may be free. */
 export function shippingPrice(amount, order) {

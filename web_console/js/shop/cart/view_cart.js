@@ -14,9 +14,6 @@ import { formatInteger, formatMoney, isolateText } from "../../lib/format.js";
 import { gettext, interpolate, interpolateNodes, ngettext } from "../../lib/i18n.js";
 import { toast } from "../../lib/toast.js";
 import { lowStockText } from "../catalogue/live_values.js";
-import { totalOf } from "../catalogue/offer.js";
-import { thumbnail } from "../catalogue/picture.js";
-import { cartPriceNote, isTotalOpen } from "../catalogue/price_notes.js";
 import {
   emptyState,
   errorNotice,
@@ -30,9 +27,12 @@ import {
 } from "../components.js";
 import { cartErrorText } from "../error_texts.js";
 import { unpaidOrderNotice } from "../orders/unpaid_order_notice.js";
+import { thumbnail } from "../picture.js";
 import { itemUrl } from "../router.js";
 import { isStockPublic } from "../settings.js";
 import { lineError } from "./cart_form.js";
+import { totalOf } from "./offer.js";
+import { cartPriceNote, isTotalOpen } from "./price_notes.js";
 import { shippingPrice } from "./totals.js";
 
 /** Build the cart panel inside the page's cart section. */

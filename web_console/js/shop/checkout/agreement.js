@@ -1,7 +1,7 @@
 // The lines and amounts that the customer has agreed to pay, which may be older than the offer.
 
 import { gettext } from "../../lib/i18n.js";
-import { totalOf } from "../catalogue/offer.js";
+import { totalOf } from "../cart/offer.js";
 
 const CHARGE_NAMES = {
   discount: gettext("Discount"),

@@ -3,11 +3,11 @@
 import { h, icon } from "../../lib/dom.js";
 import { formatInteger, formatMoney, formatTime } from "../../lib/format.js";
 import { gettext, interpolate, interpolateNodes, ngettext } from "../../lib/i18n.js";
-import { CHANGED_ELSEWHERE } from "../cart/changes_notice.js";
-import { shortageNotice } from "../cart/shortage.js";
 import { totalsList } from "../cart/totals.js";
 import { errorNotice, errorReference } from "../components.js";
 import { declineText, errorText, fieldOf } from "../error_texts.js";
+import { CHANGED_ELSEWHERE } from "./changes_notice.js";
+import { shortageNotice } from "./shortage.js";
 
 /** Create the notice for a checkout that may have succeeded but has no response yet. */
 export function unknownOutcomeNotice(checkout) {

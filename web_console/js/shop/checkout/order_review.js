@@ -4,12 +4,12 @@ import { announce } from "../../lib/announce.js";
 import { h, setAttribute, setText } from "../../lib/dom.js";
 import { formatInteger, formatMoney } from "../../lib/format.js";
 import { gettext, interpolate } from "../../lib/i18n.js";
-import { changesNotice } from "../cart/changes_notice.js";
 import { totalsList } from "../cart/totals.js";
 import { checkoutReadiness, lineNotes } from "../cart/view_cart.js";
-import { thumbnail } from "../catalogue/picture.js";
 import { redrawer } from "../components.js";
 import { cartErrorText } from "../error_texts.js";
+import { thumbnail } from "../picture.js";
+import { changesNotice } from "./changes_notice.js";
 import { termsCheckbox } from "./terms_checkbox.js";
 
 /** Create the card. Its controls are created once, so that updates do not disturb their use. */

@@ -3,7 +3,7 @@
 import { announce, announceError } from "../../lib/announce.js";
 import { h, oncePerFrame } from "../../lib/dom.js";
 import { gettext, interpolateNodes } from "../../lib/i18n.js";
-import { offerFromCart, offerFromQuote } from "../catalogue/offer.js";
+import { offerFromCart, offerFromQuote } from "../cart/offer.js";
 import { errorNotice, heading, redrawer, staleNotice } from "../components.js";
 import { unpaidOrderNotice } from "../orders/unpaid_order_notice.js";
 import { navigate, urlFor } from "../router.js";

@@ -1,9 +1,9 @@
 // Warns that prices were not converted when the shop's currency has changed.
 
-import { h, setChildren } from "../lib/dom.js";
-import { formatMoney } from "../lib/format.js";
-import { readStored, writeStored } from "../lib/storage.js";
-import { warningNotice } from "./error_notice.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { formatMoney } from "../../lib/format.js";
+import { readStored, writeStored } from "../../lib/storage.js";
+import { warningNotice } from "../error_notice.js";
 
 const EXAMPLE_PRICE = 1250;
 

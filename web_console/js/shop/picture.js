@@ -1,8 +1,8 @@
 // Thumbnails of items, with a generated placeholder for items that have no picture.
 
-import { THUMBNAIL_WIDTHS } from "../../../generated/constants.js";
-import { h, setChildren } from "../../lib/dom.js";
-import { placeholderImage } from "../components.js";
+import { THUMBNAIL_WIDTHS } from "../../generated/constants.js";
+import { h, setChildren } from "../lib/dom.js";
+import { placeholderImage } from "./components.js";
 
 /** Create the thumbnail for a line of a cart or an order. Its item must be watched. */
 export function thumbnail(inventory, id) {

@@ -1,8 +1,8 @@
 // The data of the stock chart: the total, and the items with the least stock.
 
-import { TimeSeries } from "../cluster/model.js";
 import { Poller } from "../poller.js";
-import { getStockSummary } from "./item_api.js";
+import { getStockSummary } from "../products/item_api.js";
+import { TimeSeries } from "./model.js";
 
 /** Records the stock while the Charts view is open. The console's history covers earlier times. */
 export class StockHistory {

@@ -1,22 +1,22 @@
 // The Overview view: the cluster's health at a glance.
 
-import { h, KeyedList, setAttribute, setChildren, setText, svg } from "../lib/dom.js";
-import { formatInteger } from "../lib/format.js";
-import { formatClockTime } from "./cluster/chart.js";
-import { ClockNotice } from "./cluster/clock_notice.js";
-import { digestStatus, Indicator, stockStatus } from "./cluster/indicators.js";
-import { MaintenanceStatus } from "./cluster/maintenance.js";
-import { usesPostgres } from "./cluster/model.js";
-import { capitalise, describeQuorum, groupName, voterCount } from "./cluster/quorum.js";
-import { quorumBar } from "./cluster/quorum_bar.js";
-import { linePath, maxValue } from "./cluster/scale.js";
-import { isInService, Shards } from "./cluster/shards.js";
-import { entryKey, TimelineEntry } from "./cluster/timeline.js";
-import { Topology } from "./cluster/topology.js";
-import { UpgradeNotice } from "./cluster/upgrade.js";
-import { icon } from "./icons.js";
-import { formatMilliseconds, formatRate } from "./numbers.js";
+import { h, KeyedList, setAttribute, setChildren, setText, svg } from "../../lib/dom.js";
+import { formatInteger } from "../../lib/format.js";
+import { icon } from "../icons.js";
+import { formatMilliseconds, formatRate } from "../numbers.js";
+import { formatClockTime } from "./chart.js";
+import { ClockNotice } from "./clock_notice.js";
+import { digestStatus, Indicator, stockStatus } from "./indicators.js";
+import { MaintenanceStatus } from "./maintenance.js";
+import { usesPostgres } from "./model.js";
 import { ProblemList } from "./problems.js";
+import { capitalise, describeQuorum, groupName, voterCount } from "./quorum.js";
+import { quorumBar } from "./quorum_bar.js";
+import { linePath, maxValue } from "./scale.js";
+import { isInService, Shards } from "./shards.js";
+import { entryKey, TimelineEntry } from "./timeline.js";
+import { Topology } from "./topology.js";
+import { UpgradeNotice } from "./upgrade.js";
 
 const ENTRIES_SHOWN = 9;
 const SPARK_SECONDS = 120;
