@@ -341,7 +341,7 @@ def test_available_commands_and_predicted_effects(
         """async () => {
             const main = document.querySelector("script[type=module]").src;
             const { predictEffect, availableCommands } =
-                await import(new URL("quorum.js", main));
+                await import(new URL("cluster/quorum.js", main));
             const group = (kind, alive, leader) => ({
                 name: kind === "inventory" ? "it" : "s1", kind, alive, leader,
                 majority: 2, members: ["r0", "r1", "r2"],

@@ -354,7 +354,7 @@ def test_new_orders_appear(browsers: Browsers, shop: ShopHelper) -> None:
     result: dict[str, Any] = page.evaluate(
         """async () => {
             const main = document.querySelector("script[type=module]").src;
-            const { OrderPages } = await import(new URL("order_pages.js", main));
+            const { OrderPages } = await import(new URL("orders/order_pages.js", main));
             const orders = (...ids) => ids.map((id) => (
                 { id: `a-${id}`, placed_at: Math.floor(id / 2) }));
             const pages = new OrderPages();

@@ -23,13 +23,12 @@ if TYPE_CHECKING:
     from pathlib import Path
 
 SCRIPTS = [
-    path.read_text("utf-8") for path in resource("web_console").glob("js/*/*.js")
+    path.read_text("utf-8") for path in resource("web_console").glob("js/**/*.js")
 ]
 
 
 def test_scripts_import_exactly_what_is_exported() -> None:
-    """A missing export would stop a whole page, and Biome cannot see this module."""
-    statement = re.compile(r'import \{([^}]*)\} from "../../generated/constants.js"')
+    statement = re.compile(r'import \{([^}]*)\} from "[./]+/generated/constants.js"')
     imported = {
         name
         for script in SCRIPTS
@@ -69,7 +68,8 @@ def test_every_value_has_a_label(
     script: str, table: str, values: Iterable[str]
 ) -> None:
     """The operator's page has its own words for the values in the server's lists."""
-    source = (resource("web_console") / "js/operator" / script).read_text("utf-8")
+    [path] = resource("web_console").glob(f"js/operator/**/{script}")
+    source = path.read_text("utf-8")
     [entries] = re.findall(rf"(?s)const {table} = \{{(.*?)\}};", source)
     keys = re.findall(r'(?m)(?:^|,) +(\w+|"[^"]+"): ', entries)
     assert {key.strip('"').replace(r"\t", "\t") for key in keys} == set(values)
