@@ -17,6 +17,7 @@ export class ApiError extends Error {
     this.name = "ApiError";
     this.code = code;
     this.status = status;
+    /** @type {Record<string, any>} */
     this.details = details;
     this.outcomeUnknown = code === "timeout" || code === "internal" || code === "network";
     this.requestId = this.isTransient ? requestId : null;
@@ -40,9 +41,16 @@ export function newIdempotencyKey() {
 /**
  * Call the API, and resolve to the parsed JSON response, or to null if it is empty.
  *
- * @param path the path below /api/v1, with a leading slash; the caller must URL-encode user input
- * @param key the idempotency key of a write
- * @param accessKey the secret of an order's private link, which must stay out of the URL
+ * @param {"GET" | "POST" | "PUT" | "PATCH" | "DELETE"} method
+ * @param {string} path the path below /api/v1, with a leading slash; the caller must URL-encode
+ *   user input
+ * @param {object} [options]
+ * @param {unknown} [options.body]
+ * @param {string} [options.key] the idempotency key of a write
+ * @param {string | null} [options.accessKey] the secret of an order's private link, which must stay
+ *   out of the URL
+ * @param {AbortSignal} [options.signal]
+ * @param {number} [options.timeout] in milliseconds
  * @throws ApiError
  */
 export async function api(

@@ -19,10 +19,12 @@ addEventListener(
 /**
  * Open a modal dialog.
  *
- * @param title the heading
- * @param body the elements below the heading
- * @param actions the buttons at the bottom
- * @param onclose called with the dialog's return value, which is "" after Escape
+ * @param {object} parts
+ * @param {string} parts.title the heading
+ * @param {unknown} [parts.body] the elements below the heading
+ * @param {unknown[]} [parts.actions] the buttons at the bottom
+ * @param {((value: string) => void) | null} [parts.onclose] called with the dialog's return value,
+ *   which is "" after Escape
  * @returns the <dialog> element; close it with `.close(value)`
  */
 export function openDialog({ title, body = [], actions = [], onclose = null }) {

@@ -3,7 +3,11 @@
 
 const inMemory = new Map(); // JSON values that localStorage refused to store.
 
-/** Return the value stored under `name`, or `fallback` if it is missing or unreadable. */
+/**
+ * Return the value stored under `name`.
+ *
+ * @param {unknown} fallback the result if the value is missing or unreadable
+ */
 export function readStored(name, fallback = null) {
   try {
     const text = inMemory.get(name) ?? localStorage.getItem(`cartnet.${name}`);

@@ -11,7 +11,7 @@ let container = null;
 /**
  * Show `text` for eight seconds, and return a function that dismisses the toast.
  *
- * @param action `[label, callback]` for a button, or null
+ * @param {[string, () => void] | null} action the label and the callback of a button
  * @param persistent if true, the toast stays until it is dismissed
  */
 export function toast(text, action = null, { persistent = false } = {}) {

@@ -142,8 +142,8 @@ socket.addEventListener("state", () => {
 // --- Views ---------------------------------------------------------------------------------------
 
 /** Create a view whose module is loaded on first use. `factory` is the name of its export. */
-function lazy(title, path, factory) {
-  const loading = import(path).then((module) => module[factory](shop));
+function lazy(title, imported, factory) {
+  const loading = imported.then((module) => module[factory](shop));
   return lazyView(title, loading);
 }
 
@@ -151,23 +151,28 @@ function lazy(title, path, factory) {
 const stopPreloading = cart.subscribe(() => {
   if (cart.lines.length === 0) return;
   stopPreloading();
-  for (const path of ["./checkout/view_checkout.js", "./orders/view_order.js"])
-    import(path).catch(() => {});
+  import("./checkout/view_checkout.js").catch(() => {});
+  import("./orders/view_order.js").catch(() => {});
 });
 
 const viewFactories = {
   cart: () => cartView(shop),
-  checkout: () => lazy(gettext("Checkout"), "./checkout/view_checkout.js", "checkoutView"),
-  orders: () => lazy(gettext("Orders"), "./orders/view_orders.js", "ordersView"),
-  order: () => lazy(pgettext("heading", "Order"), "./orders/view_order.js", "orderView"),
-  invoice: () => lazy(pgettext("heading", "Order"), "./orders/view_invoice.js", "invoiceView"),
+  checkout: () => lazy(gettext("Checkout"), import("./checkout/view_checkout.js"), "checkoutView"),
+  orders: () => lazy(gettext("Orders"), import("./orders/view_orders.js"), "ordersView"),
+  order: () => lazy(pgettext("heading", "Order"), import("./orders/view_order.js"), "orderView"),
+  invoice: () =>
+    lazy(pgettext("heading", "Order"), import("./orders/view_invoice.js"), "invoiceView"),
   login: () => loginView(shop, false),
   register: () => loginView(shop, true),
   forgot: () =>
-    lazy(gettext("Forgot your password?"), "./accounts/view_reset.js", "forgotPasswordView"),
+    lazy(
+      gettext("Forgot your password?"),
+      import("./accounts/view_reset.js"),
+      "forgotPasswordView",
+    ),
   reset: () =>
-    lazy(gettext("Choose a new password"), "./accounts/view_reset.js", "resetPasswordView"),
-  account: () => lazy(gettext("Account"), "./accounts/view_account.js", "accountView"),
+    lazy(gettext("Choose a new password"), import("./accounts/view_reset.js"), "resetPasswordView"),
+  account: () => lazy(gettext("Account"), import("./accounts/view_account.js"), "accountView"),
   missing: () => notFoundView(),
 };
 const views = new Map();
