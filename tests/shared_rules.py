@@ -2,9 +2,9 @@
 """Examples for the rules that exist both in Python and in JavaScript.
 
 ``tests/test_shared_rules.py`` runs them in Python, and its namesake in ``browser/``
-runs them in Chromium. Three more rules are compared on generated cases: refunds in
-``browser/orders/test_invoices.py``, and placeholder images and the symbols of all currencies
-in ``browser/storefront/test_server_pages.py``.
+runs them in Chromium. Other rules are compared on generated cases: the texts of
+invoices in ``test_invoice_texts.py``, refunds in ``test_invoices.py``, and placeholder
+images and the symbols of all currencies in ``test_server_pages.py``.
 """
 
 from __future__ import annotations
