@@ -73,6 +73,12 @@ class BoundCall(Generic[R_co]):
     args: Any
     decode_response: Callable[[msgspec.Raw | bytes], R_co]
 
+    def decoded_as(self, view: type[R]) -> BoundCall[R]:
+        """Return the same call, for a sender with its own view of the response."""
+        return BoundCall(
+            self.name, self.args, lambda raw: msgspec.json.decode(raw, type=view)
+        )
+
 
 @dataclass(eq=False)
 class Call(Generic[A, R, P]):
