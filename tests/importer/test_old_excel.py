@@ -10,10 +10,8 @@ from struct import pack
 import pytest
 
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.importer.rows.file_types import read_sheets
-from cartnet.importer.rows.workbooks import (
-    IMPORT_WORKBOOK_BYTES_MAX,
-)
+from cartnet.importer.rows.sheets import read_sheets
+from cartnet.importer.rows.workbooks import IMPORT_WORKBOOK_BYTES_MAX
 from cartnet.web.files.plan_runners import needs_child
 
 POLISH = "Łyżka stołowa, żółć"

@@ -6,21 +6,12 @@ import pickle
 
 import pytest
 
-from cartnet.importer.fields.context import (
-    ImportOptions,
-    SheetChoice,
-)
+from cartnet.importer.fields.context import ImportOptions, SheetChoice
 from cartnet.importer.fields.options import with_layout
 from cartnet.importer.plan.report import format_remark, format_report
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.shop.catalogue.results import DescribedItem
-from tests.importer.files import (
-    changes,
-    compare,
-    items,
-    read,
-    workbook,
-)
+from tests.importer.files import changes, compare, items, read, workbook
 
 SHEETS = {
     "Cover": [["Our prices for 2030"]],

@@ -13,15 +13,7 @@ from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.plan.report import Report, format_report
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem
-from tests.importer.files import (
-    by_row,
-    changes,
-    compare,
-    csv_text,
-    items,
-    parse,
-    read,
-)
+from tests.importer.files import by_row, changes, compare, csv_text, items, parse, read
 from tests.importer.platform_exports import EXPORTS
 
 SHOPIFY = "Handle,Title,Option1 Value,Variant SKU,Variant Price\n"

@@ -11,14 +11,11 @@ if TYPE_CHECKING:
     from datetime import date
 
     from cartnet.base.currencies import Currency
-    from cartnet.importer.fields.cells.money import (
-        ParsedNumber,
-        PriceReading,
-    )
+    from cartnet.importer.fields.cells.money import ParsedNumber, PriceReading
     from cartnet.importer.fields.columns.column_names import Field
     from cartnet.importer.fields.columns.headers import Header
     from cartnet.importer.rows.corrections import Correction
-    from cartnet.importer.rows.file_types import Cell
+    from cartnet.importer.rows.sheets import Cell
 
 WeightUnit = Literal["g", "kg", "oz", "lb"]
 

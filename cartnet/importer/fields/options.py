@@ -10,15 +10,11 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from cartnet.importer.fields.columns.headers import parse_column_map
-from cartnet.importer.fields.context import (
-    ImportOptions,
-    RowRanges,
-    SheetChoice,
-)
+from cartnet.importer.fields.context import ImportOptions, RowRanges, SheetChoice
 from cartnet.importer.rows.corrections import parse_corrections
 from cartnet.importer.rows.encodings import parse_encoding
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.importer.rows.file_types import IMPORT_ROWS_MAX
+from cartnet.importer.rows.sheets import IMPORT_ROWS_MAX
 from cartnet.importer.rows.text import quoted
 
 if TYPE_CHECKING:

@@ -5,17 +5,19 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 import msgspec
+from typing_extensions import override
 
 from cartnet.importer.fields.columns.column_names import FIELD_OF, FIELDS
 from cartnet.importer.fields.columns.title_hints import rules_out_price
 from cartnet.importer.rows.encodings import COMMON_ENCODING_NAMES
+from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import one_line, shorten
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from cartnet.importer.fields.sheets import Table
-    from cartnet.importer.rows.file_types import Cell
+    from cartnet.importer.fields.tables import Table
+    from cartnet.importer.rows.sheets import Cell
 
 _CELL_CHARACTERS_MAX: Final = 80
 _CELLS_MAX: Final = 100_000
@@ -73,6 +75,18 @@ class Preview(msgspec.Struct, frozen=True):
     encoding: str | None
     encodings: tuple[str, ...]
     fields: tuple[str, ...]
+
+
+class UnreadableWithPreview(UnreadableFile):
+    """The file cannot be used as it is, but the user can choose how to read it."""
+
+    def __init__(self, message: str, preview: Preview) -> None:
+        super().__init__(message, preview)  # Pickling needs both arguments.
+        self.preview = preview
+
+    @override
+    def __str__(self) -> str:
+        return str(self.args[0])
 
 
 def build_preview(tables: Sequence[Table], chosen: Sequence[Table]) -> Preview:

@@ -16,7 +16,8 @@ from cartnet.base.limits import (
     SMALL_CATALOGUE_ITEMS_MAX,
     STOCK_MAX,
 )
-from cartnet.importer.fields.rows import Note
+from cartnet.importer.fields.notices import Notice, Remark, Sample, abbreviate
+from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.changes import (
     changed_fields,
     is_markdown_outdated,
@@ -25,22 +26,14 @@ from cartnet.importer.plan.changes import (
 from cartnet.importer.plan.damage import SimilarIds
 from cartnet.importer.plan.items import ItemReview
 from cartnet.importer.plan.newer_fields import FIELD_VERSIONS
-from cartnet.importer.plan.report import (
-    Notice,
-    Outcome,
-    Remark,
-    Sample,
-    abbreviate,
-)
+from cartnet.importer.plan.price_changes import PriceChanges
+from cartnet.importer.plan.report import Outcome
+from cartnet.importer.products.errors import TOO_MANY_ITEMS
 from cartnet.importer.products.item_table import InvalidItem
-from cartnet.importer.products.parsed_file import (
-    IMPORT_BAD_ROWS_SHOWN_MAX,
-    ParsedFile,
-)
-from cartnet.importer.products.price_changes import PriceChanges
+from cartnet.importer.products.parsed_file import IMPORT_BAD_ROWS_SHOWN_MAX, ParsedFile
+from cartnet.importer.products.scratch import DiskMap
 from cartnet.importer.products.values.stock import infers_tracking
-from cartnet.importer.rows.errors import TOO_MANY_ITEMS, UnreadableFile
-from cartnet.importer.rows.scratch import DiskMap
+from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import exceeds_v6_limits
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Imported

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from cartnet.importer.plan.report import Notice
+from cartnet.importer.fields.notices import Notice
 from cartnet.shop.pictures.links import in_batches, links_of, with_copies
 
 if TYPE_CHECKING:

@@ -6,7 +6,7 @@ import re
 from typing import TYPE_CHECKING, Final
 
 from cartnet.importer.fields.cells.dates import date_parts, names_month
-from cartnet.importer.rows.scratch import create_empty
+from cartnet.importer.products.scratch import create_empty
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator

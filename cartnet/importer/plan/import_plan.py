@@ -14,24 +14,17 @@ from cartnet.base.limits import (
     JSON_DELIMITERS_MAX,
     STAGED_ITEMS_MAX,
 )
-from cartnet.importer.fields.preview import Preview, build_preview
+from cartnet.importer.fields.notices import Notice, Remark, Sample
+from cartnet.importer.fields.preview import (
+    Preview,
+    UnreadableWithPreview,
+    build_preview,
+)
 from cartnet.importer.plan.comparison import Comparison, Query, Summary
 from cartnet.importer.plan.copied_pictures import CopiedPictures
-from cartnet.importer.plan.newer_fields import (
-    fields_since,
-    left_out_notice,
-)
-from cartnet.importer.plan.report import (
-    Notice,
-    Outcome,
-    Remark,
-    Report,
-    Sample,
-)
-from cartnet.importer.products.parsed_file import (
-    IMPORT_ERRORS_SHOWN_MAX,
-    ParsedFile,
-)
+from cartnet.importer.plan.newer_fields import fields_since, left_out_notice
+from cartnet.importer.plan.report import Outcome, Report
+from cartnet.importer.products.parsed_file import IMPORT_ERRORS_SHOWN_MAX, ParsedFile
 from cartnet.importer.products.reader import FileReader
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import quoted
@@ -114,7 +107,8 @@ class ImportPlan:
         try:
             yield from self._reader.steps()
         except UnreadableFile as error:
-            error.preview = self._build_preview()
+            if preview := self._build_preview():
+                raise UnreadableWithPreview(str(error), preview) from None
             raise
         self.parsed = self._reader.parsed
         self._preview = self._preview or self._build_preview()

@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
-from cartnet.importer.fields.rows import Note
+from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.damage import is_damaged
+from cartnet.importer.plan.findings import Findings
 from cartnet.importer.products.edits import merge_edits
-from cartnet.importer.products.findings import Findings
 from cartnet.importer.rows.text import quoted
 from cartnet.shop.settings.model import STANDARD_CLASS
 

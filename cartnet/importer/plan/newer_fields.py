@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from cartnet.base import versions
-from cartnet.importer.plan.report import Notice
+from cartnet.importer.fields.notices import Notice
 from cartnet.shop.catalogue.details import SALES_DETAILS
 
 FIELD_VERSIONS: Final = {

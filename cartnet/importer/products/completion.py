@@ -19,24 +19,12 @@ from cartnet.base.limits import (
 from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.fields.cells.money import parse_number
 from cartnet.importer.fields.cells.price_remarks import is_on_request
-from cartnet.importer.fields.rows import ProductRow, StoredNumber
-from cartnet.importer.products.options import (
-    Option,
-    option_values,
-    platform_options,
-)
-from cartnet.importer.products.structures import (
-    STRUCTURES,
-    Product,
-    has_group_keys,
-)
+from cartnet.importer.fields.product_rows import ProductRow, StoredNumber
+from cartnet.importer.products.options import Option, option_values, platform_options
+from cartnet.importer.products.scratch import DiskMap
+from cartnet.importer.products.structures import STRUCTURES, Product, has_group_keys
 from cartnet.importer.products.variant_rules import RULES_MAX
-from cartnet.importer.rows.scratch import DiskMap
-from cartnet.importer.rows.text import (
-    SCIENTIFIC_ID,
-    one_line,
-    shorten_uniquely,
-)
+from cartnet.importer.rows.text import SCIENTIFIC_ID, one_line, shorten_uniquely
 
 if TYPE_CHECKING:
     from sqlite3 import Connection

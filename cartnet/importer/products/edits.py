@@ -20,7 +20,7 @@ from cartnet.shop.settings.model import STANDARD_CLASS
 
 if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.rows import ProductRow
+    from cartnet.importer.fields.product_rows import ProductRow
     from cartnet.shop.catalogue.commands import StagedItem
 
 Edits = dict[str, str]

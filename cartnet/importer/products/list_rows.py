@@ -16,11 +16,8 @@ from cartnet.importer.fields.columns.titles import (
     read_titles,
     title_role,
 )
-from cartnet.importer.fields.rows import Note, parse_rows
-from cartnet.importer.products.variant_prices import (
-    prefer_amount,
-    split_variants,
-)
+from cartnet.importer.fields.product_rows import Note, parse_rows
+from cartnet.importer.products.variant_prices import prefer_amount, split_variants
 from cartnet.importer.rows.corrections import CorrectedText
 from cartnet.importer.rows.csv_rows import MalformedRow
 from cartnet.importer.rows.letters import column_letters
@@ -30,10 +27,10 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
 
     from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.rows import ProductRow
-    from cartnet.importer.fields.sheets import Table
-    from cartnet.importer.plan.report import Notice
-    from cartnet.importer.rows.file_types import Cell, Row
+    from cartnet.importer.fields.notices import Notice
+    from cartnet.importer.fields.product_rows import ProductRow
+    from cartnet.importer.fields.tables import Table
+    from cartnet.importer.rows.sheets import Cell, Row
 
 _TOTAL_WORD: Final = (
     r"(grand |net |sous[- ]|sub[- ]?|zwischen|gesamt|end)?"

@@ -11,7 +11,7 @@ from cartnet.importer.rows.text import one_line, quoted
 
 if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.rows import ProductRow
+    from cartnet.importer.fields.product_rows import ProductRow
 
 _OPTION: Final = re.compile(r"((?:\\.|[^\\|:])+):((?:\\.|[^\\|])+)(?:\||\Z)")
 _TRIMMED: Final = re.compile(r"(?:\s*(?:\\.|[^\\\s]))*")

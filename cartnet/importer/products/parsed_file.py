@@ -7,21 +7,12 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX
 from cartnet.importer.fields.cells.money import OtherReading
-from cartnet.importer.fields.columns.column_names import (
-    FIELD_OF,
-    mapped_field,
-)
-from cartnet.importer.plan.report import (
-    Column,
-    Notice,
-    Remark,
-    Sample,
-    abbreviate,
-)
+from cartnet.importer.fields.columns.column_names import FIELD_OF, mapped_field
+from cartnet.importer.fields.notices import Column, Notice, Remark, Sample, abbreviate
 from cartnet.importer.products.edits import Edits
 from cartnet.importer.products.item_table import ItemTable
-from cartnet.importer.rows.file_types import IMPORT_ROWS_MAX
-from cartnet.importer.rows.scratch import DiskMap
+from cartnet.importer.products.scratch import DiskMap
+from cartnet.importer.rows.sheets import IMPORT_ROWS_MAX
 from cartnet.importer.rows.text import quoted, shorten
 
 if TYPE_CHECKING:
@@ -29,8 +20,8 @@ if TYPE_CHECKING:
     from sqlite3 import Connection
 
     from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.rows import Note
-    from cartnet.importer.fields.sheets import Table
+    from cartnet.importer.fields.product_rows import Note
+    from cartnet.importer.fields.tables import Table
 
 IMPORT_ERRORS_SHOWN_MAX: Final = 20
 """The most invalid rows that an import lists. Further ones are only counted."""

@@ -8,24 +8,21 @@ from typing import IO, TYPE_CHECKING, Final
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
 from cartnet.importer.fields.cells.money import OtherReading
 from cartnet.importer.fields.columns.matrices import explain_matrix
-from cartnet.importer.fields.rows import Note, is_certainly_an_item
-from cartnet.importer.fields.sheets import (
+from cartnet.importer.fields.notices import Notice, abbreviate
+from cartnet.importer.fields.product_rows import Note, is_certainly_an_item
+from cartnet.importer.fields.tables import (
     Table,
     check_tables,
     choose_tables,
-    find_table,
+    find_tables,
 )
-from cartnet.importer.plan.report import Notice, abbreviate
+from cartnet.importer.products.errors import TOO_MANY_ITEMS
 from cartnet.importer.products.item_table import ItemTable
 from cartnet.importer.products.parsed_file import ParsedFile
-from cartnet.importer.products.price_changes import explain_reading
+from cartnet.importer.products.scratch import DiskMap
 from cartnet.importer.products.table_reader import TableReader
-from cartnet.importer.rows.errors import TOO_MANY_ITEMS, UnreadableFile
-from cartnet.importer.rows.file_types import (
-    count_lines,
-    read_sheets,
-)
-from cartnet.importer.rows.scratch import DiskMap
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.rows.sheets import count_lines
 from cartnet.importer.rows.text import quoted
 
 if TYPE_CHECKING:
@@ -61,6 +58,11 @@ _SEPARATED: Final = Note(
     " headings before their names, they are imported as separate products",
     is_warning=True,
 )
+_MEANINGS: Final = {
+    "whole": "Prices without decimals were read as whole amounts, not as cents",
+    "cents": "Prices without decimals were read as cents, not as whole amounts",
+    "decimals": "In prices such as 1.279, the last three digits were read as decimals",
+}
 
 
 class FileReader:
@@ -91,10 +93,7 @@ class FileReader:
         self._currency = currency
         self._today = today
         self._scratch = scratch
-        self.tables = [
-            find_table(sheet, options, currency.code)
-            for sheet in read_sheets(file, options.encoding, options.omits_row)
-        ]
+        self.tables = find_tables(file, options, currency.code)
         self.chosen = choose_tables(self.tables, options)
         self.skipped: list[str | None] = []
         self.skipped_ids = DiskMap[str](scratch, "skipped_ids")
@@ -142,7 +141,7 @@ class FileReader:
         parsed.add_notices(*self._file_notices())
         for index, table in enumerate(self.chosen):
             if reading := self._readings.get(index):
-                parsed.add_sheet_notices(table, [explain_reading(reading)])
+                parsed.add_sheet_notices(table, [_explain_reading(reading)])
             reader = TableReader(
                 parsed, index, self._currency, self._today, self._scratch
             )
@@ -248,6 +247,16 @@ class FileReader:
         for first in self.parsed.left_out.first[:1]:
             text += f"; for example, {first.place} was left out because {first.reason}"
         return text
+
+
+def _explain_reading(reading: OtherReading) -> Notice:
+    """Return the warning that a column was not read in the usual way."""
+    return Notice(
+        f"{_MEANINGS[reading.option]}, because otherwise the shop's prices would change"
+        " tenfold or more. Did you mean such a change?",
+        {"prices": reading.instead_of},
+        warning=True,
+    )
 
 
 def _may_have_name_suffix(table: Table) -> bool:

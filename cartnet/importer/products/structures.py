@@ -17,13 +17,10 @@ from typing_extensions import override
 
 from cartnet.base.limits import ITEM_NAME_CHARACTERS_MAX, ITEM_PICTURES_MAX
 from cartnet.importer.fields.cells.flags import yes_or_no
-from cartnet.importer.fields.rows import ProductRow
-from cartnet.importer.products.options import (
-    option_values,
-    platform_options,
-)
+from cartnet.importer.fields.product_rows import ProductRow
+from cartnet.importer.products.options import option_values, platform_options
+from cartnet.importer.products.scratch import DiskMap
 from cartnet.importer.products.variant_rules import RULES_MAX, Rule
-from cartnet.importer.rows.scratch import DiskMap
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -11,44 +11,29 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.base.limits import (
-    CATALOGUE_ITEMS_MAX,
-    ITEM_ID_CHARACTERS_MAX,
-)
+from cartnet.base.limits import CATALOGUE_ITEMS_MAX, ITEM_ID_CHARACTERS_MAX
 from cartnet.importer.fields.columns.column_contents import ColumnContents
 from cartnet.importer.fields.columns.known_platforms import PRICE_LIST
 from cartnet.importer.fields.columns.matrices import explain_matrix
 from cartnet.importer.fields.columns.titles import is_number
 from cartnet.importer.fields.columns.unknown_columns import UnknownColumns
 from cartnet.importer.fields.context import Context
-from cartnet.importer.fields.rows import (
-    Note,
-    ProductRow,
-    parse_rows,
-)
-from cartnet.importer.plan.report import Notice
-from cartnet.importer.products.completion import (
-    ItemRow,
-    RowCompleter,
-)
+from cartnet.importer.fields.notices import Notice
+from cartnet.importer.fields.product_rows import Note, ProductRow, parse_rows
+from cartnet.importer.products.completion import ItemRow, RowCompleter
 from cartnet.importer.products.edits import (
     find_edits,
     is_exported_rate,
     warn_of_empty_cells,
 )
+from cartnet.importer.products.errors import TOO_MANY_ITEMS, InvalidCell
 from cartnet.importer.products.list_rows import ListRows
 from cartnet.importer.products.parsed_file import ParsedFile
+from cartnet.importer.products.scratch import DiskList
 from cartnet.importer.products.values.prices import PriceReader
 from cartnet.importer.products.values.values import read_fields
-from cartnet.importer.rows.errors import (
-    TOO_MANY_ITEMS,
-    InvalidCell,
-    UnreadableFile,
-)
-from cartnet.importer.rows.file_types import (
-    Row,
-)
-from cartnet.importer.rows.scratch import DiskList
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.rows.sheets import Row
 from cartnet.importer.rows.text import SCIENTIFIC_ID, quoted, shorten
 from cartnet.shop.api.field_types import ItemId, is_valid
 from cartnet.shop.catalogue.commands import StagedItem

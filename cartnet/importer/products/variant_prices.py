@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX
-from cartnet.importer.fields.rows import Note, cell_text
+from cartnet.importer.fields.product_rows import Note, cell_text
 from cartnet.importer.products.completion import derive_id
 from cartnet.importer.rows.text import SCIENTIFIC_ID, shorten_uniquely
 
@@ -16,8 +16,8 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.rows import ProductRow
-    from cartnet.importer.rows.file_types import Row
+    from cartnet.importer.fields.product_rows import ProductRow
+    from cartnet.importer.rows.sheets import Row
 
 _WITHOUT_PRICES: Final = Note(
     "These rows were left out, because they have no prices. If one of them holds the"

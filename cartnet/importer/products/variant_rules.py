@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.importer.fields.rows import ProductRow
+from cartnet.importer.fields.product_rows import ProductRow
 from cartnet.importer.products.options import Option
 
 if TYPE_CHECKING:

@@ -1,18 +1,26 @@
-"""Reads a file as rows of cells.
+"""Reads any CSV file or workbook as rows of cells, whatever they mean.
+
+The entry point is :func:`~cartnet.importer.rows.sheets.read_sheets`. It detects the
+format, the encoding and the separator, and enforces the limits on size::
+
+    for sheet in read_sheets(file):
+        for number, cells in sheet.rows():
+            ...
+
+A tiny workbook can describe gigabytes of cells, so a server must read workbooks in a
+child process with limited memory.
 
 Read in this order::
 
-    corrections.py applies the user's corrections to the cells
-    scratch.py     collections that are kept in a temporary database
-    text.py        escapes formulas, shortens texts and quotes cells for messages
-    errors.py      the errors that reject a file or a row
-    file_types.py  detects the file's format, and yields rows of cells
-    encodings.py   detects the encoding of a text file
-    code_pages.py  guesses which legacy code page a text is in
-    csv_rows.py    splits CSV into cells
-    workbooks.py   reads Excel and LibreOffice workbooks
-    old_excel.py   reads the files of Excel 2 to 4
-    appearance.py  finds the hidden rows and the number formats of a workbook
-    feeds.py       reads product feeds in XML
-    letters.py     converts between the positions and the letters of columns
+    sheets.py       detects the file's format, and yields its sheets and their rows
+    errors.py       the error that rejects a whole file
+    encodings.py    detects the encoding of a text file
+    code_pages.py   guesses which legacy code page a text is in
+    csv_rows.py     splits CSV into cells
+    workbooks.py    reads Excel and LibreOffice workbooks
+    old_excel.py    reads the files of Excel 2 to 4
+    appearance.py   finds the hidden rows and the number formats of a workbook
+    corrections.py  applies the user's corrections to the cells
+    letters.py      converts between the positions and the letters of columns
+    text.py         escapes formulas, shortens texts and quotes cells for messages
 """

@@ -1,6 +1,6 @@
 """Guesses the legacy code page of a text, and says when the guess may be wrong.
 
-A price list has too few non-ASCII letters for statistical detection. So the guess
+A table has too few non-ASCII letters for statistical detection. So the guess
 checks whether the decoded words are plausible, since a wrong code page produces words
 that none of its languages could have.
 """

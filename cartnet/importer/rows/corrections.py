@@ -16,7 +16,7 @@ from cartnet.importer.rows.text import one_line, quoted
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
-    from cartnet.importer.rows.file_types import Cell, Row
+    from cartnet.importer.rows.sheets import Cell, Row
 
 IMPORT_CORRECTIONS_MAX: Final = 100
 """The most corrections of cells that a user can give for one import."""

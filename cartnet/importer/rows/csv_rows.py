@@ -11,7 +11,6 @@ from itertools import chain
 from typing import Final
 
 from cartnet.base.limits import IMPORT_HEADER_ROWS_MAX, IMPORT_ROW_CHARACTERS_MAX
-from cartnet.importer.fields.columns.column_names import is_known_title
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import quoted
 
@@ -31,20 +30,20 @@ class MalformedRow(list[str]):
     reason = ""
 
 
-def detect_separator(text: str) -> str:
+def detect_separator(text: str, is_title: Callable[[str], bool]) -> str:
     """Pick the separator that gives the most known titles, or the most regular rows."""
     head = io.StringIO(text[:_SAMPLE_CHARACTERS], newline="")
     lines = [line for _, line in zip(range(IMPORT_HEADER_ROWS_MAX), head, strict=False)]
 
     def score(separator: str) -> tuple[int, int, bool]:
         rows = list(csv.reader(lines, delimiter=separator, skipinitialspace=True))
-        titles = ((len(set(filter(is_known_title, row))), len(row)) for row in rows)
+        titles = ((len(set(filter(is_title, row))), len(row)) for row in rows)
         known, length = max(titles, default=(0, 0))
         if known > 1:
             return known, length, False
         lengths = Counter(len(row) for row in rows if len(row) > 1)
         # In a tie, prefer any other separator to the comma, which also occurs in names
-        # and prices.
+        # and numbers.
         return 0, max(lengths.values(), default=0), bool(lengths) and separator != ","
 
     return max(SEPARATORS, key=score)

@@ -14,7 +14,7 @@ from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import quoted
 
 IMPORT_ENCODING_SAMPLE_BYTES: Final = 64 * 1024
-"""The number of bytes that are sampled to detect a catalogue file's encoding."""
+"""The number of bytes that are sampled to detect a file's encoding."""
 
 _CHUNK_BYTES: Final = 256 * 1024
 

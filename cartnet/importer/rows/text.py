@@ -16,7 +16,7 @@ _NUMBER: Final = re.compile(r"(?=.*\d)[\d\s.,:/()'%eE+-]+", re.DOTALL)
 """Text that may be read as a number or a date. 0791234567 would lose its zero."""
 
 SCIENTIFIC_ID: Final = re.compile(r"[0-9][.,][0-9]+E\+[0-9]+", re.IGNORECASE)
-"""A long item id that a spreadsheet has turned into scientific notation."""
+"""A long id that a spreadsheet has turned into scientific notation."""
 
 _HASH_DIGITS: Final = 8
 

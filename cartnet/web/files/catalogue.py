@@ -133,6 +133,7 @@ class CatalogueFileHandlers:
         check: bool = False,
         replace: bool = False,
     ) -> Report:
+        from cartnet.importer.fields.preview import UnreadableWithPreview
         from cartnet.importer.importer import Importer, read_plan
         from cartnet.importer.plan.report import format_remark
         from cartnet.web.files.plan_runners import PlanHost, needs_child
@@ -154,10 +155,11 @@ class CatalogueFileHandlers:
                 report = (
                     await importer.run(name, replace=replace, dry_run=check)
                 ).report
-        except UnreadableFile as error:
-            preview = msgspec.to_builtins(error.preview)
-            details = {"preview": preview} if preview else {}
+        except UnreadableWithPreview as error:
+            details = {"preview": msgspec.to_builtins(error.preview)}
             raise ApiError("bad_request", f"{name}: {error}", details) from None
+        except UnreadableFile as error:
+            raise ApiError("bad_request", f"{name}: {error}") from None
         finally:
             lock.release()
         if report.errors and not check:
@@ -175,11 +177,7 @@ class CatalogueFileHandlers:
             connection, so that the client cannot mistake a partial file for a complete
             one.
         """
-        from cartnet.importer.writer import (
-            DECIMALS,
-            SEPARATORS,
-            CsvExport,
-        )
+        from cartnet.importer.writer import DECIMALS, SEPARATORS, CsvExport
 
         reject_cross_origin(request)
         query = read_query(request, ("separator", "decimal", "for_editing"))
@@ -336,10 +334,7 @@ async def require_catalogue_permission(
 
 def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
     from cartnet.importer.fields.cells.money import PriceReading
-    from cartnet.importer.fields.context import (
-        ImportOptions,
-        WeightUnit,
-    )
+    from cartnet.importer.fields.context import ImportOptions, WeightUnit
     from cartnet.importer.fields.options import with_layout
 
     stock = query.get("stock")

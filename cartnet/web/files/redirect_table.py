@@ -7,8 +7,10 @@ from io import BytesIO
 from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from cartnet.importer.fields.columns.column_names import is_known_title
+from cartnet.importer.fields.feeds import read_feed
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.importer.rows.file_types import Row, read_sheets
+from cartnet.importer.rows.sheets import Row, read_sheets
 from cartnet.shop.redirects.calls import REDIRECT_CHARACTERS_MAX
 from cartnet.shop.redirects.paths import digest_of, to_ascii
 from cartnet.shop.redirects.rules import REDIRECTS_MAX
@@ -71,9 +73,10 @@ def read_redirects(data: bytes, own_hosts: Collection[str]) -> list[TableRow]:
         full URL if its host is one of these, or occurs among the file's old addresses.
     :raises UnreadableFile: if the file cannot be read, or has no redirects.
     """
+    sheets = read_sheets(BytesIO(data), is_title=is_known_title, read_xml=read_feed)
     all_cells = (
         cells
-        for sheet in read_sheets(BytesIO(data))
+        for sheet in sheets
         if not sheet.is_hidden
         for cells in _find_cells(sheet.rows())
     )

@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Final
 
-from cartnet.importer.plan.report import Notice
+from cartnet.importer.fields.notices import Notice
 from cartnet.importer.rows.text import one_line, printable, shorten
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from cartnet.importer.rows.file_types import Cell
+    from cartnet.importer.rows.sheets import Cell
 
 _CELL_CHARACTERS_MAX: Final = 500
 _CHARACTERS_QUOTED: Final = 120

@@ -11,17 +11,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.money import parse_number
-from cartnet.importer.fields.cells.price_remarks import (
-    marks_minimum,
-    split_remarks,
-)
+from cartnet.importer.fields.cells.price_remarks import marks_minimum, split_remarks
 from cartnet.importer.fields.columns.column_names import normalise_title
-from cartnet.importer.fields.columns.title_hints import (
-    MONEY_TITLE,
-    rules_out_price,
-)
+from cartnet.importer.fields.columns.title_hints import MONEY_TITLE, rules_out_price
 from cartnet.importer.fields.columns.titles import has_word, title_role
-from cartnet.importer.plan.report import Notice, abbreviate
+from cartnet.importer.fields.notices import Notice, abbreviate
 from cartnet.importer.rows.letters import column_letters
 from cartnet.importer.rows.text import quoted
 
@@ -29,7 +23,7 @@ if TYPE_CHECKING:
     from collections.abc import Container, Iterator
 
     from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.rows.file_types import Row
+    from cartnet.importer.rows.sheets import Row
 
 _CELLS_MAX: Final = 10_000
 """The number of cells at the top of a sheet that are examined."""

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
     from cartnet.importer.fields.columns.column_names import Field
-    from cartnet.importer.rows.file_types import Row, Sheet
+    from cartnet.importer.rows.sheets import Row, Sheet
 
 
 class HeaderFinder:
@@ -94,7 +94,7 @@ class HeaderFinder:
             self._column_map,
             self._currency,
             width=width,
-            platform=PRODUCT_FEED if self._sheet.is_feed else None,
+            platform=PRODUCT_FEED if self._sheet.is_xml else None,
             is_workbook=self._sheet.name is not None,
         )
 

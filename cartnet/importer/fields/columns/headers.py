@@ -43,10 +43,8 @@ from cartnet.importer.fields.columns.titles import (
     read_titles,
 )
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.importer.rows.file_types import Row
-from cartnet.importer.rows.letters import (
-    column_letters,
-)
+from cartnet.importer.rows.letters import column_letters
+from cartnet.importer.rows.sheets import Row
 from cartnet.importer.rows.text import quoted
 
 _FIELD: Final = re.compile(rf"(?:^|,)\s*({'|'.join(FIELDS)})\s*=")

@@ -11,7 +11,7 @@ from cartnet.importer.fields.columns.titles import filled_cells, is_number
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from cartnet.importer.rows.file_types import Row
+    from cartnet.importer.rows.sheets import Row
 
 _COLUMNS_MIN: Final = 4
 _ROWS_MIN: Final = 2

@@ -12,7 +12,7 @@ from cartnet.importer.fields.columns.column_names import role_of
 from cartnet.importer.rows.text import one_line
 
 if TYPE_CHECKING:
-    from cartnet.importer.rows.file_types import Cell, Row
+    from cartnet.importer.rows.sheets import Cell, Row
 
 IDENTIFYING_ROLES: Final = ("id", "sku", "handle", "name")
 """The column roles that identify a row's item. A header must have one of them."""

@@ -15,14 +15,14 @@ from cartnet.importer.fields.columns.title_hints import (
     STOCK_TITLE,
     VISIBILITY_TITLE,
 )
-from cartnet.importer.plan.report import Notice, abbreviate
+from cartnet.importer.fields.notices import Notice, abbreviate
 from cartnet.importer.rows.text import quoted
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterator
 
     from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.rows.file_types import Row
+    from cartnet.importer.rows.sheets import Row
 
 _NOTHING: Final = re.compile(r"\W*0*([.,]0+)?\W*|no?|false", re.IGNORECASE)
 _TAX_WORDS: Final = frozenset(("taxable", "reduced-rate", "zero-rate"))

@@ -11,5 +11,5 @@ Read in this order::
     pictures.py     reads the addresses of pictures
     shipping.py     reads the weight, and whether an item needs shipping
     packaging.py    reads the GTIN and the net content
-    descriptions.py reads the description, with the help of the next four files
+    descriptions.py reads the description, which may be HTML
 """

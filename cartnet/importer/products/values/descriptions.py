@@ -10,7 +10,7 @@ from cartnet.importer.fields.cells.html_text import plain_text
 
 if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.rows import ProductRow
+    from cartnet.importer.fields.product_rows import ProductRow
 
 _STRUCK_OUT: Final = re.compile(r"</(del|s|strike)>", re.IGNORECASE)
 

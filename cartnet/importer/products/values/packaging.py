@@ -18,7 +18,7 @@ from cartnet.shop.catalogue import gtin
 
 if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.rows import ProductRow
+    from cartnet.importer.fields.product_rows import ProductRow
 
 _AROUND_DIGITS: Final = re.compile(r"[\s'’\"=-]|[.,]0{1,2}\Z")
 """Matches the characters to remove from a GTIN.

@@ -23,16 +23,11 @@ from cartnet.importer.fields.cells.price_remarks import (
     without_unknown_text,
 )
 from cartnet.importer.fields.columns.column_names import normalise_title
-from cartnet.importer.fields.rows import StoredNumber, as_number
-from cartnet.importer.plan.report import (
-    Notice,
-    Remark,
-    Sample,
-    abbreviate,
-)
+from cartnet.importer.fields.notices import Notice, Remark, Sample, abbreviate
+from cartnet.importer.fields.product_rows import StoredNumber, as_number
+from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.values.sales import is_sale_running
 from cartnet.importer.rows.corrections import CorrectedText
-from cartnet.importer.rows.errors import InvalidCell
 from cartnet.importer.rows.text import quoted
 
 if TYPE_CHECKING:
@@ -40,9 +35,9 @@ if TYPE_CHECKING:
 
     from cartnet.importer.fields.cells.money import ParsedNumber
     from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.rows import ProductRow
+    from cartnet.importer.fields.product_rows import ProductRow
     from cartnet.importer.products.completion import ItemRow
-    from cartnet.importer.rows.file_types import Cell, Row, Sheet
+    from cartnet.importer.rows.sheets import Cell, Row, Sheet
 
 _WITHOUT_TAX: Final = re.compile(
     r"\b(ex|ex[ck]l|excluding|plus|without|zzgl|ohne|hors|sin|s|mas|no incluyen?|senza"

@@ -11,7 +11,7 @@ from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.rows.text import quoted
 
 if TYPE_CHECKING:
-    from cartnet.importer.fields.rows import ProductRow
+    from cartnet.importer.fields.product_rows import ProductRow
 
 _DATE: Final = re.compile(r"(\d{1,4})[-./](\d{1,2})[-./](\d{1,4})(?!\d)")
 _NO_DATE: Final = "0000-00-00"

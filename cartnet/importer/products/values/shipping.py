@@ -10,15 +10,15 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.money import parse_number
-from cartnet.importer.fields.rows import Note
-from cartnet.importer.rows.errors import InvalidCell
+from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.rows.text import quoted
 from cartnet.shop.api.arguments import describe_type
 from cartnet.shop.api.field_types import WEIGHT_GRAMS_MAX, Weight
 
 if TYPE_CHECKING:
     from cartnet.importer.fields.context import Context, WeightUnit
-    from cartnet.importer.fields.rows import ProductRow
+    from cartnet.importer.fields.product_rows import ProductRow
 
 _GRAMS: Final[dict[WeightUnit, Decimal]] = {
     "g": Decimal(1),

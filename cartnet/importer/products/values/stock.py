@@ -8,18 +8,15 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.base.limits import STOCK_MAX
 from cartnet.importer.fields.cells.flags import yes_or_no
-from cartnet.importer.fields.cells.money import (
-    parse_number,
-    without_float_error,
-)
-from cartnet.importer.fields.rows import as_number
-from cartnet.importer.rows.errors import InvalidCell
+from cartnet.importer.fields.cells.money import parse_number, without_float_error
+from cartnet.importer.fields.product_rows import as_number
+from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.rows.text import quoted
 
 if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header
     from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.rows import ProductRow
+    from cartnet.importer.fields.product_rows import ProductRow
     from cartnet.importer.products.completion import ItemRow
 
 _AVAILABLE: Final = frozenset(

@@ -14,7 +14,7 @@ from cartnet.shop.api.field_types import Tax, TaxClassOrEmpty, is_valid
 if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header
     from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.rows import ProductRow
+    from cartnet.importer.fields.product_rows import ProductRow
     from cartnet.importer.products.completion import ItemRow
 
 _UNTAXED: Final = ("none", "shipping")

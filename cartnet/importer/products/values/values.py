@@ -18,27 +18,16 @@ from cartnet.base.limits import (
 )
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.html_text import plain_line
+from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.options import parse_options
 from cartnet.importer.products.values.descriptions import description_fields
-from cartnet.importer.products.values.packaging import (
-    read_gtin,
-    read_net_content,
-)
+from cartnet.importer.products.values.packaging import read_gtin, read_net_content
 from cartnet.importer.products.values.pictures import picture_fields
-from cartnet.importer.products.values.shipping import (
-    read_weight,
-    requires_shipping,
-)
+from cartnet.importer.products.values.shipping import read_weight, requires_shipping
 from cartnet.importer.products.values.stock import read_stock
 from cartnet.importer.products.values.taxes import tax_fields
 from cartnet.importer.products.values.visibility import is_hidden
-from cartnet.importer.rows.errors import InvalidCell
-from cartnet.importer.rows.text import (
-    SCIENTIFIC_ID,
-    one_line,
-    quoted,
-    shorten,
-)
+from cartnet.importer.rows.text import SCIENTIFIC_ID, one_line, quoted, shorten
 from cartnet.shop.api.arguments import describe_type
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.catalogue.calls import StagedItemArgs
@@ -48,7 +37,7 @@ if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header
     from cartnet.importer.fields.columns.platforms import Categories
     from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.rows import ProductRow
+    from cartnet.importer.fields.product_rows import ProductRow
     from cartnet.importer.products.completion import ItemRow
 
 _CLEARABLE_FIELDS: Final = frozenset(

@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from cartnet.importer.fields.cells.flags import yes_or_no
-from cartnet.importer.rows.errors import InvalidCell
+from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.rows.text import quoted
 
 if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.rows import ProductRow
+    from cartnet.importer.fields.product_rows import ProductRow
     from cartnet.importer.products.completion import ItemRow
 
 _SHOWN: Final = frozenset(("published", "publish", "visible", "enabled", "sichtbar"))

@@ -10,22 +10,15 @@ from decimal import Decimal
 from functools import partial
 from itertools import chain
 from operator import length_hint
-from typing import IO, Final
+from typing import IO, Final, NamedTuple
 
 from cartnet.base.limits import (
     IMPORT_COLUMNS_MAX,
     IMPORT_FILE_BYTES_MAX,
     IMPORT_ROW_CHARACTERS_MAX,
 )
-from cartnet.importer.rows.appearance import (
-    struck_xls_rows,
-    xls_shows_three_decimals,
-)
-from cartnet.importer.rows.csv_rows import (
-    SEPARATORS,
-    detect_separator,
-    read_csv,
-)
+from cartnet.importer.rows.appearance import struck_xls_rows, xls_shows_three_decimals
+from cartnet.importer.rows.csv_rows import SEPARATORS, detect_separator, read_csv
 from cartnet.importer.rows.encodings import (
     EncodingDoubt,
     choose_encoding,
@@ -34,11 +27,6 @@ from cartnet.importer.rows.encodings import (
     read_chunks,
 )
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.importer.rows.feeds import (
-    feed_encoding,
-    is_feed,
-    read_feed,
-)
 from cartnet.importer.rows.old_excel import OldWorkbook
 from cartnet.importer.rows.workbooks import (
     MergedCells,
@@ -63,7 +51,7 @@ FILE_TOO_LARGE: Final = (
 
 @dataclass(frozen=True)
 class Sheet:
-    """One table: a CSV file, a product feed, or a sheet of a workbook.
+    """One table: a CSV file, an XML document, or a sheet of a workbook.
 
     :ivar format: a description of the file's format, for the report.
     :ivar encoding: the name of the text encoding, or None for a workbook that is
@@ -80,7 +68,7 @@ class Sheet:
     encoding: str | None
     _read: Callable[[], Iterator[tuple[int, Row]]]
     name: str | None = None
-    is_feed: bool = False
+    is_xml: bool = False
     is_hidden: bool = False
     encoding_doubt: EncodingDoubt | None = None
     merged_cells: Callable[[], MergedCells] = dict
@@ -99,15 +87,41 @@ class Sheet:
         return _check_limits(self._read())
 
 
+class TextFile(NamedTuple):
+    """A text file whose encoding has been detected, or chosen by the user.
+
+    :ivar head: the beginning of its text.
+    """
+
+    file: IO[bytes]
+    head: str
+    encoding: str
+    encoding_doubt: EncodingDoubt | None
+    is_encoding_chosen: bool
+
+
+def _reject_xml(_: TextFile) -> Sheet:
+    raise UnreadableFile(
+        "the file is a web page or an XML document, not a table: save it as CSV or as a"
+        " workbook"
+    )
+
+
 def read_sheets(
     file: IO[bytes],
     encoding: str | None = None,
+    *,
+    is_title: Callable[[str], bool] = lambda _: False,
     is_omitted: Callable[[int], bool] = lambda _: False,
+    read_xml: Callable[[TextFile], Sheet] = _reject_xml,
 ) -> Iterator[Sheet]:
     """Yield each sheet of a workbook, or the single table of a text file.
 
     :param encoding: the codec for text or Excel 2 to 4, if the user has chosen one.
+    :param is_title: tells whether a text is a column title that the caller expects.
+        That helps to detect the separator of a CSV file.
     :param is_omitted: tells by its number whether the user leaves out a CSV row.
+    :param read_xml: makes a table of a file that looks like XML or HTML.
     :raises UnreadableFile: if the file cannot be read.
     """
     size = file.seek(0, io.SEEK_END)
@@ -116,7 +130,9 @@ def read_sheets(
     if not any(chunk.strip(b"\0 \r\n\t") for chunk in read_chunks(file)):
         raise UnreadableFile("the file is empty")
     if not is_workbook(file):
-        sheet = _text_sheet(file, encoding, is_omitted)
+        text = _open_text(file, encoding)
+        is_xml = text.head.lstrip().startswith("<")
+        sheet = read_xml(text) if is_xml else _csv_sheet(text, is_title, is_omitted)
         yield replace(sheet, fraction_read=lambda: file.tell() / size)
         return
     if is_old_excel(file):
@@ -152,43 +168,36 @@ def _old_excel_sheets(data: bytes, chosen: str | None) -> Iterator[Sheet]:
         )
 
 
-def _text_sheet(
-    file: IO[bytes], chosen: str | None, is_omitted: Callable[[int], bool]
-) -> Sheet:
+def _open_text(file: IO[bytes], chosen: str | None) -> TextFile:
     encoding, doubt = choose_encoding(file, chosen)
-    text = ""
+    head = ""
     # A wrong encoding is reported later, when the rows are read.
     with suppress(UnreadableFile):
-        text = next(decode(file, encoding))
-    if text.lstrip()[:1] == "<":
-        if not is_feed(text):
-            raise UnreadableFile(
-                "the file is a web page or an XML document, not a table or a product"
-                " feed: save it as CSV or as a workbook"
-            )
-        if declared := not chosen and feed_encoding(text, encoding):
-            encoding, doubt = declared, None
-        read = partial(read_feed, file, encoding)
-        name = display_name(encoding)
-        return Sheet("XML", name, read, is_feed=True, encoding_doubt=doubt)
-    first = text.partition("\n")[0]
+        head = next(decode(file, encoding))
+    return TextFile(file, head, encoding, doubt, bool(chosen))
+
+
+def _csv_sheet(
+    text: TextFile, is_title: Callable[[str], bool], is_omitted: Callable[[int], bool]
+) -> Sheet:
+    first = text.head.partition("\n")[0]
     # A first line such as "sep=;" sets the separator, as it does in Excel.
     is_declared = first.strip().lower().startswith("sep=") and len(first.strip()) <= 5
-    separator = (
-        first.strip("\r\n ")[4:] or "\t" if is_declared else detect_separator(text)
-    )
+    if is_declared:
+        separator = first.strip("\r\n ")[4:] or "\t"
+    else:
+        separator = detect_separator(text.head, is_title)
 
     def read_rows() -> Iterator[tuple[int, Row]]:
-        chunks = decode(file, encoding)
+        chunks = decode(text.file, text.encoding)
         if is_declared:
             chunks = chain([next(chunks).partition("\n")[2]], chunks)
         rows = read_csv(chunks, separator, lambda row: is_omitted(row + is_declared))
         return enumerate(rows, 1 + is_declared)
 
-    kind = SEPARATORS.get(separator, repr(separator))
-    return Sheet(
-        f"CSV with {kind}", display_name(encoding), read_rows, encoding_doubt=doubt
-    )
+    kind = f"CSV with {SEPARATORS.get(separator, repr(separator))}"
+    encoding = display_name(text.encoding)
+    return Sheet(kind, encoding, read_rows, encoding_doubt=text.encoding_doubt)
 
 
 def count_lines(file: IO[bytes]) -> int:

@@ -5,16 +5,18 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, replace
 from itertools import islice
-from typing import TYPE_CHECKING, Final
+from typing import IO, TYPE_CHECKING, Final
 
 from cartnet.base.limits import IMPORT_HEADER_ROWS_MAX
+from cartnet.importer.fields.columns.column_names import is_known_title
 from cartnet.importer.fields.columns.header_rows import HeaderFinder
 from cartnet.importer.fields.columns.titles import filled_cells
-from cartnet.importer.plan.report import abbreviate
+from cartnet.importer.fields.feeds import read_feed
+from cartnet.importer.fields.notices import abbreviate
 from cartnet.importer.rows.corrections import Corrector
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.importer.rows.file_types import IMPORT_ROWS_MAX
 from cartnet.importer.rows.letters import column_letters
+from cartnet.importer.rows.sheets import IMPORT_ROWS_MAX, read_sheets
 from cartnet.importer.rows.text import quoted
 
 if TYPE_CHECKING:
@@ -22,7 +24,7 @@ if TYPE_CHECKING:
 
     from cartnet.importer.fields.columns.headers import Header
     from cartnet.importer.fields.context import ImportOptions
-    from cartnet.importer.rows.file_types import Row, Sheet
+    from cartnet.importer.rows.sheets import Row, Sheet
 
 _ROWS_BELOW_HEADER: Final = 30
 """The number of extra rows that are read for the preview.
@@ -68,11 +70,26 @@ class Table:
         )
 
 
-def find_table(sheet: Sheet, options: ImportOptions, currency: str | None) -> Table:
-    """Read a sheet's first rows, and find its header or else the likeliest one.
+def find_tables(
+    file: IO[bytes], options: ImportOptions, currency: str | None
+) -> list[Table]:
+    """Return each sheet of a file with its header.
 
     :param currency: the shop's ISO 4217 code, which selects among price columns.
+    :raises UnreadableFile: if the file is not a table.
     """
+    sheets = read_sheets(
+        file,
+        options.encoding,
+        is_title=is_known_title,
+        is_omitted=options.omits_row,
+        read_xml=read_feed,
+    )
+    return [_find_table(sheet, options, currency) for sheet in sheets]
+
+
+def _find_table(sheet: Sheet, options: ImportOptions, currency: str | None) -> Table:
+    """Read a sheet's first rows, and find its header or else the likeliest one."""
     for choice in options.sheets:
         if _is_named(sheet, choice.name):
             options = replace(
@@ -86,7 +103,7 @@ def find_table(sheet: Sheet, options: ImportOptions, currency: str | None) -> Ta
         for each in options.corrections
         if each.sheet is None or _is_named(sheet, each.sheet)
     )
-    chosen = None if sheet.is_feed else options.header_row
+    chosen = None if sheet.is_xml else options.header_row
     count = max(IMPORT_HEADER_ROWS_MAX, chosen or 0) + _ROWS_BELOW_HEADER
     top: list[tuple[int, Row]] = []
     error = None

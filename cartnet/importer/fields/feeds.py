@@ -6,12 +6,14 @@ import codecs
 import re
 from collections.abc import Iterator
 from contextlib import suppress
+from functools import partial
 from typing import IO, Final, NoReturn
 from xml.parsers import expat
 
 from cartnet.base.limits import IMPORT_COLUMNS_MAX, IMPORT_ROW_CHARACTERS_MAX
-from cartnet.importer.rows.encodings import decode
+from cartnet.importer.rows.encodings import decode, display_name
 from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.rows.sheets import Sheet, TextFile
 
 _ROOT: Final = re.compile(r"<(\w+:)?(rss|feed|RDF|channel)[\s>]")
 _DECLARED_ENCODING: Final = re.compile(r"<\?xml[^<>]*encoding=[\"']([\w-]+)")
@@ -23,12 +25,25 @@ _LIST_ELEMENT: Final = "additional_image_link"
 _DEPTH_MAX: Final = 100
 
 
-def is_feed(head: str) -> bool:
-    """Return whether the beginning of an XML or HTML file is that of a feed."""
-    return _ROOT.search(head) is not None and "<html" not in head[:1_000].lower()
+def read_feed(text: TextFile) -> Sheet:
+    """Return a feed as a table with a row for each product.
+
+    :raises UnreadableFile: if the file is another kind of XML, or a web page.
+    """
+    if not _ROOT.search(text.head) or "<html" in text.head[:1_000].lower():
+        raise UnreadableFile(
+            "the file is a web page or an XML document, not a table or a product"
+            " feed: save it as CSV or as a workbook"
+        )
+    encoding, doubt = text.encoding, text.encoding_doubt
+    declared = _declared_encoding(text.head, encoding)
+    if declared and not text.is_encoding_chosen:
+        encoding, doubt = declared, None
+    read = partial(_rows, text.file, encoding)
+    return Sheet("XML", display_name(encoding), read, is_xml=True, encoding_doubt=doubt)
 
 
-def feed_encoding(head: str, detected: str) -> str | None:
+def _declared_encoding(head: str, detected: str) -> str | None:
     """Return the encoding that a feed declares, unless Unicode has been detected."""
     declared = _DECLARED_ENCODING.search(head[:1_000])
     if declared and not detected.startswith("utf"):
@@ -41,7 +56,7 @@ def feed_encoding(head: str, detected: str) -> str | None:
     return None
 
 
-def read_feed(file: IO[bytes], encoding: str) -> Iterator[tuple[int, list[str]]]:
+def _rows(file: IO[bytes], encoding: str) -> Iterator[tuple[int, list[str]]]:
     """Yield the names of the products' elements as row 0, and then each product.
 
     :raises UnreadableFile: if the feed is malformed or has no products.

@@ -14,7 +14,7 @@ from cartnet.importer.fields.columns.platforms import RowKind
 from cartnet.importer.rows.corrections import CorrectedText
 from cartnet.importer.rows.csv_rows import MalformedRow
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.importer.rows.file_types import Cell, Row
+from cartnet.importer.rows.sheets import Cell, Row
 from cartnet.importer.rows.text import quoted, unescape_cell
 
 if TYPE_CHECKING:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import TYPE_CHECKING
 
-from cartnet.importer.plan.report import Notice, Sample, abbreviate
+from cartnet.importer.fields.notices import Notice, Sample, abbreviate
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from cartnet.importer.fields.rows import Note
+    from cartnet.importer.fields.product_rows import Note
     from cartnet.importer.products.parsed_file import ParsedFile
 
 

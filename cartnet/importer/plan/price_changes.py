@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from cartnet.base.currencies import format_amount
-from cartnet.importer.fields.rows import Note
-from cartnet.importer.plan.report import Notice
-from cartnet.importer.products.findings import Findings
+from cartnet.importer.fields.notices import Notice
+from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.plan.findings import Findings
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -22,11 +22,6 @@ _NEARLY_ALL: Final = 0.9
 _TENFOLD: Final = Note(
     "The price of {items} rises or falls tenfold or more", is_warning=True
 )
-_MEANINGS: Final = {
-    "whole": "Prices without decimals were read as whole amounts, not as cents",
-    "cents": "Prices without decimals were read as cents, not as whole amounts",
-    "decimals": "In prices such as 1.279, the last three digits were read as decimals",
-}
 
 
 class PriceChanges:
@@ -67,13 +62,3 @@ class PriceChanges:
             options["prices"] = reading.option
         for notice in self._findings.notices():
             yield replace(notice, options=options, confirm=True)
-
-
-def explain_reading(reading: OtherReading) -> Notice:
-    """Return the warning that a column was not read in the usual way."""
-    return Notice(
-        f"{_MEANINGS[reading.option]}, because otherwise the shop's prices would change"
-        " tenfold or more. Did you mean such a change?",
-        {"prices": reading.instead_of},
-        warning=True,
-    )
