@@ -61,6 +61,11 @@ class Table:
         return (each for each in rows if each[0] > self.header.row)
 
     @property
+    def preamble(self) -> list[tuple[int, Row]]:
+        """The rows above the header."""
+        return [each for each in self.top if each[0] < self.header.row]
+
+    @property
     def may_list_products(self) -> bool:
         """Whether one of the first rows has several filled cells and has a digit."""
         rows = (filled_cells(row).values() for _, row in self.top)

@@ -12,7 +12,8 @@ Read in this order::
     completion.py      completes a row from its product, and gives it an id and a name
     options.py         reads the options of a variant
     variant_rules.py   BigCommerce's rules for the prices of variants
-    values/            converts a completed row to the values of an item
+    prices/            reads and checks the prices
+    values/            reads all other values of an item
     edits.py           finds the edited cells of an export, by their digests
     parsed_file.py     the result of reading a file
     item_table.py      the items of a file, kept on disk with unique ids

@@ -29,8 +29,8 @@ from cartnet.importer.products.edits import (
 from cartnet.importer.products.errors import TOO_MANY_ITEMS, InvalidCell
 from cartnet.importer.products.list_rows import ListRows
 from cartnet.importer.products.parsed_file import ParsedFile
+from cartnet.importer.products.prices.reader import PriceReader
 from cartnet.importer.products.scratch import DiskList
-from cartnet.importer.products.values.prices import PriceReader
 from cartnet.importer.products.values.values import read_fields
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import Row
@@ -128,7 +128,7 @@ class TableReader:
         self._context = Context(header, table.options, currency, today)
         self._rows = DiskList[ProductRow](scratch, "surveyed_rows")
         self._completer = RowCompleter(header, scratch)
-        self._prices = PriceReader(self._context, table.sheet)
+        self._prices = PriceReader(self._context, table)
         self._unknown_columns = UnknownColumns(
             header, table.options.columns, ignore_tax=table.options.ignore_tax
         )
@@ -222,10 +222,7 @@ class TableReader:
         return ""
 
     def _check_rows_above_header(self) -> None:
-        above = [each for each in self._table.top if each[0] < self._header.row]
-        for _, cells in above:
-            self._prices.survey_preamble(cells)
-        for row in parse_rows(self._header, above):
+        for row in parse_rows(self._header, self._table.preamble):
             is_product = row.text("name") and is_number(row.number("price"))
             if is_product and not self._reason_to_omit(row.row):
                 position = self._position(row)

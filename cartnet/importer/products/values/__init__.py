@@ -1,10 +1,8 @@
-"""Converts the fields of a row to an item's values.
+"""Converts a completed row to the values of an item, except for its prices.
 
 Read in this order::
 
     values.py       converts and validates an item's fields
-    prices.py       reads the price columns, and checks their unit and currency
-    sales.py        decides from its dates whether a sale is running
     taxes.py        reads the tax rate and the tax class
     stock.py        reads the stock, and decides whether it is tracked
     visibility.py   decides which items are hidden

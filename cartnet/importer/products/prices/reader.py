@@ -1,0 +1,109 @@
+"""Reads the prices of one sheet, and collects the warnings about them."""
+
+from __future__ import annotations
+
+from decimal import Decimal
+from typing import TYPE_CHECKING
+
+from cartnet.importer.fields.cells.money import OtherReading
+from cartnet.importer.fields.notices import Notice, Remark
+from cartnet.importer.products.prices.amounts import AmountReader
+from cartnet.importer.products.prices.currency_check import CurrencyCheck
+from cartnet.importer.products.prices.sales import Sales
+from cartnet.importer.products.prices.size_check import SizeCheck
+from cartnet.importer.products.prices.title_check import check_title
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from cartnet.importer.fields.context import Context
+    from cartnet.importer.fields.product_rows import ProductRow
+    from cartnet.importer.fields.tables import Table
+    from cartnet.importer.products.completion import ItemRow
+
+
+class PriceReader:
+    """Converts prices to minor units.
+
+    All rows must be passed to :meth:`survey` before any is converted, because a single
+    price with decimals shows that the whole column is in major units, and not in cents.
+    """
+
+    def __init__(self, context: Context, table: Table) -> None:
+        self._context = context
+        self._header = context.header
+        self._table = table
+        self._amounts = AmountReader(context)
+        self._sales = Sales(context, self._amounts)
+        self._currencies = CurrencyCheck(context)
+        self._sizes = SizeCheck(context, table.sheet)
+        self._first: tuple[str, int] | None = None
+        self._dearest = ("", -1)
+
+    def survey(self, row: ProductRow) -> None:
+        """Note what a row's prices say about the whole column."""
+        self._sales.survey(row)
+        if row.text("price"):
+            self._currencies.survey(row)
+            value = self._amounts.survey_price(row)
+            if value is not None and self._header.source is None:
+                self._sizes.survey(row, value)
+
+    def convert(self, item: ItemRow) -> tuple[int | None, int | None]:
+        """Return an item's price and its compare-at price; None leaves one unchanged.
+
+        :raises InvalidCell: if one of them is invalid.
+        """
+        row = item.row
+        price = self._amounts.read(row, "price")
+        former = self._amounts.read(row, "compare_at_price")
+        if price is not None and self._header.is_platform_export:
+            self._currencies.check_row(row)
+            price, former = self._sales.apply_to_export(row, price, former)
+        elif self._header.is_own_export and "compare_at_price" in row.texts:
+            former = former or 0
+        if not self._header.is_platform_export and "sale_price" in row.texts:
+            price, former = self._sales.apply_to_list(row, price, former)
+        if price is not None:
+            is_named = self._header.source is None and not row.own_id
+            label = item.name if is_named else item.id
+            self._first = self._first or (label, price)
+            if price > self._dearest[1]:
+                self._dearest = label, price
+        return price, former
+
+    def currency_error(self) -> Remark | None:
+        return self._currencies.file_error()
+
+    def other_readings(self) -> Iterator[OtherReading]:
+        return self._amounts.other_readings()
+
+    def notices(self) -> Iterator[Notice]:
+        """Yield the notices about the whole column."""
+        has_cents = self._context.currency.decimals > 0
+        if has_cents and self._first and not self._amounts.is_unit_known():
+            yield self._unit_notice(self._first, self._dearest)
+        yield from check_title(self._context, (row for _, row in self._table.preamble))
+        yield from self._amounts.notices()
+        yield from self._sizes.notices()
+        yield from self._currencies.notices()
+
+    def _unit_notice(self, first: tuple[str, int], dearest: tuple[str, int]) -> Notice:
+        """Return a warning that asks whether the prices are in cents or in whole units.
+
+        It gives the first price and the highest price as examples.
+        """
+        decimals = self._context.currency.decimals
+        shift = decimals if self._amounts.are_cents else -decimals
+
+        def cost(amount: int, shift: int = 0) -> str:
+            return f"{Decimal(amount).scaleb(shift - decimals):.{decimals}f}"
+
+        text = f"{first[0]} will cost {cost(first[1])}"
+        other = cost(first[1], shift)
+        if dearest != first:
+            text += f", and {dearest[0]}, the most expensive item, {cost(dearest[1])}"
+            other += f" and {cost(dearest[1], shift)}"
+        other_unit = "whole" if self._amounts.are_cents else "cents"
+        options = {"prices": other_unit}
+        return Notice(f"{text}. Did you mean {other}?", options, warning=True)
