@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
-
-import msgspec
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
@@ -12,8 +11,9 @@ from cartnet.base.logs.rate_limit import LogRateLimit
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.shop.accounts import calls, directory
 from cartnet.shop.accounts.commands import AssignShard, ReassignShard
-from cartnet.shop.accounts.results import AccountList, ShardAssigned
+from cartnet.shop.accounts.results import Location, ShardAssigned
 from cartnet.shop.accounts.usernames import directory_key, is_plain
+from cartnet.shop.api.sender import send
 from cartnet.shop.shards import rules as shard_map
 from cartnet.shop.shards.probe import ShardProbe
 
@@ -46,14 +46,14 @@ class ShardAssigner:
         dispatcher.serve(calls.LOCATE, self._locate)
         dispatcher.serve(calls.ASSIGN, self._assign)
 
-    async def _locate(self, context: RequestContext[calls.LocateArgs]) -> object:
+    async def _locate(self, context: RequestContext[calls.LocateArgs]) -> Location:
         key = directory_key(context.args.username)
         found = await self._dispatcher.read(
             context, lambda tables: directory.find(tables, key)
         )
-        return {"shard": None} if found is None else msgspec.to_builtins(found)
+        return Location(None) if found is None else Location(found.shard, found.epoch)
 
-    async def _assign(self, context: RequestContext[calls.AssignArgs]) -> object:
+    async def _assign(self, context: RequestContext[calls.AssignArgs]) -> ShardAssigned:
         username, version = context.args.username, self._dispatcher.store.version
         if not versions.ACCOUNT_DETAILS.is_available(version) and not is_plain(
             username
@@ -66,7 +66,7 @@ class ShardAssigner:
         names, preferred = self._candidates(context.args.preferred_shard)
         found, is_lost = await self._read_assignment(context)
         if found is not None and not is_lost:
-            return msgspec.to_builtins(found)
+            return found
         # Choose a shard that responds. A username that is assigned to an unreachable
         # shard cannot be used until the shard is back.
         probe = self._probe
@@ -82,7 +82,7 @@ class ShardAssigner:
         )
         result = await self._dispatcher.propose(command, context.deadline)
         assert isinstance(result, ShardAssigned)
-        return msgspec.to_builtins(result)
+        return result
 
     def _candidates(self, preferred: str | None) -> tuple[list[str], bool]:
         """Return the shards to try, and whether the preferred shard was chosen.
@@ -138,17 +138,21 @@ class ShardAssigner:
                 "this username cannot be registered at the moment: choose another, or "
                 "try again later",
             ) from error
-        inventory, args = keeper.clients[INVENTORY], {"username": context.args.username}
-        response = await inventory.call(
-            "identify_staff", args, resend=True, deadline=deadline
+        inventory = partial(
+            keeper.clients[INVENTORY].call, resend=True, deadline=deadline
         )
-        for account in msgspec.json.decode(response, type=AccountList).accounts:
+        staff = await send(
+            inventory, calls.IDENTIFY_STAFF(username=context.args.username)
+        )
+        for account in staff.accounts:
             # Check that the username is still on the lost shard. If it has been
             # registered again meanwhile, the rights may belong to its new owner.
             if (await self._read_assignment(context))[1]:
-                args = msgspec.to_builtins(account)
-                await inventory.call(
-                    "remove_staff", args, resend=True, deadline=deadline
+                await send(
+                    inventory,
+                    calls.REMOVE_STAFF(
+                        user=account.user, created_at=account.created_at
+                    ),
                 )
                 self._dispatcher.logger.warn(
                     "{user} has lost all staff rights, because the account's shard is "

@@ -18,15 +18,17 @@ from cartnet.shop.accounts.commands import (
 )
 from cartnet.shop.accounts.results import (
     Account,
+    AccountList,
     GuestSession,
+    Location,
     MyRights,
+    NewPassword,
     NewToken,
-    OwnAccount,
     ResetLink,
     Session,
+    ShardAssigned,
     Staff,
     Tokens,
-    Whoami,
 )
 from cartnet.shop.accounts.totp.codes import is_recovery_code
 from cartnet.shop.accounts.usernames import canonical_username
@@ -50,6 +52,14 @@ from cartnet.shop.api.field_types import (
     TokenName,
     Total,
     Username,
+)
+from cartnet.shop.api.identity import (
+    FIND_STAFF,
+    GET_ACCOUNT,
+    WHOAMI,
+    AccountArgs,
+    IdentityArgs,
+    OwnAccount,
 )
 from cartnet.shop.api.marks import Logged, Omittable, Trusted
 from cartnet.shop.sessions.users import OPERATOR
@@ -146,17 +156,6 @@ class ChangePasswordArgs(Arguments, frozen=True):
     address: ClientAddress | None = None
 
 
-class AccountArgs(Arguments, frozen=True):
-    """Selects the caller's own account or, for staff, the account named in ``user``.
-
-    Only balancers may set ``by``: the name of the staff member whose rights the
-    balancer has checked.
-    """
-
-    user: Logged[SingleLine] | None = None
-    by: Trusted[SingleLine] | None = None
-
-
 class DeleteAccountArgs(AccountArgs, frozen=True):
     """Users must give their ``password`` to change or delete their own account."""
 
@@ -232,13 +231,6 @@ class RevokeResetsArgs(Arguments, frozen=True):
     username: Username
 
 
-class IdentityArgs(Arguments, frozen=True):
-    """Identifies an account by name and creation time."""
-
-    user: Username
-    created_at: Timestamp
-
-
 CREATE_ACCOUNT: Final = Call(
     "create_account",
     CreateAccountArgs,
@@ -287,18 +279,6 @@ LOGOUT: Final = Call(
     audit="account",
 )
 
-# Open to anyone, so that a browser can find out that it has no session.
-WHOAMI: Final = Call(
-    "whoami",
-    NoArguments,
-    "anyone",
-    "Get the user of the current session",
-    Whoami,
-    http="GET /session",
-    is_read=True,
-    group="session",
-    direct=True,
-)
 
 GET_RIGHTS: Final = Call(
     "get_rights",
@@ -310,19 +290,6 @@ GET_RIGHTS: Final = Call(
     group="router",
 )
 
-GET_ACCOUNT: Final = Call(
-    "get_account",
-    AccountArgs,
-    "user",
-    "Get the caller's account. Staff can name another account in `user`. `sessions`"
-    " is the number of open sessions",
-    OwnAccount,
-    http="GET /account",
-    errors=("not_found",),
-    right="customers",
-    group="account",
-    direct=True,
-)
 
 CHANGE_ACCOUNT: Final = Call(
     "change_account",
@@ -469,16 +436,22 @@ LIST_STAFF: Final = Call(
 )
 
 
-LOCATE: Final = Call("locate", LocateArgs, "replica", is_read=True, group="directory")
-
-ASSIGN: Final = Call("assign", AssignArgs, "replica", group="directory")
-
-FIND_STAFF: Final = Call(
-    "find_staff", IdentityArgs, "replica", is_read=True, group="inventory"
+LOCATE: Final = Call(
+    "locate", LocateArgs, "replica", response=Location, is_read=True, group="directory"
 )
 
+ASSIGN: Final = Call(
+    "assign", AssignArgs, "replica", response=ShardAssigned, group="directory"
+)
+
+
 IDENTIFY_STAFF: Final = Call(
-    "identify_staff", LocateArgs, "replica", is_read=True, group="inventory"
+    "identify_staff",
+    LocateArgs,
+    "replica",
+    response=AccountList,
+    is_read=True,
+    group="inventory",
 )
 
 REMOVE_STAFF: Final = Call(
@@ -489,7 +462,11 @@ REMOVE_STAFF: Final = Call(
 REVOKE_RESETS: Final = Call("revoke_resets", RevokeResetsArgs, "replica", group="shard")
 
 RESET_OPERATOR_PASSWORD: Final = Call(
-    "reset_operator_password", NoArguments, "replica", group="inventory"
+    "reset_operator_password",
+    NoArguments,
+    "replica",
+    response=NewPassword,
+    group="inventory",
 )
 
 CALLS: Final = (

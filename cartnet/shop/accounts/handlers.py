@@ -5,6 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, Protocol
 from urllib.parse import quote
 
+from msgspec.structs import asdict
+
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOGIN_FAILURES_REMEMBERED_MAX
@@ -22,10 +24,18 @@ from cartnet.shop.accounts.commands import (
     SetPassword,
 )
 from cartnet.shop.accounts.logins import Logins
-from cartnet.shop.accounts.results import AccountCreated, AccountDeleted, AccountExists
+from cartnet.shop.accounts.results import (
+    Account,
+    AccountCreated,
+    AccountDeleted,
+    AccountExists,
+    GuestSession,
+    ResetLink,
+)
 from cartnet.shop.accounts.totp.handlers import TotpHandlers
 from cartnet.shop.accounts.usernames import is_plain, skeleton
 from cartnet.shop.addresses.mail_addresses import is_address
+from cartnet.shop.api.identity import GET_ACCOUNT, WHOAMI, AccountArgs, OwnAccount
 from cartnet.shop.api.throttle import RateLimit
 from cartnet.shop.sessions.tokens import TOKEN_BYTES, hash_token, new_token
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
@@ -36,7 +46,6 @@ if TYPE_CHECKING:
     from cartnet.config.shop import ShopConfig
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.accounts.results import AccountDetails
     from cartnet.shop.accounts.tables import AccountRow
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
@@ -50,7 +59,7 @@ GUEST_LETTERS: Final = 16
 
 _A: Final = ord("a")
 
-_AboutAccount = calls.AccountArgs | calls.CreateResetArgs | calls.ChangePasswordArgs
+_AboutAccount = AccountArgs | calls.CreateResetArgs | calls.ChangePasswordArgs
 
 
 class MailLink(Protocol):
@@ -74,8 +83,8 @@ class CommonAccountHandlers:
         self._dispatcher = dispatcher
         self._logins = logins = Logins(dispatcher, passwords, shard, dispatcher.logger)
         dispatcher.serve(calls.LOGOUT, logins.logout)
-        dispatcher.serve(calls.WHOAMI, logins.whoami)
-        dispatcher.serve(calls.GET_ACCOUNT, self._get)
+        dispatcher.serve_unchecked(WHOAMI, logins.whoami)
+        dispatcher.serve(GET_ACCOUNT, self._get)
         dispatcher.serve(calls.END_SESSIONS, self._end_sessions)
         dispatcher.serve(calls.LOGIN, logins.login)
         dispatcher.serve(calls.CHANGE_PASSWORD, self._change_password)
@@ -102,16 +111,17 @@ class CommonAccountHandlers:
             ),
         )
 
-    async def _get(self, context: RequestContext[_AboutAccount]) -> AccountDetails:
+    async def _get(self, context: RequestContext[_AboutAccount]) -> OwnAccount:
         account, now = await self._find_account(context), self._dispatcher.store.now()
-        return await self._dispatcher.read_linearizable(
+        details = await self._dispatcher.read_linearizable(
             context,
             lambda tables: accounts.to_response(tables, account, time_at(tables, now)),
         )
+        return OwnAccount(**asdict(details))
 
     async def _change_password(
         self, context: RequestContext[calls.ChangePasswordArgs]
-    ) -> object:
+    ) -> OwnAccount:
         """Change the caller's password.
 
         If the account already has the new password, the call is treated as a retry.
@@ -130,9 +140,10 @@ class CommonAccountHandlers:
             was=account.password_hash,
             session=self._dispatcher.session_hash(context),
         )
-        return await self._dispatcher.propose(command, context.deadline)
+        details = await self._dispatcher.propose(command, context.deadline)
+        return OwnAccount(**asdict(details))
 
-    async def _end_sessions(self, context: RequestContext[calls.AccountArgs]) -> object:
+    async def _end_sessions(self, context: RequestContext[AccountArgs]) -> object:
         account = await self._find_account(context)
         await self._dispatcher.propose(EndSessions(account.username), context.deadline)
         return {}
@@ -176,7 +187,9 @@ class CustomerAccountHandlers(CommonAccountHandlers):
 
     # --- Creating accounts -----------------------------------------------------------
 
-    async def _create(self, context: RequestContext[calls.CreateAccountArgs]) -> object:
+    async def _create(
+        self, context: RequestContext[calls.CreateAccountArgs]
+    ) -> Account:
         username, key = context.args.username, context.request.key
         store, email = self._dispatcher.store, self._email(context)
         account = await self._dispatcher.read_linearizable(
@@ -208,7 +221,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
                 await self._require_retry_by_creator(context, result)
             else:
                 assert isinstance(result, AccountCreated)
-        return {"user": username, "shard": store.group.name}
+        return Account(username, store.group.name)
 
     def _guest_session(
         self, context: RequestContext[calls.CreateAccountArgs]
@@ -260,7 +273,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
                 "password: use a new key.",
             )
 
-    async def _create_guest(self, context: RequestContext) -> object:
+    async def _create_guest(self, context: RequestContext) -> GuestSession:
         """Open a guest session. If it is never used, it expires and leaves no data."""
         letters = [chr(_A + each % 26) for each in self._token_bytes(GUEST_LETTERS)]
         username = GUEST_PREFIX + "".join(letters)
@@ -269,16 +282,19 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         await self._dispatcher.propose(
             CreateGuest(username, hash_token(token)), context.deadline
         )
-        return {"session": token, "user": username}
+        return GuestSession(token, username)
 
     # --- Changing and deleting accounts ----------------------------------------------
 
-    async def _change(self, context: RequestContext[calls.ChangeAccountArgs]) -> object:
+    async def _change(
+        self, context: RequestContext[calls.ChangeAccountArgs]
+    ) -> OwnAccount:
         # Whoever controls the email address can reset the password, so changing the
         # address requires the password.
         account = await self._account_to_change(context)
         command = ChangeAccount(account.username, context.args.email)
-        return await self._dispatcher.propose(command, context.deadline)
+        details = await self._dispatcher.propose(command, context.deadline)
+        return OwnAccount(**asdict(details))
 
     async def _delete(self, context: RequestContext[calls.DeleteAccountArgs]) -> object:
         if context.args.by is None:
@@ -349,12 +365,12 @@ class CustomerAccountHandlers(CommonAccountHandlers):
 
     async def _create_reset(
         self, context: RequestContext[calls.CreateResetArgs]
-    ) -> object:
+    ) -> ResetLink:
         username = (await self._find_account(context)).username
         if is_guest(username):
             accounts.UNKNOWN_ACCOUNT.raise_()
         token = await self._create_reset_token(context, username)
-        return {"user": username, "token": token, "url": self._link(username, token)}
+        return ResetLink(username, token, self._link(username, token))
 
     async def _create_reset_token(self, context: RequestContext, username: str) -> str:
         token = new_token("", self._token_bytes(TOKEN_BYTES), "")[1:]

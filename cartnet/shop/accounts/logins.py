@@ -15,6 +15,7 @@ from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.accounts.commands import CloseSession, OpenSession
 from cartnet.shop.accounts.passwords import is_weak
+from cartnet.shop.accounts.results import Session
 from cartnet.shop.accounts.totp.codes import hash_code
 from cartnet.shop.accounts.totp.commands import CodeAttempt
 from cartnet.shop.accounts.totp.rules import CodeRefused
@@ -65,7 +66,7 @@ class Logins:
         self._logger = logger
         self._log_limit = LogRateLimit(logger, dispatcher.environment.clock)
 
-    async def login(self, context: RequestContext[LoginArgs]) -> object:
+    async def login(self, context: RequestContext[LoginArgs]) -> Session:
         """Check a username, a password and any second factor, and open a session.
 
         An unknown username takes the same time and gets the same response as a wrong
@@ -123,7 +124,7 @@ class Logins:
                     reason=result.reason,
                 )
             result.to_rejection("unauthenticated").raise_()
-        return {"session": token, "user": username}
+        return Session(token, username)
 
     def make_code_attempt(self, context: RequestContext, code: str) -> CodeAttempt:
         """Prepare the code of a second factor for the state machine to check."""
@@ -216,7 +217,7 @@ class Logins:
         await self._dispatcher.propose(CloseSession(session=session), context.deadline)
         return {}
 
-    async def whoami(self, context: RequestContext) -> object:
+    async def whoami(self, context: RequestContext) -> dict[str, object]:
         """Return the session's user.
 
         For the operator or an API token, the response also lists its rights.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from cartnet.shop.api.identity import Whoami  # noqa: F401
 from cartnet.shop.sessions.users import AccountIdentity
 
 
@@ -16,6 +17,13 @@ class ShardAssigned(msgspec.Struct, frozen=True, omit_defaults=True):
     """
 
     shard: str
+    epoch: int = 0
+
+
+class Location(msgspec.Struct, frozen=True, omit_defaults=True):
+    """Like :class:`ShardAssigned`, but ``shard`` is null for an unknown username."""
+
+    shard: str | None
     epoch: int = 0
 
 
@@ -59,20 +67,6 @@ class SessionOpened(msgspec.Struct, frozen=True):
 
 class SessionClosed(msgspec.Struct, frozen=True):
     """The session was closed."""
-
-
-class AccountDetails(msgspec.Struct, frozen=True, omit_defaults=True):
-    """An account's details, without its orders.
-
-    :ivar sessions: The number of open sessions.
-    :ivar totp: Whether the account has a second factor.
-    """
-
-    user: str
-    created_at: int
-    sessions: int
-    email: str | None = None
-    totp: bool = False
 
 
 class AccountDeleted(msgspec.Struct, frozen=True):
@@ -135,21 +129,6 @@ class Session(msgspec.Struct):
     user: str
 
 
-class Whoami(msgspec.Struct, omit_defaults=True):
-    """The user of the current session; ``user`` is null without a session. Customers
-    have a ``shard``, and the operator and API tokens have ``rights``.
-    """
-
-    user: str | None
-    shard: str | None = None
-    stale: bool = False
-    rights: tuple[str, ...] = ()
-
-
-class OwnAccount(AccountDetails, omit_defaults=True, frozen=True):
-    """An account's details, without its orders."""
-
-
 class GuestSession(Session):
     """The session of a customer without an account."""
 
@@ -173,3 +152,9 @@ class ResetLink(msgspec.Struct):
     user: str
     token: str
     url: str | None
+
+
+class NewPassword(msgspec.Struct):
+    """The operator's generated password, or null if the configured one was restored."""
+
+    password: str | None

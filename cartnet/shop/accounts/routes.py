@@ -10,10 +10,12 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.accounts import calls
-from cartnet.shop.accounts.results import MyRights
+from cartnet.shop.accounts.results import Account, AccountCreated, MyRights, Session
 from cartnet.shop.accounts.rules import UNKNOWN_ACCOUNT
 from cartnet.shop.accounts.shard_locator import ShardLocator
 from cartnet.shop.accounts.usernames import canonical_username
+from cartnet.shop.api.identity import GET_ACCOUNT, AccountArgs
+from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.api.throttle import AddressLoginLimit, RateLimit
 from cartnet.shop.sessions.users import FORBIDDEN, OPERATOR, AccountIdentity, is_guest
 
@@ -41,9 +43,6 @@ REGISTRATION_ADDRESSES_MAX: Final = 10_000
 """The most client addresses that the rate limit on registrations tracks. The oldest are
 evicted first.
 """
-
-
-_CUSTOMER: Final = msgspec.json.Decoder(AccountIdentity)
 
 
 class AccountRoutes:
@@ -84,7 +83,7 @@ class AccountRoutes:
 
     async def _create_account(
         self, context: RequestContext[calls.CreateAccountArgs]
-    ) -> object:
+    ) -> Account:
         _admit(self._registration_limit, context)
         # Orders cannot move between shards, so an account that keeps a guest's orders
         # is created on the guest's shard.
@@ -105,17 +104,17 @@ class AccountRoutes:
         args = args_with_address(context)
         if home.epoch:
             args["shard_epoch"] = home.epoch
-        response = await shard.call(
-            "create_account",
-            args,
+        account = await send(
+            shard.call,
+            calls.CREATE_ACCOUNT(**args).decoded_as(AccountCreated),
             session=session,
             key=context.request.key or self._forwarder.new_key(),
             resend=True,
             deadline=context.deadline,
         )
-        return {"user": msgspec.json.decode(response)["user"], "shard": home.shard}
+        return Account(account.user, home.shard)
 
-    async def _create_guest(self, context: RequestContext) -> object:
+    async def _create_guest(self, context: RequestContext) -> msgspec.Raw:
         if not (await self._settings.get()).guests:
             raise ApiError(
                 "forbidden",
@@ -131,17 +130,19 @@ class AccountRoutes:
         name = await probe.choose(names, deadline) if probe else names[0]
         shard = await forwarder.shards.assigned(name, deadline)
         # Retrying is safe: an unused session is harmless.
-        return await shard.call("create_guest", {}, resend=True, deadline=deadline)
+        return await send_raw(
+            shard.call, calls.CREATE_GUEST(), resend=True, deadline=deadline
+        )
 
-    async def _login(self, context: RequestContext[calls.LoginArgs]) -> object:
+    async def _login(self, context: RequestContext[calls.LoginArgs]) -> Session:
         username = context.args.username
         if username == OPERATOR:
             group = self._forwarder.inventory
         else:
             group = await self._shard_of(username, context.deadline)
-        response = await group.call(
-            "login",
-            args_with_address(context),
+        return await send(
+            group.call,
+            calls.LOGIN(**args_with_address(context)),
             session=context.request.session,
             # The key lets a resent login use its code again. A client must not choose
             # the key, or its whole request could be replayed.
@@ -149,7 +150,6 @@ class AccountRoutes:
             resend=True,  # An extra session that nobody uses is harmless.
             deadline=context.deadline,
         )
-        return msgspec.json.decode(response)
 
     async def _shard_of(self, username: str, deadline: float) -> Client:
         """Return the username's shard, or a stand-in shard for an unknown username.
@@ -175,7 +175,7 @@ class AccountRoutes:
         await self._forwarder.forward(context, group, write=True)
         return {}
 
-    async def _get_rights(self, context: RequestContext) -> object:
+    async def _get_rights(self, context: RequestContext) -> MyRights:
         staff = await self._rights.find(context.request.session, context.deadline)
         return MyRights(staff.rights, staff.withheld)
 
@@ -194,7 +194,7 @@ class AccountRoutes:
 
     # --- Existing accounts -----------------------------------------------------------
 
-    async def _forward_to_issuer(self, context: RequestContext) -> object:
+    async def _forward_to_issuer(self, context: RequestContext) -> msgspec.Raw:
         """Forward the request to the group that issued the session."""
         group = self._forwarder.group_of(context.request)
         return await self._forwarder.forward(
@@ -202,15 +202,11 @@ class AccountRoutes:
         )
 
     async def _forward(
-        self, context: RequestContext[calls.AccountArgs | calls.CreateResetArgs]
+        self, context: RequestContext[AccountArgs | calls.CreateResetArgs]
     ) -> object:
         """Forward a call about the caller's own account or, for staff, any account."""
-        user, call, session = (
-            context.args.user,
-            context.request.call,
-            context.request.session,
-        )
-        if user is None and call in ("get_account", "end_sessions"):
+        user, call, session = context.args.user, context.call, context.request.session
+        if user is None and call in (GET_ACCOUNT, calls.END_SESSIONS):
             return await self._forward_to_issuer(context)
         if user is None and self._rights.is_inventory_session(session):
             raise ApiError(
@@ -219,7 +215,7 @@ class AccountRoutes:
                 "the operator's account cannot be "
                 "changed or deleted this way",
             )
-        if user is None and call != "delete_account":
+        if user is None and call is not calls.DELETE_ACCOUNT:
             return await self._forward_to_issuer(context)
         staff = await self._rights.find(session, context.deadline)
         if user is None:
@@ -235,23 +231,23 @@ class AccountRoutes:
         # An API token belongs to no account, even if it has an account's name.
         if found.user == staff.user and not self._rights.is_inventory_session(session):
             # A session alone must not be enough to take over its own account.
-            if call == "create_reset":
+            if call is calls.CREATE_RESET:
                 raise ApiError(
                     "forbidden",
                     "You cannot create a reset link for your own account. Change your "
                     "password in your account, or ask the operator for a link.",
                 )
-            if call == "change_account":  # The shard then checks the password.
+            if call is calls.CHANGE_ACCOUNT:  # The shard then checks the password.
                 return await self._forward_to_issuer(context)
-        if call != "get_account":
+        if call is not GET_ACCOUNT:
             # These calls would let the staff member take the account over. Refuse them
             # if the account has any right that the staff member lacks.
             rights = await self._rights.rights_of(found, context.deadline)
             if not set(rights) <= set(staff.rights):
                 FORBIDDEN.raise_()
-            if call == "delete_account":
+            if call is calls.DELETE_ACCOUNT:
                 _require_no_rights(rights)
-        return await shard.call(call, args, resend=True, deadline=context.deadline)
+        return await shard.call(call.name, args, resend=True, deadline=context.deadline)
 
     async def _delete_own_account(self, context: RequestContext, user: str) -> object:
         """Delete the caller's account. A retry that finds it gone succeeds."""
@@ -284,9 +280,8 @@ class AccountRoutes:
         if shard_name is None:
             UNKNOWN_ACCOUNT.raise_()
         shard = await self._forwarder.shards.assigned(shard_name, deadline)
-        args = {"user": username, "by": OPERATOR}
-        response = await shard.call("get_account", args, resend=True, deadline=deadline)
-        return shard, _CUSTOMER.decode(response)
+        call = GET_ACCOUNT(user=username, by=OPERATOR).decoded_as(AccountIdentity)
+        return shard, await send(shard.call, call, resend=True, deadline=deadline)
 
     async def _forward_for_guest(
         self, context: RequestContext, args: dict[str, Any]

@@ -19,7 +19,6 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.erasure import on_session_ended
 from cartnet.shop.accounts.results import (
     AccountCreated,
-    AccountDetails,
     AccountExists,
     SessionClosed,
     SessionOpened,
@@ -33,7 +32,7 @@ from cartnet.shop.sessions.rules import (
     session_user,
 )
 from cartnet.shop.sessions.tables import SessionRow
-from cartnet.shop.sessions.users import OPERATOR
+from cartnet.shop.sessions.users import OPERATOR, AccountDetails
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables

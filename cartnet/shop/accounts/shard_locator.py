@@ -6,10 +6,10 @@ from collections import OrderedDict
 from collections.abc import Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Final
 
-import msgspec
-
 from cartnet.base.errors import ApiError
+from cartnet.shop.accounts.calls import ASSIGN, LOCATE
 from cartnet.shop.accounts.results import ShardAssigned
+from cartnet.shop.api.sender import send
 
 if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
@@ -20,14 +20,6 @@ LOCATED_USERS_MAX: Final = 100_000
 
 
 LocalLookup = Callable[[str], Coroutine[Any, Any, ShardAssigned | None]]
-
-
-class _LocateResponse(msgspec.Struct):
-    shard: str | None
-    epoch: int = 0
-
-
-_RESPONSE_DECODER = msgspec.json.Decoder(_LocateResponse)
 
 
 class ShardLocator:
@@ -57,10 +49,13 @@ class ShardLocator:
 
     async def locate(self, username: str, deadline: float) -> str | None:
         """Return the shard that ``username`` is assigned to, or None."""
-        found = await self._find_locally(username) or await self._call_directory(
-            "locate", {"username": username}, deadline
-        )
-        return None if found is None else found.shard
+        if known := await self._find_locally(username):
+            return known.shard
+        call = LOCATE(username=username)
+        found = await send(self._directory.call, call, resend=True, deadline=deadline)
+        if found.shard is not None:
+            self._remember(username, ShardAssigned(found.shard, found.epoch))
+        return found.shard
 
     async def assign(
         self, username: str, deadline: float, preferred: str | None = None
@@ -73,11 +68,12 @@ class ShardLocator:
         :param preferred: the shard for a new username. By default, one is picked at
             random.
         """
-        args = {"username": username}
+        call = ASSIGN(username=username)
         if preferred is not None:
-            args["preferred_shard"] = preferred
-        found = await self._call_directory("assign", args, deadline)
-        assert found is not None, "a successful assignment always names a shard"
+            call = ASSIGN(username=username, preferred_shard=preferred)
+        # Resending is safe, because the first assignment wins.
+        found = await send(self._directory.call, call, resend=True, deadline=deadline)
+        self._remember(username, found)
         return found
 
     async def _find_locally(self, username: str) -> ShardAssigned | None:
@@ -99,16 +95,3 @@ class ShardLocator:
         self._cache[username] = assignment
         if len(self._cache) > self._users_max:
             self._cache.popitem(last=False)
-
-    async def _call_directory(
-        self, call: str, args: dict[str, str], deadline: float
-    ) -> ShardAssigned | None:
-        # Resending is safe, because the first assignment wins.
-        response = _RESPONSE_DECODER.decode(
-            await self._directory.call(call, args, resend=True, deadline=deadline)
-        )
-        if response.shard is None:
-            return None
-        found = ShardAssigned(response.shard, response.epoch)
-        self._remember(args["username"], found)
-        return found

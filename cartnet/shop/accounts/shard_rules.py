@@ -28,7 +28,7 @@ from cartnet.shop.machines.results import NoResult
 if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.accounts.results import AccountDetails
+    from cartnet.shop.sessions.users import AccountDetails
 
 RESET_SECONDS_MAX: Final = 3600
 """The lifetime of a password reset link."""

@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import calls, staff_rules
-from cartnet.shop.accounts.results import AccountList
+from cartnet.shop.accounts.results import AccountList, NewPassword, Staff, Tokens
 from cartnet.shop.accounts.tables import StaffMemberRow
 from cartnet.shop.accounts.totp import rules as totp
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.api.identity import FIND_STAFF, IdentityArgs, StaffRights
 from cartnet.shop.sessions.users import AccountIdentity
 
 if TYPE_CHECKING:
@@ -23,6 +24,8 @@ if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
 
+T = TypeVar("T")
+
 
 class StaffHandlers:
     """Handles the calls that manage and look up API tokens and staff rights."""
@@ -30,11 +33,11 @@ class StaffHandlers:
     def __init__(self, dispatcher: Dispatcher, operator: OperatorAccount) -> None:
         self._operator = operator
         self._dispatcher = dispatcher
-        dispatcher.serve(calls.CREATE_TOKEN, self._create_token)
+        dispatcher.serve_unchecked(calls.CREATE_TOKEN, self._create_token)
         dispatcher.serve(calls.LIST_TOKENS, self._list_tokens)
         dispatcher.serve(calls.PUT_STAFF, self._grant)
         dispatcher.serve(calls.LIST_STAFF, self._list_staff)
-        dispatcher.serve(calls.FIND_STAFF, self._find_staff)
+        dispatcher.serve(FIND_STAFF, self._find_staff)
         dispatcher.serve(calls.IDENTIFY_STAFF, self._identify_staff)
         dispatcher.serve(calls.RESET_OPERATOR_PASSWORD, self._reset_operator_password)
 
@@ -51,7 +54,7 @@ class StaffHandlers:
 
     async def _grant(
         self, context: RequestContext[calls.CreateTokenArgs | calls.PutStaffArgs]
-    ) -> object:
+    ) -> Any:
         is_old = not versions.SAVED_SETTINGS.is_available(
             self._dispatcher.store.version
         )
@@ -62,17 +65,17 @@ class StaffHandlers:
             )
         return await self._dispatcher.propose_command(context)
 
-    async def _list_tokens(self, context: RequestContext) -> object:
+    async def _list_tokens(self, context: RequestContext) -> Tokens:
         return await self._read_as_operator(context, staff_rules.list_tokens)
 
-    async def _list_staff(self, context: RequestContext) -> object:
+    async def _list_staff(self, context: RequestContext) -> Staff:
         return await self._read_as_operator(
             context, lambda tables, _: staff_rules.list_staff(tables)
         )
 
     async def _read_as_operator(
-        self, context: RequestContext, query: Callable[[Tables, int], object]
-    ) -> object:
+        self, context: RequestContext, query: Callable[[Tables, int], T]
+    ) -> T:
         """Check that the caller is the operator, and run a query.
 
         The query is given the time on the group's replicated clock.
@@ -80,22 +83,19 @@ class StaffHandlers:
         session = self._dispatcher.session_hash(context)
         now = self._dispatcher.store.now()
 
-        def checked(tables: Tables) -> object:
+        def checked(tables: Tables) -> T:
             log_time = time_at(tables, now)
             rejection = staff_rules.reject_unless_operator(tables, session, log_time)
             return query(tables, log_time) if rejection is None else rejection.raise_()
 
         return await self._dispatcher.read_linearizable(context, checked)
 
-    async def _find_staff(self, context: RequestContext[calls.IdentityArgs]) -> object:
+    async def _find_staff(self, context: RequestContext[IdentityArgs]) -> StaffRights:
         user, created_at = context.args.user, context.args.created_at
 
-        def query(tables: Tables) -> object:
+        def query(tables: Tables) -> StaffRights:
             rights = staff_rules.rights_of(tables, user, created_at)
-            response: dict[str, object] = {"user": user, "rights": rights}
-            if rights and totp.is_required(tables):
-                response["totp_required"] = True
-            return response
+            return StaffRights(user, rights, bool(rights) and totp.is_required(tables))
 
         return await self._dispatcher.read(context, query)
 
@@ -116,5 +116,5 @@ class StaffHandlers:
             ]
         )
 
-    async def _reset_operator_password(self, _: RequestContext) -> object:
-        return {"password": await self._operator.reset_password()}
+    async def _reset_operator_password(self, _: RequestContext) -> NewPassword:
+        return NewPassword(await self._operator.reset_password())

@@ -11,7 +11,9 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts import calls
+from cartnet.shop.accounts.results import NewToken
 from cartnet.shop.accounts.usernames import canonical_username
+from cartnet.shop.api.sender import send
 from cartnet.shop.sessions.tokens import TOKEN_BYTES, hash_token
 
 if TYPE_CHECKING:
@@ -40,7 +42,9 @@ class StaffRoutes:
         routes.add(calls.CREATE_TOKEN, self._create_token)
         routes.add(calls.PUT_STAFF, self._put_staff)
 
-    async def _put_staff(self, context: RequestContext[calls.PutStaffArgs]) -> object:
+    async def _put_staff(
+        self, context: RequestContext[calls.PutStaffArgs]
+    ) -> msgspec.Raw:
         """Set a user's rights. Granting rights needs an existing account."""
         group, args = (
             self._forwarder.require_inventory_session(context.request),
@@ -61,7 +65,7 @@ class StaffRoutes:
 
     async def _create_token(
         self, context: RequestContext[calls.CreateTokenArgs]
-    ) -> object:
+    ) -> NewToken:
         """Create an API token, and send only its hash to the inventory group.
 
         With an idempotency key the token is derived from the request, so a retry
@@ -79,19 +83,14 @@ class StaffRoutes:
         token = f"{group.group.name}.{encoded.rstrip('=')}"
         args = {**msgspec.to_builtins(context.args), "token": hash_token(token)}
         await self._forwarder.forward(context, group, args, write=True)
-        return {
-            "name": context.args.name,
-            "token": token,
-            "rights": context.args.rights,
-        }
+        return NewToken(context.args.name, token, context.args.rights)
 
 
 async def _revoke_resets(shard: Client, username: str, deadline: float) -> None:
     """Invalidate the password reset links of an account that has gained rights."""
+    call = calls.REVOKE_RESETS(username=username)
     try:
-        await shard.call(
-            "revoke_resets", {"username": username}, resend=True, deadline=deadline
-        )
+        await send(shard.call, call, resend=True, deadline=deadline)
     except ApiError as error:
         if error.code == "bad_request":
             return  # The shard runs an older release.

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from cartnet.shop.addresses import calls, countries
+from cartnet.shop.addresses.model import AddressForm, Countries
 
 if TYPE_CHECKING:
     from cartnet.shop.api.request_context import RequestContext
@@ -18,10 +19,10 @@ class AddressRoutes:
         routes.add(calls.LIST_COUNTRIES, self._list_countries)
         routes.add(calls.GET_ADDRESS_FORM, self._get_form)
 
-    async def _list_countries(self, _: RequestContext) -> object:
+    async def _list_countries(self, _: RequestContext) -> Countries:
         return countries.list_countries()
 
     async def _get_form(
         self, context: RequestContext[calls.GetAddressFormArgs]
-    ) -> object:
+    ) -> AddressForm:
         return countries.address_form(context.args.country)

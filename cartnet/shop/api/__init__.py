@@ -9,6 +9,7 @@ Read in this order::
     arguments.py        helpers for defining and describing arguments
     decoder.py          decodes and validates arguments
     calls.py            the calls that belong to no feature
+    identity.py         the calls that identify a caller
     responses.py        the responses that belong to no single feature
     errors.py           the errors that several features raise
     admin_commands.py   the commands of the admin line

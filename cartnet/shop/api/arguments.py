@@ -5,7 +5,7 @@ Decoding validates types and bounds, but never looks at the shop's state.
 
 from __future__ import annotations
 
-from typing import Annotated, Any, Literal, Union, get_args, get_origin
+from typing import TYPE_CHECKING, Annotated, Any, Literal, Union, get_args, get_origin
 
 import msgspec
 from msgspec import Meta
@@ -15,6 +15,10 @@ from cartnet.replication.rpc.arguments import Arguments
 
 class NoArguments(Arguments, frozen=True):
     """The call takes no arguments."""
+
+    if TYPE_CHECKING:
+        # mypy would let a struct without fields take any arguments.
+        def __init__(self) -> None: ...
 
 
 def list_of(count_max: int, noun: str, count_min: int = 1) -> Meta:

@@ -81,8 +81,8 @@ class Audit:
             response: Any = await handler(context)
             outcome = "ok"
             if context.request.call == "login":
-                token = response["session"]
-                self._users.put(response["session"], context.args.username)
+                token = response.session
+                self._users.put(response.session, context.args.username)
                 if context.args.has_recovery_code:
                     reason = "recovery_code"
             return response

@@ -181,7 +181,11 @@ class Call(Generic[A, R, P]):
         return BoundCall(self.name, args, self.decode_response)
 
     def bind(self, args: A | None) -> BoundCall[R]:
-        """Bind the call to a struct. With None, the request will have no ``args``."""
+        """Bind the call to a struct. With None, the request will have no ``args``.
+
+        Unlike named arguments, a struct keeps its ``Omittable`` fields even when it is
+        sent to an older release.
+        """
         return BoundCall(self.name, args, self.decode_response)
 
     def decode_response(self, encoded: msgspec.Raw | bytes) -> R:

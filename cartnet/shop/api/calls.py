@@ -5,7 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from cartnet.base import versions
+from cartnet.replication.cluster.membership_view import MembershipReport
 from cartnet.replication.objects.group import group_id
+from cartnet.replication.objects.store import Versions
 from cartnet.replication.rpc.arguments import (
     AddReplica,
     Cancel,
@@ -19,7 +21,7 @@ from cartnet.replication.rpc.arguments import (
 )
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.responses import OwnStatus, ShopId
+from cartnet.shop.api.responses import InventoryVersions, KnownGroups, OwnStatus, ShopId
 
 CANCEL: Final = Call(
     "cancel",
@@ -70,26 +72,47 @@ GET_SHOP_ID: Final = Call(
 
 
 GET_ORIGIN: Final = Call(
-    "get_origin", NoArguments, "replica", is_read=True, group="inventory"
+    "get_origin",
+    NoArguments,
+    "replica",
+    response=InventoryVersions,
+    is_read=True,
+    group="inventory",
 )
 
 LIST_KNOWN_GROUPS: Final = Call(
-    "list_known_groups", NoArguments, "replica", is_read=True, group="any"
+    "list_known_groups",
+    NoArguments,
+    "replica",
+    response=KnownGroups,
+    is_read=True,
+    group="any",
 )
 
 GET_VERSIONS: Final = Call(
-    "get_versions", NoArguments, "replica", is_read=True, group="any"
+    "get_versions", NoArguments, "replica", response=Versions, is_read=True, group="any"
 )
 
 REQUIRE_VERSION: Final = Call("require_version", RequireVersion, "replica", group="any")
 
 SUPERVISE: Final = Call("supervise", Supervise, "replica", group="any")
 
-MEMBERS: Final = Call("members", NoArguments, "replica", is_read=True, group="any")
+MEMBERS: Final = Call(
+    "members",
+    NoArguments,
+    "replica",
+    response=MembershipReport,
+    is_read=True,
+    group="any",
+)
 
-ADD_REPLICA: Final = Call("add_replica", AddReplica, "replica", group="any")
+ADD_REPLICA: Final = Call(
+    "add_replica", AddReplica, "replica", response=MembershipReport, group="any"
+)
 
-REMOVE_REPLICA: Final = Call("remove_replica", RemoveReplica, "replica", group="any")
+REMOVE_REPLICA: Final = Call(
+    "remove_replica", RemoveReplica, "replica", response=MembershipReport, group="any"
+)
 
 TAKE_COPY: Final = Call("take_copy", TakeCopy, "replica", group="any")
 

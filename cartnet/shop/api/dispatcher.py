@@ -15,11 +15,13 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.store import Versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api import calls
 from cartnet.shop.api.audit import Audit
 from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.errors import read_timed_out, still_upgrading
+from cartnet.shop.api.identity import WHOAMI
 from cartnet.shop.api.idle_sessions import SessionKeepAlive
 from cartnet.shop.api.marks import Needs, marked_fields
 from cartnet.shop.api.request_context import (
@@ -126,6 +128,13 @@ class Dispatcher:
             handler = partial(self._audited, handler)
         self._served[call.name] = call, self.session_keep_alive.wrap(handler)
 
+    def serve_unchecked(self, call: Call[A, Any], handler: Handler[A]) -> None:
+        """Register a handler whose result differs from the response that clients get.
+
+        For example, a shard returns a cart to which the balancer then adds prices.
+        """
+        self.serve(call, handler)
+
     def serve_rest(self, definitions: Iterable[AnyCall]) -> None:
         """Register default handlers for this group's calls that have no handler yet.
 
@@ -223,7 +232,7 @@ class Dispatcher:
         )
 
     async def _session_user(self, context: RequestContext) -> str:
-        call, whoami = self._served["whoami"]
+        call, whoami = self._served[WHOAMI.name]
         result: Any = await whoami(replace(context, call=call))
         return str(result["user"])
 
@@ -241,7 +250,7 @@ class Dispatcher:
             self.on_fatal_error(failure)
         return failure
 
-    async def _get_versions(self, _: RequestContext) -> object:
+    async def _get_versions(self, _: RequestContext) -> Versions:
         return self.store.versions()
 
     async def _require_version(self, context: RequestContext[RequireVersion]) -> object:

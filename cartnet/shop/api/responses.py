@@ -25,3 +25,24 @@ class LogTail(msgspec.Struct):
     """The last lines of a replica's log file."""
 
     lines: tuple[str, ...]
+
+
+class KnownGroups(msgspec.Struct, frozen=True):
+    """The response to ``list_known_groups``.
+
+    :ivar groups: The other groups that have had data, as this replica's tables show.
+    """
+
+    replica: str
+    groups: list[str]
+
+
+class InventoryVersions(msgspec.Struct):
+    """The inventory group's format versions. Both are 0 if it runs an older release.
+
+    :ivar version: The format version at which the shop was created, or 0 if that was
+        below 7.
+    """
+
+    version: int = 0
+    current: int = 0

@@ -192,7 +192,7 @@ class AddressLoginLimit:
         self._login = login
         self._failures = _failure_limit(clock)
 
-    async def __call__(self, context: RequestContext[Any]) -> object:
+    async def __call__(self, context: RequestContext[Any]) -> Any:
         address = client_network(context.caller.address)
         if not address:
             return await self._login(context)

@@ -73,7 +73,8 @@ def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments
         raise ApiError("bad_request", f"there is no call {quote_value(call)}")
     if found.access == "replica" and not trusted:
         raise ApiError("forbidden", f"{call} is internal to the cluster")
-    return found.decode(bytes(raw), trusted=trusted)
+    args: Arguments = found.decode(bytes(raw), trusted=trusted)
+    return args
 
 
 def downgrade_arguments(version: int, call: str, args: Any) -> Any:

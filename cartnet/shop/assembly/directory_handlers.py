@@ -15,11 +15,13 @@ from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.leader_tasks import LeaderTask, LeaderTasks, TaskGroup
 from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.api.sender import send_raw
 from cartnet.shop.assembly.definitions import CALLS
 from cartnet.shop.assembly.feature import InDirectory
 from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.customers.returns import release_taken_names
-from cartnet.shop.shards.calls import LIST_SHARDS
+from cartnet.shop.orders.calls import PLACE_EVENTS
+from cartnet.shop.shards.calls import LIST_SHARDS, ShardNames
 from cartnet.shop.shards.keeper import MapKeeper
 
 if TYPE_CHECKING:
@@ -103,7 +105,9 @@ class DirectoryHandlers:
         keeper = None
         if shard_map is not None and clients is not None:
             release_names = partial(release_taken_names, self._dispatcher)
-            keeper = MapKeeper(self._dispatcher, shard_map, clients, release_names)
+            keeper = MapKeeper(
+                self._dispatcher, shard_map, clients, release_names, _announce_shard
+            )
             tasks.append(keeper)
         self._leader_tasks = TaskGroup(*tasks)
         shared = InDirectory(dispatcher, shards, keeper)
@@ -141,9 +145,12 @@ class DirectoryHandlers:
             listener.stop()
         self._router.stop()
 
-    async def _list_shards(self, context: RequestContext) -> object:
-        return {
-            "shards": await self._dispatcher.read_linearizable(
-                context, directory.shards_in_use
-            )
-        }
+    async def _list_shards(self, context: RequestContext) -> ShardNames:
+        return ShardNames(
+            await self._dispatcher.read_linearizable(context, directory.shards_in_use)
+        )
+
+
+async def _announce_shard(inventory: Client, name: str, group_id: str) -> None:
+    call = PLACE_EVENTS(group_id=group_id, events=0, shard=name)
+    await send_raw(inventory.call, call, resend=True)

@@ -13,6 +13,7 @@ from cartnet.shop.api.calls import GET_ORIGIN
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.leader_tasks import LeaderTasks
 from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.api.responses import InventoryVersions
 from cartnet.shop.assembly.definitions import CALLS
 from cartnet.shop.assembly.feature import InInventory
 from cartnet.shop.assembly.features import FEATURES
@@ -199,6 +200,6 @@ class InventoryHandlers:
             deadline, reading, NOT_BOOTSTRAPPED.to_error
         )
 
-    async def _get_first_version(self, context: RequestContext) -> object:
+    async def _get_first_version(self, context: RequestContext) -> InventoryVersions:
         first = await self._first_version(context.deadline)
-        return {"version": first, "current": self._dispatcher.store.version}
+        return InventoryVersions(first, self._dispatcher.store.version)

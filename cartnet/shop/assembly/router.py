@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
-import msgspec
 from twisted.internet.defer import Deferred, ensureDeferred, fail
 
 from cartnet.base import versions
@@ -13,7 +12,9 @@ from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.api.audit import Audit
 from cartnet.shop.api.call import AnyCall
+from cartnet.shop.api.identity import WHOAMI
 from cartnet.shop.api.request_context import Handler, RequestContext
+from cartnet.shop.api.sender import send
 from cartnet.shop.api.session_cache import SessionUserCache
 from cartnet.shop.assembly.definitions import ROUTED
 from cartnet.shop.assembly.feature import InRouter
@@ -158,7 +159,12 @@ class Router:
 
     async def _session_user(self, context: RequestContext) -> str:
         request = context.request
-        response = await self._forwarder.group_of(request).call(
-            "whoami", session=request.session, resend=True, deadline=context.deadline
+        group = self._forwarder.group_of(request)
+        whoami = await send(
+            group.call,
+            WHOAMI.bind(None),
+            session=request.session,
+            resend=True,
+            deadline=context.deadline,
         )
-        return str(msgspec.json.decode(response)["user"])
+        return str(whoami.user)

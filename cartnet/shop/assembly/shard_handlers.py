@@ -124,7 +124,7 @@ class ShardHandlers:
         if shard_map is not None:
             dispatcher.guard = partial(self._hold_customers, shard_map)
 
-    async def _get_group_id(self, context: RequestContext) -> object:
+    async def _get_group_id(self, context: RequestContext) -> ShardIdentity:
         # Creating a guest or an account waits for this call, so keep it to one read.
         identity = await self._dispatcher.read(context, _identify)
         return identity or NOT_BOOTSTRAPPED.raise_()

@@ -194,7 +194,7 @@ class ShopInfoRoutes:
         self._describe = partial(shop_info, mail=mail, stripe=stripe)
         routes.add(GET_SHOP, self._get)
 
-    async def _get(self, context: RequestContext) -> object:
+    async def _get(self, context: RequestContext) -> Any:
         settings = await self._cache.get()
         if not settings.version:
             settings = await self._currency.add_decimals(

@@ -11,8 +11,6 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-import msgspec
-
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.replication.cluster.topology import BALANCERS, INVENTORY
@@ -20,6 +18,7 @@ from cartnet.replication.raft.quorum import majority
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.api.calls import LIST_KNOWN_GROUPS
 from cartnet.shop.api.errors import read_timed_out
+from cartnet.shop.api.responses import KnownGroups
 from cartnet.shop.orders import events
 from cartnet.shop.orders.feed_offsets import shards_with_orders
 from cartnet.shop.sessions.users import GUEST_PREFIX
@@ -41,16 +40,6 @@ WITNESS_WAIT_SECONDS: Final = 2.0
 
 WITNESS_REPLY_SECONDS: Final = 1.0
 WITNESS_POLL_SECONDS: Final = 0.05
-
-
-class KnownGroups(msgspec.Struct, frozen=True):
-    """The response to ``list_known_groups``.
-
-    :ivar groups: The other groups that have had data, as this replica's tables show.
-    """
-
-    replica: str
-    groups: list[str]
 
 
 class WitnessHandlers:
@@ -130,7 +119,7 @@ async def _ask(client: Client, about: str) -> tuple[str | None, bool]:
     Return the name of a member that says so, or None, and whether a majority answered.
     """
     outcomes = await client.call_members(
-        "list_known_groups", timeout=WITNESS_REPLY_SECONDS
+        LIST_KNOWN_GROUPS.name, timeout=WITNESS_REPLY_SECONDS
     )
     answers = 0
     for outcome in outcomes:
@@ -138,7 +127,7 @@ async def _ask(client: Client, about: str) -> tuple[str | None, bool]:
             # A replica of an older release does not know the call, but has answered.
             answers += outcome.code == "bad_request"
             continue
-        known = msgspec.json.decode(outcome, type=KnownGroups)
+        known = LIST_KNOWN_GROUPS.decode_response(outcome)
         if about in known.groups:
             return known.replica, True
         answers += 1

@@ -16,7 +16,7 @@ from cartnet.shop.carts.commands import (
     RemoveFromCart,
     SetQuantity,
 )
-from cartnet.shop.carts.results import PricedCart
+from cartnet.shop.carts.results import ItemForSale, PricedCart
 
 
 class SetQuantityArgs(Arguments, frozen=True):
@@ -112,6 +112,20 @@ MERGE_CART: Final = Call(
     command=MergeCart,
 )
 
+
+class FindItemArgs(Arguments, frozen=True):
+    item: ItemId
+
+
+# Carts send this call, and the catalogue serves it.
+FIND_ITEM: Final = Call(
+    "find_item",
+    FindItemArgs,
+    "replica",
+    response=ItemForSale,
+    is_read=True,
+    group="inventory",
+)
 
 WATCH_CART: Final = Call("watch_cart", NoArguments, "replica", group="shard")
 

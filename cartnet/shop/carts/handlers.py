@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-import msgspec
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred
 from typing_extensions import override
@@ -14,6 +13,7 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import time_at
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.api.request_context import Response
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.carts import calls
 from cartnet.shop.carts import rules as carts
@@ -65,11 +65,11 @@ class CartHandlers(Listener):
             dispatcher.environment.clock, self._check_sessions
         )
         dispatcher.listeners.append(self)
-        dispatcher.serve(calls.GET_CART, self._get_cart)
-        dispatcher.serve(calls.ADD_TO_CART, self._change_cart)
-        dispatcher.serve(calls.SET_QUANTITY, self._change_cart)
-        dispatcher.serve(calls.REMOVE_FROM_CART, self._change_cart)
-        dispatcher.serve(calls.MERGE_CART, self._merge)
+        dispatcher.serve_unchecked(calls.GET_CART, self._get_cart)
+        dispatcher.serve_unchecked(calls.ADD_TO_CART, self._change_cart)
+        dispatcher.serve_unchecked(calls.SET_QUANTITY, self._change_cart)
+        dispatcher.serve_unchecked(calls.REMOVE_FROM_CART, self._change_cart)
+        dispatcher.serve_unchecked(calls.MERGE_CART, self._merge)
         dispatcher.serve(calls.WATCH_CART, self._watch_cart)
 
     @override
@@ -82,7 +82,7 @@ class CartHandlers(Listener):
         """End all subscriptions."""
         self._feed.stop()
 
-    def _get_cart(self, context: RequestContext) -> Awaitable[object]:
+    def _get_cart(self, context: RequestContext) -> Awaitable[Response[Cart]]:
         user = self._dispatcher.user_query(context)
 
         def query(tables: Tables) -> Cart:
@@ -199,7 +199,7 @@ class CartHandlers(Listener):
         result = await self._proposer.find_item(
             context, item, lambda: _cannot_check_item(item)
         )
-        return msgspec.json.decode(result)["item"] is not None
+        return calls.FIND_ITEM.decode_response(result).item is not None
 
     def _build_command(self, context: RequestContext) -> KeyedCommand:
         return self._dispatcher.build_command(

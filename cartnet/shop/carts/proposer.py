@@ -10,6 +10,8 @@ from twisted.internet.defer import Deferred
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, time_at
 from cartnet.shop.api.errors import LeadershipLostError
+from cartnet.shop.api.sender import send_raw
+from cartnet.shop.carts.calls import FIND_ITEM
 from cartnet.shop.carts.results import CartFrozen
 from cartnet.shop.machines.commands import KeyedCommand
 
@@ -108,8 +110,11 @@ class CartProposer:
         self, context: RequestContext, item: str, make_error: Callable[[], ApiError]
     ) -> msgspec.Raw:
         """Look an item up at the inventory group, or raise ``make_error()``."""
-        response = self._inventory.call(
-            "find_item", {"item": item}, resend=True, deadline=context.deadline
+        response = send_raw(
+            self._inventory.call,
+            FIND_ITEM(item=item),
+            resend=True,
+            deadline=context.deadline,
         )
         try:
             return await self._dispatcher.wait_until(

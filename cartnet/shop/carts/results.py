@@ -62,3 +62,9 @@ class PricedCart(msgspec.Struct, omit_defaults=True):
     stale: bool = False
     checkout_takes: tuple[str, ...] = ()
     shipping: int | None = None
+
+
+class ItemForSale(msgspec.Struct, frozen=True):
+    """A catalogue item, or null if it is unknown or hidden."""
+
+    item: object

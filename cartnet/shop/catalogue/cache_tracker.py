@@ -6,12 +6,13 @@ from collections import OrderedDict
 from itertools import islice
 from typing import TYPE_CHECKING, Final
 
-import msgspec
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.catalogue.results import Inventory, Item
+from cartnet.shop.api.sender import send
+from cartnet.shop.catalogue.calls import GET_ITEMS
+from cartnet.shop.catalogue.results import Item
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
@@ -33,8 +34,6 @@ are combined into the next request.
 """
 
 FETCH_RETRY_SECONDS: Final = 0.25
-
-_decode = msgspec.json.Decoder(Inventory).decode
 
 
 class Interest:
@@ -226,9 +225,9 @@ class ItemTracker:
             # Any replica may answer. If it is too far behind, ask the leader.
             for stale in (True, False):
                 reloads = self._reloads
-                response = await self._inventory.call(
-                    "get_items",
-                    {"ids": ids, "all": True},
+                response = await send(
+                    self._inventory.call,
+                    GET_ITEMS(ids=tuple(ids), all=True),
                     stale=stale,
                     resend=True,
                     deadline=self._clock.seconds() + FETCH_SECONDS_MAX,
@@ -236,7 +235,7 @@ class ItemTracker:
                 # Drop the response if the cache was reloaded meanwhile. The inventory
                 # may have been recreated, so that its revisions cannot be compared.
                 if reloads == self._reloads:
-                    self.cache.add_fetched(ids, _decode(response))
+                    self.cache.add_fetched(ids, response)
                 if self._missing.keys().isdisjoint(ids):
                     return True
         except ApiError:

@@ -12,7 +12,7 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import NoArguments, list_of
-from cartnet.shop.api.call import Call
+from cartnet.shop.api.call import AnyCall, Call
 from cartnet.shop.api.field_types import (
     Batch,
     Description,
@@ -32,6 +32,7 @@ from cartnet.shop.api.field_types import (
     Total,
 )
 from cartnet.shop.api.marks import Logged, Omittable, Trusted
+from cartnet.shop.carts.calls import FIND_ITEM
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
     BeginImport,
@@ -47,6 +48,7 @@ from cartnet.shop.catalogue.commands import (
     StageItems,
 )
 from cartnet.shop.catalogue.details import ItemChange, ItemDetails, required_version
+from cartnet.shop.catalogue.page_revision import PageRevision
 from cartnet.shop.catalogue.results import (
     DescribedItems,
     Imported,
@@ -57,6 +59,7 @@ from cartnet.shop.catalogue.results import (
     ShownItem,
     Staged,
 )
+from cartnet.shop.catalogue.stock_ledger import Balance
 
 SHARED_CHANGES_MAX: Final = 500
 """The most entries in the argument ``items`` of ``change_items``."""
@@ -115,10 +118,6 @@ class ListItemsArgs(Arguments, frozen=True):
 
     after: ItemId | None = None
     by: Trusted[SingleLine] | None = None
-
-
-class FindItemArgs(Arguments, frozen=True):
-    item: ItemId
 
 
 class ChangeItemArgs(ItemChange, frozen=True, kw_only=True):
@@ -497,21 +496,28 @@ class SetStockArgs(Arguments, frozen=True):
     stock: Stock
 
 
-FIND_ITEM: Final = Call(
-    "find_item", FindItemArgs, "replica", is_read=True, group="inventory"
-)
-
 GET_PAGE_REVISION: Final = Call(
-    "get_page_revision", GetPageRevisionArgs, "replica", group="inventory"
+    "get_page_revision",
+    GetPageRevisionArgs,
+    "replica",
+    response=PageRevision,
+    group="inventory",
 )
 
-SET_STOCK: Final = Call("set_stock", SetStockArgs, "replica", group="inventory")
+SET_STOCK: Final = Call(
+    "set_stock", SetStockArgs, "replica", response=InventoryChanged, group="inventory"
+)
 
 CONSERVATION: Final = Call(
-    "conservation", NoArguments, "replica", is_read=True, group="inventory"
+    "conservation",
+    NoArguments,
+    "replica",
+    response=Balance,
+    is_read=True,
+    group="inventory",
 )
 
-CALLS: Final = (
+CALLS: Final[tuple[AnyCall, ...]] = (
     GET_INVENTORY,
     GET_ITEM,
     GET_ITEMS,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from typing_extensions import override
 
@@ -15,7 +15,10 @@ from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.api.dispatcher import Listener
 from cartnet.shop.api.errors import read_timed_out, still_upgrading
+from cartnet.shop.api.request_context import Response
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
+from cartnet.shop.carts.calls import FIND_ITEM, FindItemArgs
+from cartnet.shop.carts.results import ItemForSale
 from cartnet.shop.catalogue import (
     calls,
     import_jobs,
@@ -38,6 +41,12 @@ from cartnet.shop.catalogue.feed import CatalogueFeed, too_large_to_watch
 from cartnet.shop.catalogue.machine import ITEM_UNKNOWN
 from cartnet.shop.catalogue.merger import ImportMerger
 from cartnet.shop.catalogue.plain_descriptions import with_plain_descriptions
+from cartnet.shop.catalogue.results import (
+    DescribedItems,
+    ImportStatus,
+    Inventory,
+    InventoryChanged,
+)
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from cartnet.shop.sessions.users import FORBIDDEN
 
@@ -74,17 +83,17 @@ class CatalogueHandlers(Listener):
             for hidden in (False, True)
         }
         dispatcher.listeners.append(self)
-        dispatcher.serve(calls.GET_INVENTORY, self._get_inventory)
-        dispatcher.serve(calls.GET_ITEM, self._get_item)
-        dispatcher.serve(calls.GET_ITEMS, self._get_items)
+        dispatcher.serve_unchecked(calls.GET_INVENTORY, self._get_inventory)
+        dispatcher.serve_unchecked(calls.GET_ITEM, self._get_item)
+        dispatcher.serve_unchecked(calls.GET_ITEMS, self._get_items)
         dispatcher.serve(calls.WATCH_INVENTORY, self._watch_inventory)
-        dispatcher.serve(calls.FIND_ITEM, self._find_item)
+        dispatcher.serve(FIND_ITEM, self._find_item)
         dispatcher.serve(calls.GET_PAGE_REVISION, self._get_page_revision)
         dispatcher.serve(calls.LIST_ITEMS, self._list_items)
         dispatcher.serve(calls.GET_IMPORT, self._get_import)
         for call in calls.CALLS:
             if call.access == "staff" and call.command is not None:
-                dispatcher.serve(call, self._change_catalogue)
+                dispatcher.serve_unchecked(call, self._change_catalogue)
         dispatcher.serve(calls.SET_STOCK, self._set_stock)
         dispatcher.serve(calls.CONSERVATION, self._check_conservation)
 
@@ -113,7 +122,7 @@ class CatalogueHandlers(Listener):
 
     async def _get_inventory(
         self, context: RequestContext[calls.GetInventoryArgs]
-    ) -> object:
+    ) -> Response[Inventory]:
         hidden = await self._include_hidden(context)
         query = partial(catalogue.items, hidden=hidden)
         return await self._dispatcher.read_response(context, require_initialised(query))
@@ -174,14 +183,16 @@ class CatalogueHandlers(Listener):
 
         return query
 
-    async def _find_item(self, context: RequestContext[calls.FindItemArgs]) -> object:
+    async def _find_item(self, context: RequestContext[FindItemArgs]) -> ItemForSale:
         item = context.args.item
         found = await self._dispatcher.read(
             context, require_initialised(lambda tables: catalogue.find(tables, item))
         )
-        return {"item": None if found is None or found.hidden else found}
+        return ItemForSale(None if found is None or found.hidden else found)
 
-    async def _get_item(self, context: RequestContext[calls.GetItemArgs]) -> object:
+    async def _get_item(
+        self, context: RequestContext[calls.GetItemArgs]
+    ) -> Response[DescribedItem] | page_revision.AtRevision:
         item, hidden = context.args.item, await self._include_hidden(context)
 
         def query(tables: Tables) -> DescribedItem:
@@ -199,23 +210,29 @@ class CatalogueHandlers(Listener):
 
     async def _get_page_revision(
         self, context: RequestContext[calls.GetPageRevisionArgs]
-    ) -> object:
+    ) -> page_revision.PageRevision:
         version = context.args.settings_version
         query = require_initialised(lambda tables: page_revision.read(tables, version))
         return await self._dispatcher.read_linearizable(context, query)
 
-    async def _get_items(self, context: RequestContext[calls.ItemIdsArgs]) -> object:
+    async def _get_items(
+        self, context: RequestContext[calls.ItemIdsArgs]
+    ) -> Response[Inventory]:
         hidden = await self._include_hidden(context)
         query = partial(catalogue.some_items, ids=context.args.ids, hidden=hidden)
         return await self._dispatcher.read_response(context, require_initialised(query))
 
-    async def _get_import(self, context: RequestContext[calls.GetImportArgs]) -> object:
+    async def _get_import(
+        self, context: RequestContext[calls.GetImportArgs]
+    ) -> ImportStatus:
         if context.args.by is None:
             await self._require_right(context)
         query = partial(import_jobs.status, batch=context.args.batch)
         return await self._dispatcher.read_linearizable(context, query)
 
-    async def _list_items(self, context: RequestContext[calls.ListItemsArgs]) -> object:
+    async def _list_items(
+        self, context: RequestContext[calls.ListItemsArgs]
+    ) -> DescribedItems:
         if context.args.by is None:
             await self._require_right(context)
         after = context.args.after
@@ -240,14 +257,18 @@ class CatalogueHandlers(Listener):
         command = await with_plain_descriptions(command, self._dispatcher.environment)
         return await self._dispatcher.propose(command, context.deadline)
 
-    async def _set_stock(self, context: RequestContext[calls.SetStockArgs]) -> object:
+    async def _set_stock(
+        self, context: RequestContext[calls.SetStockArgs]
+    ) -> InventoryChanged:
         if context.request.session is not None:
             raise ApiError("forbidden", "set_stock is only available on the admin port")
-        return await self._dispatcher.propose(
-            SetStock(item=context.args.item, stock=context.args.stock), context.deadline
-        )
+        command = SetStock(item=context.args.item, stock=context.args.stock)
+        result = await self._dispatcher.propose(command, context.deadline)
+        return cast("InventoryChanged", result)
 
-    async def _check_conservation(self, context: RequestContext) -> object:
+    async def _check_conservation(
+        self, context: RequestContext
+    ) -> stock_ledger.Balance:
         if self._dispatcher.store.atomic_checkout:
             raise ApiError(
                 "unavailable", "the stock check is not available on PostgreSQL"

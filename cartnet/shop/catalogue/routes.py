@@ -10,6 +10,8 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.api.request_context import Response
+from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.catalogue import calls
@@ -97,11 +99,11 @@ class CatalogueRoutes:
 
     async def _get_inventory(
         self, context: RequestContext[calls.GetInventoryArgs]
-    ) -> object:
+    ) -> Response[Items]:
         hidden = await self._include_hidden(context)
         if context.request.stale and self._catalogue.complete:
             copy = self._catalogue.inventory(hidden=hidden)
-            return {"revision": copy.revision, "items": copy.items, "stale": True}
+            return Items(copy.revision, copy.items, stale=True)
         if context.request.stale:
             return await self._forwarder.forward(context, self._forwarder.inventory)
         # Concurrent callers share one read, because this response is the largest of
@@ -109,21 +111,22 @@ class CatalogueRoutes:
         return await self._shared_reads[hidden].get(context.deadline)
 
     async def _read_items(self, hidden: bool, deadline: float) -> msgspec.Raw:
-        return await self._forwarder.inventory.call(
-            "get_inventory",
-            {"all": True} if hidden else {},
-            resend=True,
-            deadline=deadline,
-        )
+        call = calls.GET_INVENTORY(all=True) if hidden else calls.GET_INVENTORY()
+        inventory = self._forwarder.inventory
+        return await send_raw(inventory.call, call, resend=True, deadline=deadline)
 
-    async def _get_item(self, context: RequestContext[calls.GetItemArgs]) -> object:
+    async def _get_item(
+        self, context: RequestContext[calls.GetItemArgs]
+    ) -> msgspec.Raw:
         await self._include_hidden(context)
         args = None
         if isinstance(context.caller, PageCaller):
             args = {"item": context.args.item, "with_revision": True}
         return await self._forwarder.forward(context, self._forwarder.inventory, args)
 
-    async def _get_items(self, context: RequestContext[calls.ItemIdsArgs]) -> object:
+    async def _get_items(
+        self, context: RequestContext[calls.ItemIdsArgs]
+    ) -> Response[SelectedItems]:
         hidden = await self._include_hidden(context)
         if context.request.stale:
             revision = self._catalogue.revision
@@ -232,7 +235,7 @@ class CatalogueRoutes:
             return
         self._catalogue.advance(msgspec.json.decode(response, type=Inventory))
 
-    async def _forward_staff_call(self, context: RequestContext) -> object:
+    async def _forward_staff_call(self, context: RequestContext) -> msgspec.Raw:
         inventory, session = self._forwarder.inventory, context.request.session
         if self._rights.is_inventory_session(session):
             # The inventory checks the rights of its own sessions and API tokens.
@@ -248,7 +251,7 @@ class CatalogueRoutes:
             raise
         return await self._forwarder.forward_as_staff(context, inventory, by)
 
-    async def _change_items(self, context: RequestContext) -> object:
+    async def _change_items(self, context: RequestContext) -> msgspec.Raw:
         try:
             return await self._forward_staff_call(context)
         except ApiError as error:
@@ -261,7 +264,7 @@ class CatalogueRoutes:
                 "use change_item or an import until the upgrade has finished",
             ) from None
 
-    async def forward(self, context: RequestContext) -> object:
+    async def forward(self, context: RequestContext) -> Response[Items]:
         """Forward a staff call, then read the catalogue if the response needs it."""
         response = await self._forward_staff_call(context)
         if context.call.response is not Items:
@@ -275,7 +278,7 @@ class CatalogueRoutes:
                 "be read: call get_inventory",
             ) from error
 
-    async def _read_back(self, context: RequestContext, result: Any) -> object:
+    async def _read_back(self, context: RequestContext, result: Any) -> Response[Items]:
         """Read the catalogue after a change; if it is large, only the changed item."""
         try:
             # Concurrent changes share one read.
@@ -287,13 +290,12 @@ class CatalogueRoutes:
         if item is None:
             changed = msgspec.json.decode(result, type=InventoryChanged)
             return Items(changed.revision, (), partial=True)
-        response = await self._forwarder.inventory.call(
-            "get_items",
-            {"ids": [item], "all": True},
+        found = await send(
+            self._forwarder.inventory.call,
+            calls.GET_ITEMS(ids=(item,), all=True),
             resend=True,
             deadline=context.deadline,
         )
-        found = msgspec.json.decode(response, type=Inventory)
         return Items(found.revision, found.items, partial=True)
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 from msgspec.structs import replace
 
@@ -10,6 +10,7 @@ from cartnet.base.arithmetic import normalise_percent
 from cartnet.shop.discounts import calls
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.calls import normalise_code
+from cartnet.shop.discounts.results import Discount
 
 if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
@@ -24,14 +25,15 @@ class DiscountHandlers:
         dispatcher.serve(calls.PUT_DISCOUNT, self._put)
         dispatcher.serve(calls.REMOVE_DISCOUNT, self._remove)
 
-    async def _put(self, context: RequestContext[calls.PutDiscountArgs]) -> object:
+    async def _put(self, context: RequestContext[calls.PutDiscountArgs]) -> Discount:
         args = context.args
         command = replace(
             self._dispatcher.build_command(context, None),
             code=normalise_code(args.code),
             percent=args.percent and normalise_percent(args.percent),
         )
-        return await self._dispatcher.propose(command, context.deadline)
+        result = await self._dispatcher.propose(command, context.deadline)
+        return cast("Discount", result)
 
     async def _remove(
         self, context: RequestContext[calls.RemoveDiscountArgs]

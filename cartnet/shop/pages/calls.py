@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Final
+from typing import Annotated, Final, cast
 
 from msgspec import Meta
 
@@ -86,7 +86,8 @@ GET_PAGE: Final = Call(
     is_read=True,
     is_large=True,
     group="inventory",
-    query=lambda tables, args: rules.get(tables, args.slug),
+    # The balancer adds the HTML.
+    query=lambda tables, args: cast("ContentPage", rules.get(tables, args.slug)),
 )
 
 PUT_PAGE: Final = Call(

@@ -37,11 +37,11 @@ class PageRoutes:
         routes.add(calls.PREVIEW_PAGE, self._preview)
         routes.add(calls.PREVIEW_DESCRIPTION, self._preview)
 
-    async def _get(self, context: RequestContext[calls.GetPage]) -> object:
+    async def _get(self, context: RequestContext[calls.GetPage]) -> ContentPage:
         page = msgspec.json.decode(await self._routes.forward_to_inventory(context))
         page["html"] = await observe(self._render_once(page["text"]))
         return msgspec.convert(page, ContentPage)
 
-    async def _preview(self, context: RequestContext[calls.PreviewPage]) -> object:
+    async def _preview(self, context: RequestContext[calls.PreviewPage]) -> PagePreview:
         await self._routes.require_right(context)
         return PagePreview(await self._render(context.args.text))

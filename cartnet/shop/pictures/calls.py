@@ -76,16 +76,22 @@ class Digests(msgspec.Struct):
 
 WRITE_PICTURE: Final = Call("write_picture", WritePicture, "replica", group="inventory")
 
-READ_PICTURE: Final = Call("read_picture", ReadPicture, "replica", group="inventory")
+READ_PICTURE: Final = Call(
+    "read_picture", ReadPicture, "replica", response=Chunk, group="inventory"
+)
 
 CHECK_PICTURE: Final = Call("check_picture", CheckPicture, "replica", group="inventory")
 
-FIND_PICTURES: Final = Call("find_pictures", FindPictures, "replica", group="inventory")
+FIND_PICTURES: Final = Call(
+    "find_pictures", FindPictures, "replica", response=Names, group="inventory"
+)
 
-LIST_PICTURES: Final = Call("list_pictures", ListPictures, "replica", group="inventory")
+LIST_PICTURES: Final = Call(
+    "list_pictures", ListPictures, "replica", response=Names, group="inventory"
+)
 
 GET_PICTURE_DIGESTS: Final = Call(
-    "get_picture_digests", NoArguments, "replica", group="inventory"
+    "get_picture_digests", NoArguments, "replica", response=Digests, group="inventory"
 )
 
 CALLS: Final = (

@@ -119,7 +119,7 @@ class PictureReplica(Listener):
         await self._on_disk(self._folder.write_chunk, *chunk)
         return {}
 
-    async def _read(self, context: RequestContext[calls.ReadPicture]) -> object:
+    async def _read(self, context: RequestContext[calls.ReadPicture]) -> Chunk:
         name, offset = context.args.name, context.args.offset
         return Chunk(await self._on_disk(self._folder.read_chunk, name, offset))
 
@@ -129,15 +129,15 @@ class PictureReplica(Listener):
         await self._check(context.args.name)
         return {}
 
-    async def _find(self, context: RequestContext[calls.FindPictures]) -> object:
+    async def _find(self, context: RequestContext[calls.FindPictures]) -> Names:
         return Names(await self._on_disk(self._folder.find, context.args.names))
 
-    async def _list(self, context: RequestContext[calls.ListPictures]) -> object:
+    async def _list(self, context: RequestContext[calls.ListPictures]) -> Names:
         names = await self._on_disk(self._folder.names_in, context.args.bucket)
         start = bisect_right(names, context.args.after or "")
         return Names(names[start : start + NAMES_PER_CALL_MAX])
 
-    async def _get_digests(self, _: RequestContext) -> object:
+    async def _get_digests(self, _: RequestContext) -> Digests:
         return Digests(await self._on_disk(self._folder.digests))
 
     # --- Background work -------------------------------------------------------------

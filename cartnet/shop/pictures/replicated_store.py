@@ -12,14 +12,16 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-import msgspec
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import IterativeSemaphore
 from cartnet.replication.raft.quorum import majority
-from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX, Chunk, Digests, Names
+from cartnet.shop.api.call import BoundCall
+from cartnet.shop.api.sender import send
+from cartnet.shop.pictures import calls
+from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX
 from cartnet.shop.pictures.names import is_intact
 from cartnet.shop.pictures.store import CHUNK_BYTES, StoreNotUpgraded
 
@@ -165,65 +167,59 @@ class ReplicatedStore:
 
     async def find_at(self, member: str, names: Sequence[str]) -> list[str]:
         """Return the names in ``names`` for which a member has the picture."""
-        args = {"names": names}
-        found = await self._call(member, "find_pictures", args, Names, FIND_SECONDS_MAX)
-        return found.names
+        call = calls.FIND_PICTURES(names=list(names))
+        return (await self._send(member, call, FIND_SECONDS_MAX)).names
 
     async def list_at(self, member: str, bucket: str) -> list[str]:
         """Return the names of a member's pictures in one bucket (name prefix)."""
         names: list[str] = []
-        args = {"bucket": bucket}
+        call = calls.LIST_PICTURES(bucket=bucket)
         while True:
-            page = (await self._call(member, "list_pictures", args, Names)).names
+            page = (await self._send(member, call)).names
             names += page
             if len(page) < NAMES_PER_CALL_MAX:
                 return names
-            args["after"] = page[-1]
+            call = calls.LIST_PICTURES(bucket=bucket, after=page[-1])
 
     async def digests_at(self, member: str) -> dict[str, str]:
         """Return a hash of a member's picture names for each bucket (name prefix)."""
-        return (await self._call(member, "get_picture_digests", {}, Digests)).digests
+        return (await self._send(member, calls.GET_PICTURE_DIGESTS())).digests
 
     async def read_from(self, member: str, name: str) -> bytes | None:
         """Return a member's copy of a picture, or None if that copy is damaged."""
         chunks: list[bytes] = []
         while not chunks or len(chunks[-1]) == CHUNK_BYTES:
-            args = {"name": name, "offset": len(chunks) * CHUNK_BYTES}
-            chunks.append((await self._call(member, "read_picture", args, Chunk)).data)
+            call = calls.READ_PICTURE(name=name, offset=len(chunks) * CHUNK_BYTES)
+            chunks.append((await self._send(member, call)).data)
         data = b"".join(chunks)
         if await self._environment.in_thread(is_intact, name, data):
             return data
         with suppress(ApiError):
-            await self._call(member, "check_picture", {"name": name}, object)
+            await self._send(member, calls.CHECK_PICTURE(name=name))
         return None
 
     async def _write_to(self, member: str, name: str, data: bytes) -> None:
         transfer = self._environment.token_bytes(32).hex()
         for offset in range(0, len(data), CHUNK_BYTES):
-            args = {
-                "name": name,
-                "offset": offset,
-                "transfer": transfer,
-                "data": data[offset : offset + CHUNK_BYTES],
-                "last": offset + CHUNK_BYTES >= len(data),
-            }
-            await self._call(member, "write_picture", args, object)
+            call = calls.WRITE_PICTURE(
+                name=name,
+                offset=offset,
+                transfer=transfer,
+                data=data[offset : offset + CHUNK_BYTES],
+                last=offset + CHUNK_BYTES >= len(data),
+            )
+            await self._send(member, call)
 
-    async def _call(
-        self,
-        member: str,
-        call: str,
-        args: dict[str, Any],
-        response_type: type[T],
-        timeout: float = CHUNK_SECONDS_MAX,
+    async def _send(
+        self, member: str, call: BoundCall[T], timeout: float = CHUNK_SECONDS_MAX
     ) -> T:
+        transport = partial(self._client.call_member, member)
         try:
-            reply = await self._client.call_member(member, call, args, timeout=timeout)
+            return await send(transport, call, timeout=timeout)
         except ApiError as error:
             if error.code == "bad_request":  # An older release does not know the call.
                 raise StoreNotUpgraded from None
             raise
-        return msgspec.json.decode(reply, type=response_type)
 
 
 def _unreadable(cause: ApiError) -> ApiError:

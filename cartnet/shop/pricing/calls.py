@@ -68,6 +68,7 @@ PRICE_LINES: Final = Call(
     "price_lines",
     PriceLinesArgs,
     "replica",
+    response=Quote,
     is_read=True,
     group="inventory",
     since=versions.V7,

@@ -9,8 +9,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+import msgspec
+
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
+from cartnet.shop.api.sender import send_raw
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.pricing import calls
 from cartnet.shop.pricing.choices import choice_from
@@ -51,22 +54,22 @@ class QuoteHandlers:
         self._terms = terms
         dispatcher.serve(calls.QUOTE, guesses.wrap(self._quote))
 
-    async def _quote(self, context: RequestContext[calls.QuoteArgs]) -> object:
+    async def _quote(self, context: RequestContext[calls.QuoteArgs]) -> msgspec.Raw:
         user, terms = self._dispatcher.user_query(context), self._terms
         cart = await self._dispatcher.read_linearizable(
             context, lambda tables: carts.find(tables, user(tables))
         )
-        args = {
-            "version": cart.version,
-            "lines": [(line.item, line.quantity) for line in cart.lines],
-            "choice": choice_from(context.args),
-            "shipping": terms.shipping,
-            "shipping_free_from": terms.shipping_free_from,
-            "tax": terms.tax,
-        }
+        call = calls.PRICE_LINES(
+            version=cart.version,
+            lines=tuple((line.item, line.quantity) for line in cart.lines),
+            choice=choice_from(context.args),
+            shipping=terms.shipping,
+            shipping_free_from=terms.shipping_free_from,
+            tax=terms.tax,
+        )
         try:
-            return await self._inventory.call(
-                "price_lines", args, resend=True, deadline=context.deadline
+            return await send_raw(
+                self._inventory.call, call, resend=True, deadline=context.deadline
             )
         except ApiError as error:
             raise explain_old_release(error) from None
@@ -81,7 +84,7 @@ class PricingHandlers:
 
     async def _price_lines(
         self, context: RequestContext[calls.PriceLinesArgs]
-    ) -> object:
+    ) -> Quote:
         store, args = self._dispatcher.store, context.args
         now = store.now()
         from_file = flat_settings(args.shipping, args.shipping_free_from, args.tax)

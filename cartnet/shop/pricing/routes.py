@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import msgspec
 from twisted.internet.defer import Deferred, ensureDeferred
@@ -51,7 +51,7 @@ class PricingRoutes:
 
     def _forward_and_price(
         self, context: RequestContext, args: object = None
-    ) -> Deferred[Any]:
+    ) -> Deferred[PricedCart]:
         response = self._routes.forward_by_session(context, args)
         return response.addCallback(self._pricer.price_response, context.deadline)
 
@@ -87,10 +87,9 @@ class PricingRoutes:
             # The item may be newer than the cache, so have the shard check with the
             # inventory. The shard also recognises a retry of an add that succeeded.
             args = {**msgspec.to_builtins(context.args), "unchecked": True}
-        cart: PricedCart = await self._forward_and_price(context, args)
-        return cart
+        return await self._forward_and_price(context, args)
 
-    async def _quote(self, context: RequestContext) -> object:
+    async def _quote(self, context: RequestContext) -> msgspec.Raw:
         try:
             return await self._routes.forward_by_session(context)
         except ApiError as error:

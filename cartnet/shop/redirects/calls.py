@@ -17,6 +17,7 @@ from cartnet.shop.redirects.commands import ClearRedirects, PutRedirects, Remove
 from cartnet.shop.redirects.paths import to_ascii
 from cartnet.shop.redirects.results import (
     MissingTargets,
+    RedirectFingerprints,
     RedirectList,
     RedirectTarget,
     RedirectTotal,
@@ -183,6 +184,7 @@ GET_REDIRECT_FINGERPRINTS: Final = Call(
     "get_redirect_fingerprints",
     FingerprintsArgs,
     "replica",
+    response=RedirectFingerprints,
     is_read=True,
     is_large=True,
     group="inventory",

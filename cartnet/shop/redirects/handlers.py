@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 import msgspec
 
@@ -31,7 +31,9 @@ class RedirectHandlers:
         dispatcher.serve(calls.PUT_REDIRECTS, self._put)
         dispatcher.serve(calls.REMOVE_REDIRECT, self._remove)
 
-    async def _put(self, context: RequestContext[calls.PutRedirectsArgs]) -> object:
+    async def _put(
+        self, context: RequestContext[calls.PutRedirectsArgs]
+    ) -> StoredRedirects:
         args, key = context.args, context.request.key
         redirects = tuple(
             (digest_of(each.source), each.source, each.target)
@@ -43,13 +45,14 @@ class RedirectHandlers:
         try:
             missing = await self._dispatcher.read_linearizable(context, query)
         except ApiError:
-            return result  # The redirects are stored, so the call must not fail.
+            missing = ()  # The redirects are stored, so the call must not fail.
         stored = msgspec.json.decode(msgspec.json.encode(result), type=RedirectTotal)
         return StoredRedirects(stored.total, missing)
 
     async def _remove(
         self, context: RequestContext[calls.RemoveRedirectArgs]
-    ) -> object:
+    ) -> RedirectTotal:
         args, key = context.args, context.request.key
         command = RemoveRedirect(None, key, digest_of(args.source), args.by)
-        return await self._dispatcher.propose(command, context.deadline)
+        result = await self._dispatcher.propose(command, context.deadline)
+        return cast("RedirectTotal", result)

@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.api.sender import send
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.redirects import calls
 from cartnet.shop.redirects.lookup import FINGERPRINT_DIGITS
 from cartnet.shop.redirects.paths import handles_in, matching_digests
-from cartnet.shop.redirects.results import RedirectFingerprints
 from cartnet.shop.redirects.rules import UNKNOWN
 
 if TYPE_CHECKING:
@@ -28,8 +28,6 @@ if TYPE_CHECKING:
 
 REDIRECT_DELAY_SECONDS_MAX: Final = 1.0
 """A new redirect may take this long to work on the other web servers."""
-
-_decode_fingerprints = msgspec.json.Decoder(RedirectFingerprints).decode
 
 
 class RedirectRoutes:
@@ -50,14 +48,18 @@ class RedirectRoutes:
         routes.add(calls.FIND_REDIRECT, self._find)
         routes.add(calls.PUT_REDIRECTS, self._put)
 
-    async def _put(self, context: RequestContext[calls.PutRedirectsArgs]) -> object:
+    async def _put(
+        self, context: RequestContext[calls.PutRedirectsArgs]
+    ) -> msgspec.Raw:
         try:
             return await self._routes.forward_to_inventory(context)
         finally:
             self._changes += 1
             self._fresh_until = 0.0
 
-    async def _find(self, context: RequestContext[calls.FindRedirectArgs]) -> object:
+    async def _find(
+        self, context: RequestContext[calls.FindRedirectArgs]
+    ) -> msgspec.Raw:
         try:
             if handles_in(context.args.path) or await self._may_be_stored(context):
                 return await self._routes.forward_to_inventory(context)
@@ -83,14 +85,13 @@ class RedirectRoutes:
         asked_at, changes = self._clock.seconds(), self._changes
         if asked_at < self._fresh_until:
             return  # The previous read has finished meanwhile.
-        response = await self._routes.forwarder.inventory.call(
-            calls.GET_REDIRECT_FINGERPRINTS.name,
-            {"revision": self._revision},
+        found = await send(
+            self._routes.forwarder.inventory.call,
+            calls.GET_REDIRECT_FINGERPRINTS(revision=self._revision),
             stale=True,
             resend=True,
             deadline=deadline,
         )
-        found = _decode_fingerprints(response)
         if (text := found.fingerprints) is not None:
             starts = range(0, len(text), FINGERPRINT_DIGITS)
             self._fingerprints = frozenset(

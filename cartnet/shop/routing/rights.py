@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.api.identity import FIND_STAFF, GET_ACCOUNT, WHOAMI, StaffRights
+from cartnet.shop.api.sender import send
 from cartnet.shop.sessions.users import FORBIDDEN, RIGHTS, AccountIdentity, Right
 
 if TYPE_CHECKING:
@@ -29,16 +31,6 @@ class CallerRights(msgspec.Struct):
 
 class _Account(AccountIdentity):
     totp: bool = False
-
-
-class _Grant(msgspec.Struct):
-    rights: tuple[str, ...]
-    totp_required: bool = False
-
-
-_RIGHTS_DECODER = msgspec.json.Decoder(CallerRights)
-_ACCOUNT_DECODER = msgspec.json.Decoder(_Account)
-_GRANT_DECODER = msgspec.json.Decoder(_Grant)
 
 
 class RightsChecker:
@@ -69,16 +61,19 @@ class RightsChecker:
         if session is None:
             raise ApiError("unauthenticated", "log in first: this call needs a session")
         if self.is_inventory_session(session):
-            response = await self._inventory.call(
-                "whoami", session=session, resend=True, deadline=deadline
+            return await send(
+                self._inventory.call,
+                WHOAMI.bind(None).decoded_as(CallerRights),
+                session=session,
+                resend=True,
+                deadline=deadline,
             )
-            return _RIGHTS_DECODER.decode(response)
         shard = await self._shards.find_issuer(session, deadline)
         try:
-            response = await shard.call(
-                "get_account", {}, session=session, resend=True, deadline=deadline
+            call = GET_ACCOUNT().decoded_as(_Account)
+            account = await send(
+                shard.call, call, session=session, resend=True, deadline=deadline
             )
-            account = _ACCOUNT_DECODER.decode(response)
             grant = await self._find_grant(account, deadline)
         except ApiError as refused:
             if refused.code != "bad_request":
@@ -95,14 +90,11 @@ class RightsChecker:
         """Return the staff rights of a customer's account, including withheld ones."""
         return (await self._find_grant(account, deadline)).rights
 
-    async def _find_grant(self, account: AccountIdentity, deadline: float) -> _Grant:
-        response = await self._inventory.call(
-            "find_staff",
-            {"user": account.user, "created_at": account.created_at},
-            resend=True,
-            deadline=deadline,
-        )
-        return _GRANT_DECODER.decode(response)
+    async def _find_grant(
+        self, account: AccountIdentity, deadline: float
+    ) -> StaffRights:
+        call = FIND_STAFF(user=account.user, created_at=account.created_at)
+        return await send(self._inventory.call, call, resend=True, deadline=deadline)
 
     async def confirm(self, session: str | None, right: Right, deadline: float) -> str:
         """Check a right as :meth:`require` does, and return the caller's username."""

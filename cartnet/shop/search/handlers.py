@@ -21,7 +21,13 @@ from cartnet.shop.catalogue.rules import to_response
 from cartnet.shop.search import calls, finder, listings
 from cartnet.shop.search.forgiving import search, search_plainly
 from cartnet.shop.search.indexer import Indexer
-from cartnet.shop.search.results import FoundItems, Product
+from cartnet.shop.search.results import (
+    Categories,
+    FoundItems,
+    ItemIdPage,
+    Product,
+    StockSummary,
+)
 from cartnet.shop.search.updates import searched_text
 
 if TYPE_CHECKING:
@@ -60,8 +66,8 @@ class SearchHandlers(Listener):
             index, dispatcher.store, dispatcher.environment.clock, dispatcher.logger
         )
         dispatcher.listeners.append(self)
-        dispatcher.serve(calls.FIND_ITEMS, self._find_items)
-        dispatcher.serve(calls.LIST_CATEGORIES, self._list_categories)
+        dispatcher.serve_unchecked(calls.FIND_ITEMS, self._find_items)
+        dispatcher.serve_unchecked(calls.LIST_CATEGORIES, self._list_categories)
         dispatcher.serve(calls.GET_STOCK_SUMMARY, self._get_stock_summary)
         dispatcher.serve(calls.LIST_ITEM_IDS, self._list_item_ids)
 
@@ -139,7 +145,9 @@ class SearchHandlers(Listener):
             return hits, is_current, searched_for
         return *await self._query(context, plain_job), None
 
-    async def _find_items(self, context: RequestContext[calls.FindItemsArgs]) -> object:
+    async def _find_items(
+        self, context: RequestContext[calls.FindItemsArgs]
+    ) -> FoundItems | AtRevision:
         args, revision = context.args, None
         if args.with_revision or (args.all and args.group):
             revision = await self._read(context, view.revision)
@@ -178,7 +186,7 @@ class SearchHandlers(Listener):
 
     async def _list_categories(
         self, context: RequestContext[calls.ListCategoriesArgs]
-    ) -> object:
+    ) -> Categories | AtRevision:
         job = partial(listings.categories, args=context.args)
         if not context.args.with_revision:
             return (await self._query(context, job))[0]
@@ -188,7 +196,7 @@ class SearchHandlers(Listener):
 
     async def _get_stock_summary(
         self, context: RequestContext[calls.GetStockSummaryArgs]
-    ) -> object:
+    ) -> StockSummary:
         job = partial(listings.stock_summary, threshold=context.args.threshold or 0)
         (summary, ids), _ = await self._query(context, job)
         items = await self._items(context, ids)
@@ -196,7 +204,7 @@ class SearchHandlers(Listener):
 
     async def _list_item_ids(
         self, context: RequestContext[calls.ListItemIdsArgs]
-    ) -> object:
+    ) -> ItemIdPage:
         job = partial(listings.item_ids, args=context.args)
         page, is_current = await self._query(context, job)
         if is_current:

@@ -30,7 +30,9 @@ class SearchRoutes:
         routes.add(calls.GET_STOCK_SUMMARY, self._get_stock_summary)
         routes.add(calls.LIST_ITEM_IDS, self._forward)
 
-    async def _find_items(self, context: RequestContext[calls.FindItemsArgs]) -> object:
+    async def _find_items(
+        self, context: RequestContext[calls.FindItemsArgs]
+    ) -> msgspec.Raw:
         if context.args.all:
             await self._require_right(context)
         # Pass a dictionary, because only then can the client leave out the arguments
@@ -42,14 +44,14 @@ class SearchRoutes:
 
     async def _list_categories(
         self, context: RequestContext[calls.ListCategoriesArgs]
-    ) -> object:
+    ) -> msgspec.Raw:
         if context.args.all:
             await self._require_right(context)
         return await self._forward(context)
 
     async def _get_stock_summary(
         self, context: RequestContext[calls.GetStockSummaryArgs]
-    ) -> object:
+    ) -> msgspec.Raw:
         await self._require_right(context)
         threshold = context.args.threshold
         if threshold is None:
@@ -60,7 +62,7 @@ class SearchRoutes:
         session = context.request.session
         await self._rights.require(session, "catalogue", context.deadline)
 
-    async def _forward(self, context: RequestContext, args: Any = None) -> object:
+    async def _forward(self, context: RequestContext, args: Any = None) -> msgspec.Raw:
         request = context.request
         if isinstance(context.caller, PageCaller):
             args = (args or msgspec.to_builtins(context.args)) | {"with_revision": True}

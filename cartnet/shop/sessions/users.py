@@ -42,3 +42,17 @@ class AccountIdentity(msgspec.Struct):
 
     user: str
     created_at: int
+
+
+class AccountDetails(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An account's details, without its orders.
+
+    :ivar sessions: The number of open sessions.
+    :ivar totp: Whether the account has a second factor.
+    """
+
+    user: str
+    created_at: int
+    sessions: int
+    email: str | None = None
+    totp: bool = False

@@ -11,6 +11,8 @@ from twisted.internet import defer
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.feeds import STALE_EVENTS_MAX
+from cartnet.shop.api.sender import send
+from cartnet.shop.settings.calls import GET_SETTINGS
 from cartnet.shop.settings.feed import SettingsEvent
 from cartnet.shop.settings.model import Settings, settings_from_file
 
@@ -28,7 +30,6 @@ until the inventory group has sent them. After that, they use the configuration 
 """
 
 _decode_event = msgspec.json.Decoder(SettingsEvent).decode
-_decode_settings = msgspec.json.Decoder(Settings).decode
 
 
 class SettingsCache:
@@ -106,7 +107,7 @@ class SettingsCache:
 
     def advance(self, response: msgspec.Raw) -> None:
         """Take the settings from a response of the inventory, if they are newer."""
-        settings = _decode_settings(response)
+        settings = GET_SETTINGS.decode_response(response)
         if settings.version > self.current.version:
             self._replace(settings)
 
@@ -140,14 +141,13 @@ class SettingsCache:
         """
         before = self.current
         try:
-            response = await self._inventory.call("get_settings", {}, resend=True)
+            settings = await send(self._inventory.call, GET_SETTINGS(), resend=True)
         except ApiError as error:
             if error.code == "bad_request":  # The inventory runs an older release.
                 self._finish_loading()
             return
         finally:
             self._is_reading = False
-        settings = _decode_settings(response)
         # Settings that arrived during the read may be newer than its result.
         if self.current is before or settings.version > self.current.version:
             self._replace(settings if settings.version else self.from_file)

@@ -119,7 +119,11 @@ WATCH_SETTINGS: Final = Call(
 )
 
 COMPARE_FILE_SETTINGS: Final = Call(
-    "compare_file_settings", CompareFileSettings, "replica", group="directory"
+    "compare_file_settings",
+    CompareFileSettings,
+    "replica",
+    response=FileDifferences,
+    group="directory",
 )
 
 CALLS: Final = (

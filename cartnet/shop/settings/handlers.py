@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashlib import sha256
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 from msgspec.structs import replace
@@ -65,8 +65,8 @@ class SettingsHandlers(Listener):
             dispatcher.on_fatal_error,
         )
         dispatcher.listeners.append(self)
-        dispatcher.serve(calls.GET_SETTINGS, self._get)
-        dispatcher.serve(calls.CHANGE_SETTINGS, self._change)
+        dispatcher.serve_unchecked(calls.GET_SETTINGS, self._get)
+        dispatcher.serve_unchecked(calls.CHANGE_SETTINGS, self._change)
         dispatcher.serve(calls.WATCH_SETTINGS, self._watch)
 
     @override
@@ -82,7 +82,7 @@ class SettingsHandlers(Listener):
     async def _watch(self, _: RequestContext) -> object:
         return WatchResult(self._feed.subscribe)
 
-    async def _get(self, context: RequestContext) -> object:
+    async def _get(self, context: RequestContext) -> dict[str, Any]:
         return upgrade.to_json_values(await self._current(context))
 
     async def _current(self, context: RequestContext) -> Settings:
@@ -91,7 +91,9 @@ class SettingsHandlers(Listener):
             return saved
         return await self._currency.add_decimals(self._from_file, context.deadline)
 
-    async def _change(self, context: RequestContext[calls.ChangeSettings]) -> object:
+    async def _change(
+        self, context: RequestContext[calls.ChangeSettings]
+    ) -> dict[str, Any]:
         changes = msgspec.to_builtins(context.args)
         expected, by = changes.pop("expected_version"), changes.pop("by", "")
         # Leave the file's settings out of the hash that is stored with the idempotency

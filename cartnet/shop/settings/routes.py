@@ -45,11 +45,11 @@ class SettingsRoutes:
     async def _from_file(self, deadline: float) -> Settings:
         return await self._currency.add_decimals(self._cache.from_file, deadline)
 
-    async def _get(self, context: RequestContext) -> object:
+    async def _get(self, context: RequestContext) -> Settings:
         settings = await self._forward_and_cache(context)
         return settings if settings.version else await self._from_file(context.deadline)
 
-    async def _change(self, context: RequestContext[calls.ChangeSettings]) -> object:
+    async def _change(self, context: RequestContext[calls.ChangeSettings]) -> Settings:
         if context.args.expected_version == 0:
             from_file = await self._from_file(context.deadline)
             context = replace(context, args=replace(context.args, from_file=from_file))

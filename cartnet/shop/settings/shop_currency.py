@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, TypeAlias
 
-import msgspec
 from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.base.currencies import Currency, decimals_before_v7, iso_decimals
 from cartnet.base.errors import ApiError
+from cartnet.shop.api.calls import GET_ORIGIN
+from cartnet.shop.api.responses import InventoryVersions
+from cartnet.shop.api.sender import send
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -24,22 +26,11 @@ was created, or 0 if that was below 7.
 """
 
 
-class InventoryVersions(msgspec.Struct):
-    """The inventory group's format versions. Both are 0 if it runs an older release.
-
-    :ivar version: The format version at which the shop was created, or 0 if that was
-        below 7.
-    """
-
-    version: int = 0
-    current: int = 0
-
-
 async def fetch_versions(inventory: Client, deadline: float) -> InventoryVersions:
     """Ask any replica of the inventory group for its format versions."""
     try:
-        response = await inventory.call(
-            "get_origin", {}, stale=True, resend=True, deadline=deadline
+        return await send(
+            inventory.call, GET_ORIGIN(), stale=True, resend=True, deadline=deadline
         )
     except ApiError as error:
         if error.code == "bad_request":
@@ -47,7 +38,6 @@ async def fetch_versions(inventory: Client, deadline: float) -> InventoryVersion
         raise ApiError(
             "unavailable", "the inventory is not responding: try again later"
         ) from error
-    return msgspec.json.decode(response, type=InventoryVersions)
 
 
 def first_version_from(inventory: Client) -> FirstVersionSource:

@@ -52,6 +52,12 @@ class ShardList(msgspec.Struct, frozen=True):
     shards: list[ShardRow]
 
 
+class ShardNames(msgspec.Struct, frozen=True):
+    """The shards that a group knows to hold data."""
+
+    shards: list[str]
+
+
 class ShardIdentity(msgspec.Struct, frozen=True):
     """The response to ``get_group_id``.
 
@@ -66,23 +72,46 @@ class ShardIdentity(msgspec.Struct, frozen=True):
 
 
 GET_SHARD_MAP: Final = Call(
-    "get_shard_map", NoArguments, "replica", is_read=True, group="directory"
+    "get_shard_map",
+    NoArguments,
+    "replica",
+    response=ShardList,
+    is_read=True,
+    group="directory",
 )
 
-ADD_SHARD: Final = Call("add_shard", AddShardArgs, "replica", group="directory")
+ADD_SHARD: Final = Call(
+    "add_shard", AddShardArgs, "replica", response=ShardList, group="directory"
+)
 
-CLOSE_SHARD: Final = Call("close_shard", ShardArgs, "replica", group="directory")
+CLOSE_SHARD: Final = Call(
+    "close_shard", ShardArgs, "replica", response=ShardList, group="directory"
+)
 
-OPEN_SHARD: Final = Call("open_shard", ShardArgs, "replica", group="directory")
+OPEN_SHARD: Final = Call(
+    "open_shard", ShardArgs, "replica", response=ShardList, group="directory"
+)
 
-LOSE_SHARD: Final = Call("lose_shard", ShardArgs, "replica", group="directory")
+LOSE_SHARD: Final = Call(
+    "lose_shard", ShardArgs, "replica", response=ShardList, group="directory"
+)
 
 GET_GROUP_ID: Final = Call(
-    "get_group_id", NoArguments, "replica", is_read=True, group="shard"
+    "get_group_id",
+    NoArguments,
+    "replica",
+    response=ShardIdentity,
+    is_read=True,
+    group="shard",
 )
 
 LIST_SHARDS: Final = Call(
-    "list_shards", NoArguments, "replica", is_read=True, group="any"
+    "list_shards",
+    NoArguments,
+    "replica",
+    response=ShardNames,
+    is_read=True,
+    group="any",
 )
 
 CALLS: Final = (

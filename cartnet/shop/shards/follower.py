@@ -14,7 +14,6 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
-import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import ApiError
@@ -22,7 +21,8 @@ from cartnet.base.logs.terminal import print_line
 from cartnet.base.timeouts import pause
 from cartnet.replication.cluster.topology import BALANCERS, INVENTORY, shard_order
 from cartnet.shop.api.errors import still_upgrading
-from cartnet.shop.shards.calls import ShardList
+from cartnet.shop.api.sender import send
+from cartnet.shop.shards.calls import GET_SHARD_MAP, LIST_SHARDS
 from cartnet.shop.shards.missing_shards import describe_missing
 
 if TYPE_CHECKING:
@@ -43,10 +43,6 @@ MISSING_CHECK_SECONDS: Final = 300.0
 """The time between two checks for missing shards. Each check scans the whole
 username-to-shard directory.
 """
-
-
-class _ShardNames(msgspec.Struct):
-    shards: list[str]
 
 
 class ShardMap:
@@ -159,10 +155,14 @@ class ShardMap:
         :raises ApiError: The directory did not respond.
         """
         try:
-            response = await self._clients[BALANCERS].call(
-                "get_shard_map", {}, stale=stale, resend=True, deadline=deadline
+            response = await send(
+                self._clients[BALANCERS].call,
+                GET_SHARD_MAP(),
+                stale=stale,
+                resend=True,
+                deadline=deadline,
             )
-            rows = msgspec.json.decode(response, type=ShardList).shards
+            rows = response.shards
         except ApiError as error:
             if error.code != "bad_request":
                 raise
@@ -207,16 +207,15 @@ class ShardMap:
         Return None if the group runs an older release that lacks the call.
         """
         try:
-            response = await self._clients[group].call(
-                "list_shards", {}, resend=True, deadline=deadline
+            response = await send(
+                self._clients[group].call, LIST_SHARDS(), resend=True, deadline=deadline
             )
         except ApiError as error:
             if error.code != "bad_request":
                 raise
             return None
-        names = msgspec.json.decode(response, type=_ShardNames).shards
-        await self.record_in_use(names, deadline)
-        return names
+        await self.record_in_use(response.shards, deadline)
+        return response.shards
 
     async def discover_shards(self, deadline: float) -> None:
         """Make sure that :attr:`serving` has every shard that was added until now.

@@ -49,10 +49,10 @@ class ShardMapHandlers:
             raise no_shard_map()
         return self._optional_keeper
 
-    async def _get(self, context: RequestContext) -> object:
+    async def _get(self, context: RequestContext) -> ShardList:
         return ShardList(await self._dispatcher.read(context, rules.all_shards))
 
-    async def _add(self, context: RequestContext[calls.AddShardArgs]) -> object:
+    async def _add(self, context: RequestContext[calls.AddShardArgs]) -> ShardList:
         keeper, deadline = self._keeper, context.deadline
         row = ShardRow(context.args.name, " ".join(context.args.addresses), "joining")
         await keeper.adopt(deadline, repairs=row.name)
@@ -66,7 +66,7 @@ class ShardMapHandlers:
 
     async def _set_state(
         self, state: State, context: RequestContext[calls.ShardArgs]
-    ) -> object:
+    ) -> ShardList:
         keeper, name, deadline = self._keeper, context.args.name, context.deadline
         await keeper.adopt(deadline)
         row = keeper.shard_map.rows.get(name)
@@ -79,7 +79,7 @@ class ShardMapHandlers:
                 raise ApiError("conflict", message)
         return ShardList(await keeper.propose(SetShardState(name, state), deadline))
 
-    async def _lose(self, context: RequestContext[calls.ShardArgs]) -> object:
+    async def _lose(self, context: RequestContext[calls.ShardArgs]) -> ShardList:
         keeper, name, deadline = self._keeper, context.args.name, context.deadline
         await keeper.adopt(deadline, repairs=name)
         if name in keeper.shard_map.missing:

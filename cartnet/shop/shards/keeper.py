@@ -6,16 +6,17 @@ from contextlib import suppress
 from itertools import count
 from typing import TYPE_CHECKING, Final
 
-import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.replication.cluster.topology import INVENTORY
+from cartnet.shop.api.calls import HEARTBEAT
 from cartnet.shop.api.errors import read_timed_out
+from cartnet.shop.api.sender import send
 from cartnet.shop.shards import rules
-from cartnet.shop.shards.calls import ShardIdentity
+from cartnet.shop.shards.calls import GET_GROUP_ID, ShardIdentity
 from cartnet.shop.shards.clients import missing_shard
 from cartnet.shop.shards.commands import AdoptShards, MapCommand, UpdateShard
 from cartnet.shop.shards.follower import MAP_POLL_SECONDS
@@ -47,6 +48,7 @@ class MapKeeper:
     :param release_names: Called with a shard that returns after being declared lost,
         and with its epoch. It makes the shard give up the usernames that were
         registered on other shards meanwhile.
+    :param announce: Tells the inventory a new shard's name and id.
     """
 
     def __init__(
@@ -55,7 +57,9 @@ class MapKeeper:
         shard_map: ShardMap,
         clients: Mapping[str, Client],
         release_names: Callable[[Client, int], Awaitable[None]],
+        announce: Callable[[Client, str, str], Awaitable[None]],
     ) -> None:
+        self._announce = announce
         self._release_names = release_names
         self.shard_map = shard_map
         self._membership = shard_map.membership
@@ -122,16 +126,16 @@ class MapKeeper:
         """Return whether any replica of a shard responds, even without a leader."""
         if name not in self.clients:
             return False
-        outcomes = await self.clients[name].call_members("heartbeat", timeout=timeout)
+        outcomes = await self.clients[name].call_members(
+            HEARTBEAT.name, timeout=timeout
+        )
         return any(not isinstance(e, ApiError) or is_response(e) for e in outcomes)
 
     async def _identify(self, name: str, deadline: float) -> ShardIdentity:
         if name not in self.clients:
             raise ApiError("unavailable", f"the addresses of {name} are unknown")
-        response = await self.clients[name].call(
-            "get_group_id", {}, resend=True, deadline=deadline
-        )
-        return msgspec.json.decode(response, type=ShardIdentity)
+        shard = self.clients[name]
+        return await send(shard.call, GET_GROUP_ID(), resend=True, deadline=deadline)
 
     def _deadline(self) -> float:
         return self._clock.seconds() + self._dispatcher.request_timeout
@@ -166,8 +170,7 @@ class MapKeeper:
             await self.gate.extend_to(self.clients[name], self._deadline())
             # The inventory learns the name before the shard can hold any data, so a
             # search of all shards can be complete even while the directory is down.
-            args = {"group_id": group_id, "events": 0, "shard": name}
-            await self.clients[INVENTORY].call("place_events", args, resend=True)
+            await self._announce(self.clients[INVENTORY], name, group_id)
             if row.epoch:
                 await self._release_names(self.clients[name], row.epoch)
             epoch = self._later_epoch(row, shard)

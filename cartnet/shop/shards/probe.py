@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, Final
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import RETRY_SECONDS_MIN
 from cartnet.base.timeouts import pause
+from cartnet.shop.api.sender import send_raw
+from cartnet.shop.shards.calls import GET_GROUP_ID
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -58,8 +60,8 @@ class ShardProbe:
         now = self._clock.seconds()
         soon = now + min(PROBE_SECONDS_MAX, (deadline - now) / 3)
         try:
-            await self._clients[name].call(
-                "get_group_id", {}, resend=True, deadline=soon
+            await send_raw(
+                self._clients[name].call, GET_GROUP_ID(), resend=True, deadline=soon
             )
         except ApiError as error:
             if not is_response(error):

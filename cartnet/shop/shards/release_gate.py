@@ -19,7 +19,9 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.replication.objects.store import Versions
 from cartnet.shop.api.call import AnyCall
+from cartnet.shop.api.calls import GET_VERSIONS, REQUIRE_VERSION
 from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.api.sender import send
 from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.shards.clients import ShardClients
 
@@ -44,8 +46,6 @@ MEMBER_SECONDS_MAX: Final = 1.0
 The wait is also limited to a third of the request's remaining time, so that a silent
 replica leaves enough time for the write.
 """
-
-_decode_versions = msgspec.json.Decoder(Versions).decode
 
 
 class ReleaseGate:
@@ -176,14 +176,16 @@ class ReleaseGate:
         """
         remaining = max(0.0, deadline - self._clock.seconds())
         timeout = min(MEMBER_SECONDS_MAX, remaining / 3)
-        outcomes = await group.call_members("get_versions", timeout=timeout)
+        outcomes = await group.call_members(GET_VERSIONS.name, timeout=timeout)
         # An older release does not know the call.
         if all(isinstance(e, ApiError) and e.code != "bad_request" for e in outcomes):
             raise ApiError(
                 "unavailable", f"group {group.group.name} is not responding: try again"
             )
         return [
-            _decode_versions(each) for each in outcomes if isinstance(each, msgspec.Raw)
+            GET_VERSIONS.decode_response(each)
+            for each in outcomes
+            if isinstance(each, msgspec.Raw)
         ]
 
 
@@ -218,8 +220,8 @@ def _find_blocker(
 async def _require_version(group: Client, version: int, deadline: float) -> None:
     """Make one group refuse processes that do not support format ``version``."""
     try:
-        await group.call(
-            "require_version", {"version": version}, resend=True, deadline=deadline
+        await send(
+            group.call, REQUIRE_VERSION(version=version), resend=True, deadline=deadline
         )
     except ApiError as error:
         if error.code != "timeout":

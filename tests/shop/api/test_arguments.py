@@ -23,8 +23,8 @@ from cartnet.shop.accounts.calls import (
 )
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.assembly.definitions import CALLS, decode_arguments
-from cartnet.shop.carts.calls import SetQuantityArgs
-from cartnet.shop.catalogue.calls import FindItemArgs, WatchInventoryArgs
+from cartnet.shop.carts.calls import FindItemArgs, SetQuantityArgs
+from cartnet.shop.catalogue.calls import WatchInventoryArgs
 from cartnet.shop.checkout.calls import AllocateStockArgs, CheckoutArgs
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.orders.calls import GetOrderArgs, ListOrdersArgs

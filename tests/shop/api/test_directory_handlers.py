@@ -2,6 +2,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from msgspec import to_builtins
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -59,7 +60,9 @@ class DirectoryTests(SynchronousTestCase):
         caller: FakeCaller = BALANCER,
     ) -> Any:
         request = request_for(call, {"username": username})
-        return self.successResultOf(self.calls[member].call(request, caller))
+        return to_builtins(
+            self.successResultOf(self.calls[member].call(request, caller))
+        )
 
     def error_code(self, call: str, **options: Any) -> str:
         request = request_for(call, {"username": "ann"})

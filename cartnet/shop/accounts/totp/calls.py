@@ -62,6 +62,12 @@ class RecoveryCodes(msgspec.Struct):
     warning: str = "Scripts that log in with this password now need an API token."
 
 
+class OneTimeCode(msgspec.Struct):
+    """A code that replaces the second factor for one login."""
+
+    code: str
+
+
 GET_TOTP: Final = Call(
     "get_totp",
     NoArguments,
@@ -129,7 +135,12 @@ REMOVE_TOTP: Final = Call(
 )
 
 CREATE_LOGIN_CODE: Final = Call(
-    "create_login_code", NoArguments, "replica", group="inventory", since=versions.V9
+    "create_login_code",
+    NoArguments,
+    "replica",
+    response=OneTimeCode,
+    group="inventory",
+    since=versions.V9,
 )
 
 CALLS: Final = (

@@ -33,14 +33,14 @@ class TotpHandlers:
         self._logins = logins
         self._token_bytes = dispatcher.environment.token_bytes
         dispatcher.serve(calls.GET_TOTP, self._get)
-        dispatcher.serve(calls.BEGIN_TOTP, self._begin)
+        dispatcher.serve_unchecked(calls.BEGIN_TOTP, self._begin)
         dispatcher.serve(calls.CONFIRM_TOTP, self._confirm)
         dispatcher.serve(calls.DISABLE_TOTP, self._disable)
         dispatcher.serve(calls.REMOVE_TOTP, dispatcher.propose_command)
         if dispatcher.store.group.kind == "inventory":
             dispatcher.serve(calls.CREATE_LOGIN_CODE, self._create_login_code)
 
-    async def _get(self, context: RequestContext) -> object:
+    async def _get(self, context: RequestContext) -> calls.TotpStatus:
         user = self._dispatcher.user_query(context)
 
         def query(tables: Tables) -> calls.TotpStatus:
@@ -50,7 +50,9 @@ class TotpHandlers:
 
         return await self._dispatcher.read_linearizable(context, query)
 
-    async def _begin(self, context: RequestContext[calls.PasswordArgs]) -> object:
+    async def _begin(
+        self, context: RequestContext[calls.PasswordArgs]
+    ) -> dict[str, str]:
         username = await self._confirm_password(context)
         secret = base64.b32encode(self._token_bytes(codes.SECRET_BYTES)).decode()
         session = self._dispatcher.session_hash(context)
@@ -58,7 +60,9 @@ class TotpHandlers:
         await self._propose(context, command)
         return {"secret": secret}
 
-    async def _confirm(self, context: RequestContext[calls.ConfirmTotpArgs]) -> object:
+    async def _confirm(
+        self, context: RequestContext[calls.ConfirmTotpArgs]
+    ) -> calls.RecoveryCodes:
         user = self._dispatcher.user_query(context)
         factor = await self._dispatcher.read_linearizable(
             context,
@@ -81,12 +85,12 @@ class TotpHandlers:
         await self._propose(context, DisableTotp(username, code))
         return {}
 
-    async def _create_login_code(self, context: RequestContext) -> object:
+    async def _create_login_code(self, context: RequestContext) -> calls.OneTimeCode:
         random_bytes = self._token_bytes(codes.ONE_TIME_CODE_BYTES)
         # The prefix keeps the audit log from taking this for a recovery code.
         code = f"admin-{codes.format_one_time_code(random_bytes)}"
         await self._propose(context, CreateLoginCode(OPERATOR, codes.hash_code(code)))
-        return {"code": code}
+        return calls.OneTimeCode(code)
 
     async def _confirm_password(
         self, context: RequestContext[calls.PasswordArgs]

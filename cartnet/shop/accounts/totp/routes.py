@@ -38,7 +38,7 @@ class TotpRoutes:
         rows = ["".join(map(str, row)) for row in segno.make_qr(uri).matrix]
         return calls.TotpSecret(secret, uri, rows)
 
-    async def _change(self, context: RequestContext) -> object:
+    async def _change(self, context: RequestContext) -> msgspec.Raw:
         await self._require_staff(context)
         return await self._forward(context)
 
