@@ -11,7 +11,7 @@ from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import LogLines, ReplicaName
 from cartnet.shop.api import responses
 from cartnet.shop.api.arguments import NoArguments
-from cartnet.shop.api.call import Call
+from cartnet.shop.api.call import AnyCall, Call
 from cartnet.shop.api.field_types import (
     ControlCommand,
     GroupName,
@@ -173,7 +173,7 @@ GET_LOG: Final = Call(
     group="router",
 )
 
-CONSOLE_CALLS: Final[dict[str, Call[Arguments]]] = {
+CONSOLE_CALLS: Final[dict[str, AnyCall]] = {
     call.name: call
     for call in (
         WATCH_CART,

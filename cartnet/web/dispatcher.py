@@ -17,6 +17,7 @@ from cartnet.shop.accounts.results import Session
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
 from cartnet.shop.api.audit import Audit
 from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.api.responses import Done, LogTail
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.web import definitions as calls
 from cartnet.web.definitions import CONSOLE_CALLS
@@ -33,10 +34,12 @@ if TYPE_CHECKING:
     from cartnet.shop.assembly.router import Router
     from cartnet.shop.shards.calls import AddShardArgs
     from cartnet.supervisor.cluster import Cluster
+    from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary
     from cartnet.web.cluster_rights import ClusterAuthorizer
-    from cartnet.web.monitoring.report import EventKind
+    from cartnet.web.monitoring.report import ClusterReport, EventKind, HistoryReport
 
 A = TypeVar("A", bound=Arguments)
+R = TypeVar("R")
 
 CallListener: TypeAlias = Callable[[str, float, Code | None], None]
 """A callback that receives each finished call's name, duration in seconds and error
@@ -55,8 +58,8 @@ _REPLICA_ONLY_CALLS: Final = frozenset({"status", "heartbeat"})
 class ClusterStateSource(Protocol):
     """The interface of ``ClusterObserver`` that the dispatcher uses."""
 
-    def report(self) -> Awaitable[object]:
-        """Return the current :class:`cartnet.web.monitoring.report.ClusterReport`."""
+    def report(self) -> Awaitable[ClusterReport]:
+        """Return the current state of the cluster."""
 
     def subscribe(self, sink: Sink) -> Subscription:
         """Start sending cluster reports to ``sink``."""
@@ -86,7 +89,7 @@ class ConsoleDispatcher:
         authorizer: ClusterAuthorizer,
         cluster: Cluster,
         observer: ClusterStateSource,
-        history: Callable[[int], Deferred[Any]],
+        history: Callable[[int], Deferred[HistoryReport]],
         carts: CartWatcher,
         environment: Environment,
         request_timeout: float,
@@ -123,7 +126,7 @@ class ConsoleDispatcher:
         self._serve(calls.GET_HISTORY, self._get_history)
         assert self._methods.keys() == CONSOLE_CALLS.keys()
 
-    def _serve(self, call: Call[A], handler: Handler[A]) -> None:
+    def _serve(self, call: Call[A, R], handler: Handler[A, R]) -> None:
         self._methods[call.name] = self._audit.wrap(call, handler)
 
     def add_logout_listener(self, listener: Callable[[str], None]) -> None:
@@ -228,13 +231,13 @@ class ConsoleDispatcher:
             )
         )
 
-    async def _get_cluster(self, context: RequestContext) -> object:
+    async def _get_cluster(self, context: RequestContext) -> ClusterReport:
         await self._authorize(context)
         return await self._observer.report()
 
     async def _control_replica(
         self, context: RequestContext[calls.ControlReplica]
-    ) -> object:
+    ) -> Done:
         user = await self._authorize(context)
         command, name = context.args.command, context.args.replica
         await self._cluster.control(command, name)
@@ -244,40 +247,44 @@ class ConsoleDispatcher:
         self._observer.record_action(
             kind, group, name, f"{name} was {past_tense}", user
         )
-        return {"done": f"{past_tense} {name}"}
+        return Done(f"{past_tense} {name}")
 
-    async def _transfer(self, context: RequestContext[calls.Transfer]) -> object:
+    async def _transfer(self, context: RequestContext[calls.Transfer]) -> Done:
         user = await self._authorize(context)
         group, target = context.args.group, context.args.to
         await self._cluster.transfer(group, target)
         text = f"{group} was transferred to {target}"
         self._observer.record_action("transferred", group, target, text, user)
-        return {"done": f"transferred {group} to {target}"}
+        return Done(f"transferred {group} to {target}")
 
-    async def _get_shards(self, context: RequestContext) -> object:
+    async def _get_shards(self, context: RequestContext) -> ShardsReport:
         await self._authorize(context)
         shards = self._cluster.shards
         return ShardsReport(shards.known(), shards.suggest())
 
-    async def _create_shard(self, context: RequestContext[AddShardArgs]) -> object:
+    async def _create_shard(
+        self, context: RequestContext[AddShardArgs]
+    ) -> ShardSummary:
         await self._authorize(context)
         args = context.args
         return await self._cluster.shards.add(args.name, args.addresses, wait=False)
 
     async def _control_shard(
         self, context: RequestContext[calls.ControlShard]
-    ) -> object:
+    ) -> ChangedShard:
         await self._authorize(context)
         args = context.args
         return await self._cluster.shards.change(args.command, args.name, wait=False)
 
-    async def _get_history(self, context: RequestContext[calls.GetHistory]) -> object:
+    async def _get_history(
+        self, context: RequestContext[calls.GetHistory]
+    ) -> HistoryReport:
         await self._authorize(context)
         # Read one history at a time, to leave the other threads free for password
         # hashing.
         return await self._history_lock.run(self._history, context.args.seconds)
 
-    async def _get_log(self, context: RequestContext[calls.GetLog]) -> object:
+    async def _get_log(self, context: RequestContext[calls.GetLog]) -> LogTail:
         try:
             await self._authorize(context)
         except ApiError as error:
@@ -286,7 +293,7 @@ class ConsoleDispatcher:
             self._audit.log(context, context.request.session, error.code)
             raise
         lines = await self._cluster.log_lines(context.args.replica, context.args.lines)
-        return {"lines": lines}
+        return LogTail(tuple(lines))
 
 
 def _timeout_error() -> ApiError:

@@ -14,6 +14,7 @@ from cartnet.base.limits import LOG_LINES_DEFAULT
 from cartnet.replication.replica.interfaces import Sink, Subscription, WatchResult
 from cartnet.shop.api.audit import AUDIT_OTHERS_PER_MINUTE_MAX
 from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.api.responses import Done, LogTail
 from cartnet.shop.api.session_watch import OPERATOR_WATCH_SECONDS
 from cartnet.web.cluster_rights import OPERATOR_TRUSTED_SECONDS, ClusterAuthorizer
 from cartnet.web.definitions import CONSOLE_CALLS
@@ -395,7 +396,7 @@ class ClusterTests(ConsoleTestCase):
             ("restart", "restarted", "started"),
         ):
             self.small.clock.advance(0)
-            self.assertEqual(self.control(command), {"done": f"{done} s1r1"})
+            self.assertEqual(self.control(command), Done(f"{done} s1r1"))
             self.small.clock.advance(0)
 
             note = (kind, "s1", "s1r1", f"s1r1 was {done}", "operator")
@@ -409,7 +410,7 @@ class ClusterTests(ConsoleTestCase):
         """A leadership transfer is executed and added to the timeline."""
         result = self.call("transfer", session=OPERATOR)
 
-        self.assertEqual(result, {"done": "transferred s1 to s1r1"})
+        self.assertEqual(result, Done("transferred s1 to s1r1"))
         text = "s1 was transferred to s1r1"
         self.assertEqual(
             self.observed.notes, [("transferred", "s1", "s1r1", text, "operator")]
@@ -443,9 +444,9 @@ class ClusterTests(ConsoleTestCase):
     def test_log(self) -> None:
         """``get_log`` returns the requested number of lines."""
         result = self.call("get_log", {"replica": "it0", "lines": 1}, session=OPERATOR)
-        self.assertEqual(result, {"lines": ["it0 says 9"]})
+        self.assertEqual(result, LogTail(("it0 says 9",)))
         whole = self.call("get_log", session=OPERATOR)
-        self.assertEqual(len(whole["lines"]), min(10, LOG_LINES_DEFAULT))
+        self.assertEqual(len(whole.lines), min(10, LOG_LINES_DEFAULT))
 
     def test_only_denied_reads_are_audited(self) -> None:
         """Reading a log is audited only when it is denied."""

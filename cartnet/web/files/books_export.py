@@ -8,13 +8,14 @@ backup was restored go into separate columns.
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Any, Final, TypeVar
-
-import msgspec
+from functools import partial
+from typing import TYPE_CHECKING, Final
 
 from cartnet.base.currencies import format_amount
 from cartnet.base.errors import ApiError
-from cartnet.shop.books.results import LedgerPage, TaxReport, TaxReportRow
+from cartnet.shop.api.sender import send
+from cartnet.shop.books.calls import GET_TAX_REPORT, LIST_DOCUMENTS
+from cartnet.shop.books.results import LedgerPage, TaxReportRow
 from cartnet.web.files.csv_format import (
     CSV_TYPE,
     FORMAT_PARAMETERS,
@@ -32,11 +33,12 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.web.files.csv_format import CsvFormat
+    from cartnet.web.files.retry import Transport
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
     _Chunks = Callable[
-        [HttpRequest, Mapping[str, str], CsvFormat], AsyncGenerator[bytes, None]
+        [Transport, Mapping[str, str], CsvFormat], AsyncGenerator[bytes, None]
     ]
 
 JOURNAL: Final = "/api/v1/documents.csv"
@@ -56,8 +58,6 @@ these files.
 
 _PLAIN_INTEGER: Final = re.compile(r"[1-9][0-9]{0,10}")
 """A number that spreadsheets show unchanged."""
-
-T = TypeVar("T")
 
 
 class BooksExport:
@@ -87,26 +87,27 @@ class BooksExport:
         period = read_query(request, ("since", "until", *FORMAT_PARAMETERS))
         csv_format = pop_csv_format(period)
         name = f"{name_with_period(stem, period)}.csv"
-        chunks = generate(request, period, csv_format)
+        shop = partial(
+            call_with_retry, self._calls, self._clock, request, awaits_upgrade=False
+        )
+        chunks = generate(shop, period, csv_format)
         return await send_download(
             self._calls, request, name, CSV_TYPE, chunks, self._logger
         )
 
     async def _journal(
-        self, request: HttpRequest, period: Mapping[str, str], csv_format: CsvFormat
+        self, shop: Transport, period: Mapping[str, str], csv_format: CsvFormat
     ) -> AsyncGenerator[bytes, None]:
-        args = {**period, "limit": DOCUMENTS_PER_EXPORT_PAGE, "oldest_first": True}
-        page = await self._call(request, "list_documents", args, LedgerPage)
+        page = await read_ledger(shop, period, DOCUMENTS_PER_EXPORT_PAGE)
         yield csv_format.encode(_journal_rows(page, csv_format), JOURNAL_COLUMNS)
         while page.next is not None:
-            args["before"] = page.next
-            page = await self._call(request, "list_documents", args, LedgerPage)
+            page = await read_ledger(shop, period, DOCUMENTS_PER_EXPORT_PAGE, page.next)
             yield csv_format.encode(_journal_rows(page, csv_format))
 
     async def _tax_report(
-        self, request: HttpRequest, period: Mapping[str, str], csv_format: CsvFormat
+        self, shop: Transport, period: Mapping[str, str], csv_format: CsvFormat
     ) -> AsyncGenerator[bytes, None]:
-        report = await self._call(request, "get_tax_report", period, TaxReport)
+        report = await send(shop, GET_TAX_REPORT(**period), first=True)
         if report.awaits_older_orders:
             raise ApiError(
                 "unavailable",
@@ -116,19 +117,14 @@ class BooksExport:
         rows += [_cells(row, csv_format, is_lost=True) for row in report.lost]
         yield csv_format.encode(rows, TAX_REPORT_COLUMNS)
 
-    async def _call(
-        self, request: HttpRequest, call: str, args: Mapping[str, Any], result: type[T]
-    ) -> T:
-        response = await call_with_retry(
-            self._calls,
-            self._clock,
-            request,
-            call,
-            args,
-            first="before" not in args,
-            awaits_upgrade=False,
-        )
-        return msgspec.json.decode(msgspec.json.encode(response), type=result)
+
+async def read_ledger(
+    shop: Transport, period: Mapping[str, str], limit: int, cursor: str | None = None
+) -> LedgerPage:
+    """Return a page of a period's invoices and credit notes, oldest first."""
+    position = {} if cursor is None else {"before": cursor}
+    call = LIST_DOCUMENTS(**period, limit=limit, oldest_first=True, **position)
+    return await send(shop, call, first=cursor is None)
 
 
 def _journal_rows(page: LedgerPage, csv_format: CsvFormat) -> Iterator[list[str]]:

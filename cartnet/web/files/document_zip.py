@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 from datetime import date
+from functools import partial
 from itertools import count
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 from zipfile import ZipFile, ZipInfo
 
-import msgspec
-
 from cartnet.base.errors import ApiError
-from cartnet.shop.accounts.results import MyRights
+from cartnet.shop.accounts.calls import GET_RIGHTS
 from cartnet.shop.api.field_types import ORDERS_PER_PAGE_MAX
-from cartnet.shop.books.results import LedgerEntry, LedgerPage
+from cartnet.shop.api.sender import send
+from cartnet.shop.books.calls import GET_DOCUMENT
+from cartnet.shop.books.results import LedgerEntry
 from cartnet.shop.documents.pdf.extra import require_pdfs
 from cartnet.shop.documents.pdf.renderer import PdfFailed, file_stem
 from cartnet.shop.documents.results import Document
+from cartnet.web.files.books_export import read_ledger
 from cartnet.web.files.downloads import name_with_period, send_download
 from cartnet.web.files.retry import call_with_retry
 from cartnet.web.http.requests import read_query, reject_cross_origin
@@ -27,6 +29,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.shop.documents.pdf.renderer import PdfRenderer
+    from cartnet.web.files.retry import Transport
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
@@ -38,8 +41,6 @@ ZIP_DOCUMENTS_MAX: Final = 10_000
 
 _EARLIEST_DAY: Final = date(1980, 1, 1)
 """The earliest date that the ZIP format can store."""
-
-T = TypeVar("T")
 
 
 class ZipDownload:
@@ -66,17 +67,20 @@ class ZipDownload:
     async def send(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         reject_cross_origin(request)
         period = read_query(request, ("since", "until"))
-        entries = await self._list(request, period)
-        await self._require_orders_right(request)
+        shop = partial(
+            call_with_retry, self._calls, self._clock, request, awaits_upgrade=False
+        )
+        entries = await self._list(shop, period)
+        await self._require_orders_right(shop)
         require_pdfs()
         name = f"{name_with_period('documents', period)}.zip"
-        chunks = self._chunks(request, entries)
+        chunks = self._chunks(shop, entries)
         return await send_download(
             self._calls, request, name, ZIP_TYPE, chunks, self._logger
         )
 
-    async def _require_orders_right(self, request: HttpRequest) -> None:
-        caller = await self._call(request, "get_rights", {}, MyRights)
+    async def _require_orders_right(self, shop: Transport) -> None:
+        caller = await send(shop, GET_RIGHTS(), first=False)
         if "orders" not in caller.rights:
             raise ApiError(
                 "forbidden",
@@ -85,12 +89,12 @@ class ZipDownload:
             )
 
     async def _list(
-        self, request: HttpRequest, period: Mapping[str, str]
+        self, shop: Transport, period: Mapping[str, str]
     ) -> list[LedgerEntry]:
-        args = {**period, "limit": ORDERS_PER_PAGE_MAX, "oldest_first": True}
+        cursor = None
         entries: list[LedgerEntry] = []
         while True:
-            page = await self._call(request, "list_documents", args, LedgerPage)
+            page = await read_ledger(shop, period, ORDERS_PER_PAGE_MAX, cursor)
             entries += [each for each in page.documents if not each.test]
             if len(entries) > ZIP_DOCUMENTS_MAX:
                 raise ApiError(
@@ -100,16 +104,16 @@ class ZipDownload:
                 )
             if page.next is None:
                 return entries
-            args["before"] = page.next
+            cursor = page.next
 
     async def _chunks(
-        self, request: HttpRequest, entries: list[LedgerEntry]
+        self, shop: Transport, entries: list[LedgerEntry]
     ) -> AsyncGenerator[bytes, None]:
         missing: list[str] = []
         archive = _ZipStream()
         for entry in entries:
             try:
-                document = await self._read(request, entry)
+                document = await self._read(shop, entry)
                 content = await self._renderer.render(document)
             except PdfFailed as error:
                 missing.append(f"{entry.number} of {entry.date}: {error}\r\n")
@@ -120,40 +124,26 @@ class ZipDownload:
             yield archive.add("MISSING", ".txt", entries[-1].date, text)
         yield archive.finish()
 
-    async def _read(self, request: HttpRequest, entry: LedgerEntry) -> Document:
+    async def _read(self, shop: Transport, entry: LedgerEntry) -> Document:
         """Return the document of a ledger entry.
 
         :raises PdfFailed: The shard lacks the document, or the document does not have
             the ledger entry's number.
         """
-        args = {"order": entry.order, "document": entry.id}
+        call = GET_DOCUMENT(order=entry.order, document=entry.id)
         try:
-            document = await self._call(request, "get_document", args, Document)
+            document = await send(shop, call, first=False)
         except ApiError as error:
             if error.code != "not_found":
                 raise
             # An account that has just lost the right gets this error too.
-            await self._require_orders_right(request)
+            await self._require_orders_right(shop)
             raise PdfFailed("it was lost in a restore, or with its shard") from None
         if document.number is None or document.date is None:
             raise PdfFailed("it is still being numbered, so download the ZIP again")
         if document.number != entry.number:
             raise PdfFailed(f"after a restore, it was renumbered as {document.number}")
         return document
-
-    async def _call(
-        self, request: HttpRequest, call: str, args: Mapping[str, Any], result: type[T]
-    ) -> T:
-        response = await call_with_retry(
-            self._calls,
-            self._clock,
-            request,
-            call,
-            args,
-            first=call == "list_documents" and "before" not in args,
-            awaits_upgrade=False,
-        )
-        return msgspec.json.decode(msgspec.json.encode(response), type=result)
 
 
 class _ZipStream:

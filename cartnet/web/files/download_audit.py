@@ -2,23 +2,28 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from functools import partial
+from typing import TYPE_CHECKING, TypeVar
 
-import msgspec
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.audit import AuditRecord
-from cartnet.replication.rpc.requests import Request
+from cartnet.shop.accounts.calls import GET_RIGHTS, WHOAMI
 from cartnet.shop.api.audit import session_id
+from cartnet.shop.api.sender import send
 from cartnet.shop.assembly.rate_limits import FollowUpCaller
+from cartnet.web.files.retry import call_once
 from cartnet.web.http.requests import HttpCaller, session_of
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
 
+    from cartnet.shop.api.call import BoundCall
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
+
+T = TypeVar("T")
 
 
 def record_download(
@@ -37,19 +42,18 @@ def record_download(
     token, caller = session_of(request), HttpCaller(request)
     if token is None:
         return
+    shop = partial(call_once, calls, FollowUpCaller(caller), token)
 
-    async def ask(call: str, field: str) -> Any:
-        """Return a field of a call's response, or None if the call fails."""
-        asked = Request(id=0, call=call, args=msgspec.Raw(b"{}"), session=token)
+    async def ask(call: BoundCall[T]) -> T | None:
         try:
-            response = await calls.call(asked, FollowUpCaller(caller))
+            return await send(shop, call)
         except ApiError:
             return None
-        return msgspec.json.decode(msgspec.json.encode(response))[field]
 
     async def record() -> None:
-        if is_staff_only or await ask("get_rights", "rights"):
-            user = await ask("whoami", "user")
+        if is_staff_only or ((own := await ask(GET_RIGHTS())) and own.rights):
+            identity = await ask(WHOAMI())
+            user = identity.user if identity else None
             args, session = {"file": name}, session_id(token)
             act = AuditRecord(user, caller.address, "download", "ok", args, session)
             logger.debug("{audit.what}: {audit.outcome}", audit=act)

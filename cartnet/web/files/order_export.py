@@ -4,19 +4,19 @@ from __future__ import annotations
 
 import re
 from datetime import date, datetime, time, timedelta
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 from zoneinfo import ZoneInfo
 
-import msgspec
-
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
-from cartnet.replication.rpc.requests import Request
-from cartnet.shop.orders.results import Orders
+from cartnet.shop.api.sender import send
+from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
+from cartnet.shop.orders.calls import FIND_ORDERS
 from cartnet.web.files.csv_format import CSV_TYPE, FORMAT_PARAMETERS, pop_csv_format
 from cartnet.web.files.downloads import name_with_period, send_download
 from cartnet.web.files.order_rows import OrderCsvFormat
-from cartnet.web.files.retry import call_with_retry
+from cartnet.web.files.retry import call_once, call_with_retry
 from cartnet.web.http.requests import (
     HttpCaller,
     read_query,
@@ -45,6 +45,10 @@ _DATE_PARAMETERS: Final = ("since", "until")
 _DATE: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}")
 
 
+class _ShopFormats(ShopLocale, frozen=True):
+    timezone: str
+
+
 class OrderExport:
     """Streams orders as CSV, holding at most one page of them in memory."""
 
@@ -70,48 +74,23 @@ class OrderExport:
         self, request: HttpRequest, query: dict[str, str]
     ) -> AsyncGenerator[bytes, None]:
         chosen = pop_csv_format(query)
-        shop = await self._call(request, "get_shop", {})
+        once = partial(call_once, self._calls, HttpCaller(request), session_of(request))
+        retrying = partial(call_with_retry, self._calls, self._clock, request)
+        shop = await send(once, GET_SHOP().decoded_as(_ShopFormats))
         csv_format = OrderCsvFormat(
             chosen.separator,
             chosen.decimal,
-            ZoneInfo(shop["timezone"]),
-            shop["decimals"],
-            shop["currency"],
+            ZoneInfo(shop.timezone),
+            shop.decimals,
+            shop.currency,
         )
         search = _search_arguments(query, csv_format.timezone)
-        page = await self._read_page(request, search)
+        page = await send(once, FIND_ORDERS(**search))
         yield csv_format.rows(page.orders, with_header=True)
         while page.next is not None:
-            search["before"] = page.next
-            page = await self._read_page_with_retry(request, search)
+            call = FIND_ORDERS(**search, before=page.next)
+            page = await send(retrying, call, first=False)
             yield csv_format.rows(page.orders)
-
-    async def _read_page(
-        self, request: HttpRequest, search: Mapping[str, Any]
-    ) -> Orders:
-        found = await self._call(request, "find_orders", search)
-        return msgspec.convert(found, Orders)
-
-    async def _read_page_with_retry(
-        self, request: HttpRequest, search: Mapping[str, Any]
-    ) -> Orders:
-        """Read a page of orders, retrying while a group elects a leader."""
-        found = await call_with_retry(
-            self._calls, self._clock, request, "find_orders", search, first=False
-        )
-        return msgspec.json.decode(msgspec.json.encode(found), type=Orders)
-
-    async def _call(
-        self, request: HttpRequest, call: str, args: Mapping[str, Any]
-    ) -> Any:
-        call_request = Request(
-            id=0,
-            call=call,
-            args=msgspec.Raw(msgspec.json.encode(args)),
-            session=session_of(request),
-        )
-        response = await self._calls.call(call_request, HttpCaller(request))
-        return msgspec.json.decode(msgspec.json.encode(response))
 
 
 def _search_arguments(query: Mapping[str, str], timezone: ZoneInfo) -> dict[str, Any]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.counters import decrement
@@ -13,6 +14,8 @@ from cartnet.base.limits import (
     UPLOADED_PICTURE_BYTES_MAX,
 )
 from cartnet.replication.cluster.address import is_loopback
+from cartnet.shop.api.sender import send_raw
+from cartnet.shop.settings.calls import GET_SETTINGS
 from cartnet.web.files.catalogue import require_catalogue_permission
 from cartnet.web.files.retry import call_with_retry
 from cartnet.web.http.requests import HttpCaller, reject_cross_origin, session_of
@@ -57,8 +60,9 @@ async def require_upload_permission(
     except ApiError as refusal:
         if refusal.code != "forbidden":
             raise
+        shop = partial(call_with_retry, calls, clock, request)
         try:
-            await call_with_retry(calls, clock, request, "get_settings", {}, first=True)
+            await send_raw(shop, GET_SETTINGS(), first=True)
         except ApiError as error:
             raise (refusal if error.code == "forbidden" else error) from None
 

@@ -23,6 +23,7 @@ from cartnet.base.limits import SESSION_SECONDS_MAX
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.replication.rpc.requests import Request
+from cartnet.shop.accounts.calls import LOGOUT
 from cartnet.shop.accounts.results import Session, Whoami
 from cartnet.web.files import upload_limits as uploads
 from cartnet.web.files.books_export import JOURNAL, TAX_REPORT, BooksExport
@@ -410,7 +411,7 @@ class HttpApp:
         timeout.
         """
         logout = self._calls.call(
-            Request(id=0, call="logout", session=session), HttpCaller(request)
+            Request(id=0, call=LOGOUT.name, session=session), HttpCaller(request)
         )
         try:
             await with_timeout(

@@ -9,8 +9,7 @@ from __future__ import annotations
 import re
 from typing import Final, get_args, get_origin, get_type_hints
 
-from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.call import Call
+from cartnet.shop.api.call import AnyCall
 from cartnet.shop.assembly.definitions import CALLS
 from cartnet.web.definitions import CONSOLE_CALLS
 
@@ -32,7 +31,7 @@ class HttpRoute:
     :ivar takes_key: whether the route accepts an ``Idempotency-Key`` header.
     """
 
-    def __init__(self, call: Call[Arguments], http: str) -> None:
+    def __init__(self, call: AnyCall, http: str) -> None:
         self.call = call
         self.method, path, *status = http.split()
         self.status = int(status[0]) if status else 200 if call.response else 204

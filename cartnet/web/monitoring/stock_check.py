@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-import msgspec
 from twisted.internet import defer
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import OBSERVE_TIMEOUT_SECONDS
+from cartnet.shop.api.sender import send
+from cartnet.shop.catalogue.calls import CONSERVATION
 from cartnet.web.monitoring.report import Conservation
 
 if TYPE_CHECKING:
@@ -64,12 +65,11 @@ class ConservationPoller:
             await fetched
 
     async def _fetch(self) -> None:
+        call = CONSERVATION().decoded_as(Conservation)
         try:
-            response = await self._inventory.call("conservation", {}, resend=True)
+            self.last = await send(self._inventory.call, call, resend=True)
         except ApiError:
             self.last = Conservation()
-        else:
-            self.last = msgspec.json.decode(response, type=Conservation)
 
     def _on_fetched(self, _: object) -> None:
         self._in_flight = False

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-import msgspec
 from twisted.internet.defer import Deferred
 from twisted.internet.task import LoopingCall
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.search.results import StockSummary
+from cartnet.shop.api.sender import send
+from cartnet.shop.search.calls import GET_STOCK_SUMMARY
 from cartnet.web.monitoring.history import HISTORY_SAMPLE_SECONDS, TOTAL
 
 if TYPE_CHECKING:
@@ -58,11 +58,12 @@ class StockLevels:
             return
         deadline = self._loop.clock.seconds() + SUMMARY_SECONDS
         try:
-            response = await self._inventory.call_any_member(
-                "get_stock_summary", {"threshold": 0}, deadline=deadline
+            summary = await send(
+                self._inventory.call_any_member,
+                GET_STOCK_SUMMARY(threshold=0),
+                deadline=deadline,
             )
         except ApiError:
             return  # Keep the last known levels, as the cache does.
-        summary = msgspec.json.decode(response, type=StockSummary)
         self._summary = {item.id: item.stock for item in summary.lowest}
         self._summary[TOTAL] = summary.units

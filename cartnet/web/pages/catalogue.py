@@ -14,8 +14,11 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import observe, with_timeout
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.assembly.rate_limits import FollowUpCaller
+from cartnet.shop.assembly.shop_info import GET_SHOP
 from cartnet.shop.catalogue import gtin
+from cartnet.shop.catalogue.calls import GET_ITEM, GET_ITEMS
 from cartnet.shop.catalogue.page_revision import PageCaller
+from cartnet.shop.search.calls import FIND_ITEMS, LIST_CATEGORIES
 from cartnet.shop.search.results import Product
 from cartnet.web.pages.lease import Response
 
@@ -25,6 +28,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.replica.interfaces import Caller
+    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.assembly.rate_limits import CallRateLimits
     from cartnet.shop.catalogue.cache import CatalogueCache
     from cartnet.web.http.requests import CallDispatcher
@@ -55,7 +59,7 @@ EXTRAS_PAUSE_SECONDS: Final = 5.0
 _OUTAGES: Final = frozenset({"unavailable", "not_leader", "overloaded", "timeout"})
 _ENTRY_OVERHEAD_BYTES: Final = 256
 _SHARED_CALLS: Final = frozenset(
-    {"get_item", "find_items", "list_categories", "get_shop"}
+    {GET_ITEM.name, FIND_ITEMS.name, LIST_CATEGORIES.name, GET_SHOP.name}
 )
 """The calls whose responses pages can share until a new cache ``Generation`` begins."""
 
@@ -199,77 +203,74 @@ class CatalogueReader:
         self._caching, self._generation = caching, generation
         self.is_current = generation is not None
 
-    async def read(self, kind: type[T], call: str, **arguments: Any) -> T:
-        """Make a call, leaving out the arguments that are None.
+    async def read(self, call: BoundCall[T]) -> T:
+        """Make a call, leaving out the arguments that are None or False.
 
         :raises ApiError: the call failed, and there is no cached response to use
             instead.
         """
-        return await self._read(kind, call, arguments, PAGE_WAIT_SECONDS_MAX)
+        return await self._read(call, PAGE_WAIT_SECONDS_MAX)
 
-    async def read_optional(
-        self, kind: type[T], call: str, **arguments: Any
-    ) -> T | None:
+    async def read_optional(self, call: BoundCall[T]) -> T | None:
         """Make a call for a part that the page can do without. Return None on error.
 
         Unlike :meth:`read_extra`, this marks the page as stale during an outage.
         """
         seconds = RECENT_RESULT_WAIT_SECONDS if self.is_stale else PAGE_WAIT_SECONDS_MAX
         try:
-            return await self._read(kind, call, arguments, seconds)
+            return await self._read(call, seconds)
         except ApiError as error:
             self.is_stale |= is_outage(error)
             return None
 
-    async def read_extra(self, kind: type[T], call: str, **arguments: Any) -> T | None:
+    async def read_extra(self, call: BoundCall[T]) -> T | None:
         """Make a call for an optional part of a page. Return None if slow or failed.
 
         A failure does not make the page stale. After a timeout, other pages skip such
         calls for a while, so that they neither wait nor add to the load.
         """
         recent, clock = self._recent, self._clock
-        response, args = Response(b""), msgspec.json.encode(arguments)
+        response, args = Response(b""), _encode_arguments(call)
         is_paused = recent is not None and clock.seconds() < recent.extras_paused_until
         if is_paused and self._generation:
-            is_paused = self._generation.responses.get(call.encode() + args) is None
+            is_paused = (
+                self._generation.responses.get(call.name.encode() + args) is None
+            )
         if not (self.is_stale or is_paused):
             deadline = clock.seconds() + EXTRA_WAIT_SECONDS_MAX
-            fetch = self._call(call, args)
+            fetch = self._call(call.name, args)
             with suppress(ApiError):
                 response = await self._wait(fetch, EXTRA_WAIT_SECONDS_MAX)
             if recent and not response.body and clock.seconds() >= deadline:
                 recent.extras_paused_until = deadline + EXTRAS_PAUSE_SECONDS
-        self._record(call, response)
-        return msgspec.json.decode(response.body, type=kind) if response.body else None
+        self._record(call.name, response)
+        return call.decode_response(response.body) if response.body else None
 
     def _record(self, call: str, response: Response) -> None:
         self.call_names.append(call)
         self.responses.append(response.body)
         self.is_current &= response.is_current
 
-    async def _read(
-        self, kind: type[T], call: str, arguments: dict[str, Any], seconds: float
-    ) -> T:
-        given = {name: value for name, value in arguments.items() if value is not None}
-        args = msgspec.json.encode(given)
-        key = call.encode() + args
+    async def _read(self, call: BoundCall[T], seconds: float) -> T:
+        args = _encode_arguments(call)
+        key = call.name.encode() + args
         recent = self._recent and self._recent.get(key)
         wait = RECENT_RESULT_WAIT_SECONDS if recent else seconds
         remaining = self._started_at + wait - self._clock.seconds()
         try:
-            response = await self._wait(self._fetch(call, args, key), remaining)
+            response = await self._wait(self._fetch(call.name, args, key), remaining)
         except ApiError as error:
-            self._record(call, Response(b""))
+            self._record(call.name, Response(b""))
             if not (recent and is_outage(error)):
                 raise
-            if (fallback := self._without_hidden(call, recent)) is None:
+            if (fallback := self._without_hidden(call.name, recent)) is None:
                 raise
             self.is_stale = True
-            return msgspec.json.decode(fallback, type=kind)
-        self._record(call, response)
+            return call.decode_response(fallback)
+        self._record(call.name, response)
         if self._generation and 0 <= response.revision < self._generation.shown_at:
             self.is_stale = True
-        return msgspec.json.decode(response.body, type=kind)
+        return call.decode_response(response.body)
 
     def _wait(
         self, call: Coroutine[Any, Any, Response], seconds: float
@@ -319,7 +320,10 @@ class CatalogueReader:
         def store(response: Response) -> Response:
             # A change of the settings starts a new cache generation, so the response of
             # get_shop needs no check of its revision.
-            if request.call == "get_shop" or response.revision >= generation.shown_at:
+            if (
+                request.call == GET_SHOP.name
+                or response.revision >= generation.shown_at
+            ):
                 response = response._replace(is_current=True)
                 generation.responses.put(key, response, len(response.body))
             return response
@@ -338,10 +342,10 @@ class CatalogueReader:
 
     def _without_hidden(self, call: str, response: bytes) -> bytes | None:
         """Take the items that are no longer for sale out of an older response."""
-        if call not in ("get_item", "get_items", "find_items"):
+        if call not in (GET_ITEM.name, GET_ITEMS.name, FIND_ITEMS.name):
             return response
         result = msgspec.json.decode(response)
-        if call == "get_item":
+        if call == GET_ITEM.name:
             return response if self._for_sale([result["id"]]) else None
         result["items"] = [i for i in result["items"] if self._for_sale([i["id"]])]
         for item in result["items"]:
@@ -365,6 +369,16 @@ class CatalogueReader:
         if self._recent:
             self._recent.put(key, response.body)
         return response
+
+
+def _encode_arguments(call: BoundCall[object]) -> bytes:
+    return msgspec.json.encode(
+        {
+            name: value
+            for name, value in call.args.items()
+            if value is not None and value is not False
+        }
+    )
 
 
 def is_outage(error: ApiError) -> bool:

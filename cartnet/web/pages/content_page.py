@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.shop.pages.results import ContentPage
+from cartnet.shop.pages.calls import GET_PAGE
 from cartnet.web.pages.templates import Page
 from cartnet.web.pages.urls import page_url
 
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 async def content_page(visit: Visit, slug: str) -> Page:
-    found = await visit.catalogue.read(ContentPage, "get_page", slug=slug)
+    found = await visit.catalogue.read(GET_PAGE(slug=slug))
     path = page_url(slug)
     return Page(
         "content.html",

@@ -9,7 +9,11 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.search.calls import RESULTS_PER_PAGE_MAX
+from cartnet.shop.catalogue.calls import GET_ITEM, GET_ITEMS
+from cartnet.shop.search.calls import (
+    FIND_ITEMS,
+    RESULTS_PER_PAGE_MAX,
+)
 from cartnet.shop.search.text import category_levels
 from cartnet.web.pages.catalogue import DisplayItem, DisplayItems, is_outage
 from cartnet.web.pages.listings import breadcrumbs
@@ -91,13 +95,15 @@ async def item_page(visit: Visit, item_id: str) -> Page | str:
 
 async def _read_item(catalogue: CatalogueReader, item_id: str) -> DisplayItem:
     try:
-        return await catalogue.read(DisplayItem, "get_item", item=item_id)
+        return await catalogue.read(GET_ITEM(item=item_id).decoded_as(DisplayItem))
     except ApiError as error:
         if not is_outage(error):
             raise
         # This process's item cache may have the item, though not its description.
         catalogue.is_stale = True
-        cached = await catalogue.read_optional(DisplayItems, "get_items", ids=[item_id])
+        cached = await catalogue.read_optional(
+            GET_ITEMS(ids=(item_id,)).decoded_as(DisplayItems)
+        )
         if cached is None or not cached.items:
             raise
         return cached.items[0]
@@ -110,13 +116,8 @@ async def _read_variants(
     variants: dict[str, DisplayItem] = {}
     is_paged = after is not None
     while item.group:
-        found = await catalogue.read_optional(
-            DisplayItems,
-            "find_items",
-            group=item.group,
-            after=after,
-            limit=RESULTS_PER_PAGE_MAX,
-        )
+        search = FIND_ITEMS(group=item.group, after=after, limit=RESULTS_PER_PAGE_MAX)
+        found = await catalogue.read_optional(search.decoded_as(DisplayItems))
         if found is None:
             break
         variants |= {each.id: each for each in found.items}
@@ -142,7 +143,9 @@ async def _fill_from_variants(
     for each in others[:_DESCRIPTION_LOOKUPS_MAX]:
         if described.description or described.description_markdown:
             break
-        found = await catalogue.read_optional(DisplayItem, "get_item", item=each.id)
+        found = await catalogue.read_optional(
+            GET_ITEM(item=each.id).decoded_as(DisplayItem)
+        )
         described = found or item
     # Prefer the pictures of a variant that has, for example, the same colour.
     pictured = max(

@@ -17,8 +17,10 @@ from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import observe, with_timeout
+from cartnet.shop.api.sender import send
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.assembly.definitions import ROUTED
+from cartnet.shop.catalogue.calls import GET_PAGE_REVISION
 from cartnet.shop.catalogue.page_revision import PageRevision
 from cartnet.web.pages.lru import SegmentedLru
 
@@ -184,9 +186,9 @@ class PageLease:
         sent_at, revocations = self._clock.seconds(), self._revocations
         self._is_polling = True
         try:
-            response = await self._inventory.call(
-                "get_page_revision",
-                {"settings_version": self._settings.current.version},
+            revision = await send(
+                self._inventory.call,
+                GET_PAGE_REVISION(settings_version=self._settings.current.version),
                 resend=True,
                 deadline=deadline,
             )
@@ -197,7 +199,7 @@ class PageLease:
             return
         finally:
             self._is_polling = False
-        self._apply(msgspec.json.decode(response, type=PageRevision))
+        self._apply(revision)
         self._is_failing = False
         if revocations == self._revocations:
             self._granted_at = sent_at

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, cast
 
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
-from cartnet.shop.search.calls import SEARCH_CHARACTERS_MAX
-from cartnet.shop.search.results import Categories
+from cartnet.shop.search.calls import (
+    FIND_ITEMS,
+    LIST_CATEGORIES,
+    SEARCH_CHARACTERS_MAX,
+    Sort,
+)
 from cartnet.shop.search.text import CATEGORY_SEPARATOR, category_levels
 from cartnet.web.pages.catalogue import DisplayItems
 from cartnet.web.pages.prices import list_price_note
@@ -78,7 +82,7 @@ async def category_page(
     if category and found is not None and not found.items:
         # Search again without filters, to find out whether the category exists.
         everything = await visit.catalogue.read(
-            DisplayItems, "find_items", category=category, limit=1
+            FIND_ITEMS(category=category, limit=1).decoded_as(DisplayItems)
         )
         if not everything.items:
             raise _no_such_category()
@@ -122,7 +126,7 @@ async def search_page(visit: Visit) -> Page:
     words = _SEPARATORS.sub(" ", visit.query.get("q", ""))
     text = words.strip()[:SEARCH_CHARACTERS_MAX]
     filters = _filters(visit.query, "relevance" if text else "name")
-    found = await _find(visit, filters, text=text or None, forgiving=bool(text) or None)
+    found = await _find(visit, filters, text=text or None)
     links = await _category_links(visit, (), filters)
     return Page(
         "listing.html",
@@ -142,11 +146,7 @@ async def category_index(visit: Visit) -> Page:
     """Build the page that lists the subcategories of ``parent``, or the top level."""
     parent, after = visit.query.get("parent", ""), visit.query.get("after") or None
     found = await visit.catalogue.read(
-        Categories,
-        "list_categories",
-        parent=parent,
-        after=after,
-        limit=CATEGORIES_PER_PAGE,
+        LIST_CATEGORIES(parent=parent, after=after, limit=CATEGORIES_PER_PAGE)
     )
     if parent and not found.categories:
         raise _no_such_category()
@@ -196,19 +196,24 @@ def _filters(query: Mapping[str, str], default_sort: str) -> dict[str, str]:
 
 
 async def _find(
-    visit: Visit, filters: Mapping[str, str], **selection: object
+    visit: Visit,
+    filters: Mapping[str, str],
+    *,
+    category: str | None = None,
+    text: str | None = None,
 ) -> _Found | None:
     """Return a page of products, or None if the search takes too much work."""
+    search = FIND_ITEMS(
+        category=category,
+        text=text,
+        forgiving=bool(text),
+        sort=cast("Sort | None", filters.get("sort")),
+        in_stock="in_stock" in filters,
+        after=visit.query.get("after") or None,
+        limit=PRODUCTS_PER_PAGE,
+    )
     try:
-        return await visit.catalogue.read(
-            _Found,
-            "find_items",
-            **selection,
-            sort=filters.get("sort"),
-            in_stock="in_stock" in filters or None,
-            after=visit.query.get("after") or None,
-            limit=PRODUCTS_PER_PAGE,
-        )
+        return await visit.catalogue.read(search.decoded_as(_Found))
     except ApiError as error:
         if error.code != "too_large":
             raise
@@ -253,10 +258,9 @@ async def _category_links(
 
     async def children(parent: Sequence[str]) -> list[str]:
         found = await visit.catalogue.read_optional(
-            Categories,
-            "list_categories",
-            parent=CATEGORY_SEPARATOR.join(parent),
-            limit=CATEGORY_LINKS_MAX + 1,
+            LIST_CATEGORIES(
+                parent=CATEGORY_SEPARATOR.join(parent), limit=CATEGORY_LINKS_MAX + 1
+            )
         )
         return [each.name for each in found.categories] if found else []
 

@@ -5,9 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.redirects.calls import REQUESTED_CHARACTERS_MAX
+from cartnet.shop.redirects.calls import FIND_REDIRECT, REQUESTED_CHARACTERS_MAX
 from cartnet.shop.redirects.paths import path_of, to_ascii
-from cartnet.shop.redirects.results import RedirectTarget
 from cartnet.web.http.responses import respond
 from cartnet.web.pages.urls import item_url
 
@@ -46,7 +45,7 @@ async def find_redirect(
     if len(address) > REQUESTED_CHARACTERS_MAX:
         address = path_of(address)
     try:
-        found = await catalogue.read(RedirectTarget, "find_redirect", path=address)
+        found = await catalogue.read(FIND_REDIRECT(path=address))
     except ApiError as error:
         if error.code in ("not_found", "bad_request"):
             return None

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 from zlib import crc32
 
+from cartnet.shop.search.calls import FIND_ITEMS
 from cartnet.shop.search.text import category_path
 from cartnet.web.pages.catalogue import DisplayItems
 
@@ -28,13 +29,8 @@ async def related_products(
     category = category_path(item.category or "")
     if not category:
         return []
-    found = await catalogue.read_extra(
-        DisplayItems,
-        "find_items",
-        category=category,
-        in_stock=True,
-        limit=_CANDIDATES_MAX,
-    )
+    search = FIND_ITEMS(category=category, in_stock=True, limit=_CANDIDATES_MAX)
+    found = await catalogue.read_extra(search.decoded_as(DisplayItems))
     if found is None:
         return []
     others = [

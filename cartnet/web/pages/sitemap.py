@@ -7,8 +7,8 @@ from html import escape
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.pages.results import PageList
-from cartnet.shop.search.results import Categories, ItemIdPage
+from cartnet.shop.pages.calls import LIST_PAGES
+from cartnet.shop.search.calls import LIST_CATEGORIES, LIST_ITEM_IDS
 from cartnet.shop.search.text import category_levels
 from cartnet.web.http.requests import HttpCaller, header
 from cartnet.web.http.responses import respond
@@ -98,19 +98,19 @@ class Sitemap:
 
 
 async def _part_paths(reader: CatalogueReader) -> list[str]:
-    first = await reader.read(ItemIdPage, "list_item_ids", part=0)
+    first = await reader.read(LIST_ITEM_IDS(part=0))
     # A sitemap must have at least one address, so an empty shop lists no item parts.
     parts = first.parts if first.ids or first.parts > 1 else 0
     names = ["categories", *(f"items-{part}" for part in range(parts))]
     # An inventory of an older release does not know this call.
-    own = await reader.read_optional(PageList, "list_pages")
+    own = await reader.read_optional(LIST_PAGES())
     if own and own.pages:
         names.append("pages")
     return [f"/sitemap-{name}.xml" for name in names]
 
 
 async def _page_paths(reader: CatalogueReader) -> list[str]:
-    found = await reader.read(PageList, "list_pages")
+    found = await reader.read(LIST_PAGES())
     if not found.pages:
         raise _no_such_part()
     return [page_url(each.slug) for each in found.pages]
@@ -119,7 +119,7 @@ async def _page_paths(reader: CatalogueReader) -> list[str]:
 async def _category_paths(reader: CatalogueReader) -> list[str]:
     paths, after = ["/"], None
     while True:
-        found = await reader.read(Categories, "list_categories", after=after)
+        found = await reader.read(LIST_CATEGORIES(after=after))
         paths += [category_url(category_levels(c.path)) for c in found.categories]
         after = found.next
         if after is None or len(paths) > SITEMAP_CATEGORIES_MAX:
@@ -129,7 +129,7 @@ async def _category_paths(reader: CatalogueReader) -> list[str]:
 async def _item_paths(reader: CatalogueReader, part: int) -> list[str]:
     paths, after = [], None
     while True:
-        found = await reader.read(ItemIdPage, "list_item_ids", part=part, after=after)
+        found = await reader.read(LIST_ITEM_IDS(part=part, after=after))
         if part >= found.parts:
             raise _no_such_part()
         paths += [item_url(each) for each in found.ids]

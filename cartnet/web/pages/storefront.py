@@ -9,6 +9,7 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
+from cartnet.shop.assembly.shop_info import GET_SHOP
 from cartnet.web.http.cookies import session_from_cookies
 from cartnet.web.http.errors import headers_of
 from cartnet.web.http.requests import HttpCaller, bearer, header
@@ -245,7 +246,9 @@ class Storefront:
         headers: dict[str, str] = {}
         try:
             if not visit.knows_decimals:
-                currency = await visit.catalogue.read(_ShopCurrency, "get_shop")
+                currency = await visit.catalogue.read(
+                    GET_SHOP().decoded_as(_ShopCurrency)
+                )
                 visit.shop = msgspec.structs.replace(
                     visit.shop, decimals=currency.decimals
                 )

@@ -10,6 +10,7 @@ from twisted.internet import defer
 from cartnet.base.errors import ApiError
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.feeds import STALE_EVENTS_MAX
+from cartnet.shop.carts.calls import WATCH_CART
 from cartnet.shop.catalogue.cache_tracker import FETCH_SECONDS_MAX, Interest
 from cartnet.shop.pricing.cart_prices import ShardCart, decode_cart
 
@@ -117,7 +118,11 @@ class _LiveCart:
         self._sent = b""
         self._stale_events = 0
         self._watch: WatchHandle = shard.watch(
-            "watch_cart", dict, self._on_event, session=session, on_end=self._on_error
+            WATCH_CART.name,
+            dict,
+            self._on_event,
+            session=session,
+            on_end=self._on_error,
         )
 
     def subscribe(self, sink: Sink) -> _LiveCart:
