@@ -8,6 +8,7 @@ all replicas in the same process.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final, cast
 
 import msgspec
@@ -23,6 +24,8 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import SUPERVISE_REPLY_SECONDS
 from cartnet.replication.replica.fault_gate import Fault, require_chaos
 from cartnet.replication.replica.status import Status, not_alive
+from cartnet.shop.api.calls import SUPERVISE
+from cartnet.shop.api.sender import send_raw
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
@@ -480,9 +483,9 @@ class Cluster:
     ) -> msgspec.Raw:
         self._require_replica(via)
         group = self._supervise_clients[self.combined_topology.group_of(via).name]
-        arguments = {"command": command, "replica": name, **(extra_arguments or {})}
+        call = SUPERVISE(command=command, replica=name, **(extra_arguments or {}))
         request = Deferred.fromCoroutine(
-            group.call_member(via, "supervise", arguments, timeout=seconds)
+            send_raw(partial(group.call_member, via), call, timeout=seconds)
         )
         try:
             return await request.addTimeout(seconds, self._clock)

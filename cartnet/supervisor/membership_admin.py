@@ -16,6 +16,9 @@ from cartnet.replication.cluster.address import (
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.membership_view import MembershipReport
 from cartnet.replication.cluster.topology import slot_of
+from cartnet.shop.api.call import BoundCall
+from cartnet.shop.api.calls import ADD_REPLICA, MEMBERS, REMOVE_REPLICA
+from cartnet.shop.api.sender import send
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Mapping
@@ -73,11 +76,11 @@ class MembershipAdmin:
         """
         self._require_changeable()
         require_usable_address(self._plan.configuration, address)
-        await self._call_leader(group, "members")
+        await self._call_leader(group, MEMBERS())
         name = self._name_for(group, address)
         if already := name in self._membership.topology.names:
             address = self._membership.topology.member(name).address
-        await self._call_leader(group, "add_replica", name=name, address=address)
+        await self._call_leader(group, ADD_REPLICA(name=name, address=address))
         return self._describe_change(group, name, already=already)
 
     async def remove(self, name: str) -> MembershipChange:
@@ -91,7 +94,7 @@ class MembershipAdmin:
             if group.is_replica_name(name):
                 if group.kind == "inventory":
                     await self._require_pictures_copied(name)
-                await self._call_leader(group.name, "remove_replica", name=name)
+                await self._call_leader(group.name, REMOVE_REPLICA(name=name))
                 return self._describe_change(group.name, name)
         raise ApiError("not_found", f"no replica is called {one_line(name)}")
 
@@ -145,9 +148,9 @@ class MembershipAdmin:
                 return name
         return next_name
 
-    async def _call_leader(self, group: str, call: str, **args: str) -> None:
+    async def _call_leader(self, group: str, call: BoundCall[MembershipReport]) -> None:
         try:
-            response = await _call_patiently(self._groups[group], call, args)
+            report = await _call_patiently(self._groups[group], call)
         except ApiError as error:
             if error.code != "bad_request":
                 raise
@@ -156,9 +159,7 @@ class MembershipAdmin:
                 f"the leader of {group} runs an older release: upgrade all its "
                 "replicas first",
             ) from None
-        self._membership.update(
-            group, msgspec.json.decode(response, type=MembershipReport)
-        )
+        self._membership.update(group, report)
 
     def _describe_change(
         self, group_name: str, name: str, *, already: bool = False
@@ -168,8 +169,8 @@ class MembershipAdmin:
 
 
 async def _call_patiently(
-    group: GroupCalls, call: str, args: dict[str, str]
-) -> msgspec.Raw:
+    group: GroupCalls, call: BoundCall[MembershipReport]
+) -> MembershipReport:
     """Make an idempotent call, and repeat it a few times if its outcome is unknown.
 
     A group can be slow just after a change, when it needs a host that has only now
@@ -179,7 +180,7 @@ async def _call_patiently(
     timeout: ApiError | None = None
     for _ in range(1 + _REPEATS_AFTER_TIMEOUT):
         try:
-            return await group.call(call, args, resend=True)
+            return await send(group.call, call, resend=True)
         except ApiError as error:
             if error.code == "timeout":
                 timeout = error

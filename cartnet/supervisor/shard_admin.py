@@ -13,9 +13,20 @@ from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
 from cartnet.replication.cluster.address import PORT_MAX, join, split
 from cartnet.replication.cluster.topology import VACANT, shard_order
-from cartnet.shop.accounts.results import UsernameList
+from cartnet.shop.accounts.calls import LOCATE
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.errors import no_shard_map, still_upgrading
-from cartnet.shop.shards.calls import ShardList
+from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.customers.calls import LIST_RELEASED_NAMES
+from cartnet.shop.overview.calls import COUNT_USERS
+from cartnet.shop.shards.calls import (
+    ADD_SHARD,
+    CLOSE_SHARD,
+    GET_SHARD_MAP,
+    LOSE_SHARD,
+    OPEN_SHARD,
+    ShardList,
+)
 from cartnet.supervisor.membership_admin import require_usable_address
 from cartnet.supervisor.shard_launcher import is_port_free
 
@@ -37,7 +48,10 @@ _OPENING_POLL_SECONDS: Final = 0.1
 _RECOUNT_SECONDS_MIN: Final = 2.0
 _RECOUNT_SECONDS_PER_USER: Final = 0.0001
 
+_CHANGES: Final = {"close": CLOSE_SHARD, "open": OPEN_SHARD, "lose": LOSE_SHARD}
+
 ShardState = Literal["joining", "open", "closed", "lost", "not added"]
+ShardVerb = Literal["close", "open", "lose"]
 
 
 class ShardSummary(msgspec.Struct, frozen=True):
@@ -78,10 +92,6 @@ class ShardSuggestion(msgspec.Struct, frozen=True):
     name: str
     addresses: tuple[str, ...]
     starts_here: bool
-
-
-class _UserCount(msgspec.Struct):
-    users: int
 
 
 class ShardAdmin:
@@ -127,22 +137,20 @@ class ShardAdmin:
         """Return the shards, with the newest available states and numbers of users."""
         self._require_map()
         with suppress(ApiError):
-            await self._call_directory("get_shard_map")
+            await self._call_directory(GET_SHARD_MAP())
         self._recount_at.clear()
         await self.count_users()
         return self.known()
 
-    async def call_for_user(self, call: str, username: str) -> None:
-        """Send a call, whose only argument is ``username``, to that user's shard."""
-        args = {"username": username}
+    async def call_for_user(self, call: BoundCall[object], username: str) -> None:
+        """Send a call to the shard that has the account ``username``."""
         directory = self._groups[self._membership.topology.balancers.name]
-        located = await directory.call("locate", args, resend=True)
-        shard = msgspec.json.decode(located)["shard"]
-        if shard is None:
+        located = await send(directory.call, LOCATE(username=username), resend=True)
+        if (shard := located.shard) is None:
             raise ApiError("not_found", f"no account is called {username}")
         if shard not in self._groups:
             raise ApiError("unavailable", f"the account's shard {shard} is unavailable")
-        await self._groups[shard].call(call, args, resend=False)
+        await send_raw(self._groups[shard].call, call, resend=False)
 
     def count_users(self) -> Deferred[list[None]]:
         """Count the users of each shard that is due for a recount.
@@ -164,8 +172,7 @@ class ShardAdmin:
         if shard.state in ("open", "closed"):
             with suppress(ApiError):
                 client = self._groups[shard.name]
-                response = await client.call("count_users", {}, resend=True)
-                users = msgspec.json.decode(response, type=_UserCount).users
+                users = (await send(client.call, COUNT_USERS(), resend=True)).users
         self._users[shard.name] = users
         seconds = max(_RECOUNT_SECONDS_MIN, (users or 0) * _RECOUNT_SECONDS_PER_USER)
         self._recount_at[shard.name] = self._clock.seconds() + seconds
@@ -211,7 +218,7 @@ class ShardAdmin:
         for address in addresses:
             if address != VACANT:
                 require_usable_address(self._plan.configuration, address)
-        await self._call_directory("add_shard", name=name, addresses=addresses)
+        await self._call_directory(ADD_SHARD(name=name, addresses=tuple(addresses)))
         return await self._wait_until_open(name) if wait else self._find(name)
 
     async def _wait_until_open(
@@ -222,10 +229,12 @@ class ShardAdmin:
         while self._find(name).state == "joining" and self._clock.seconds() < deadline:
             await deferLater(self._clock, _OPENING_POLL_SECONDS)
             with suppress(ApiError):
-                await self._call_directory("get_shard_map")
+                await self._call_directory(GET_SHARD_MAP())
         return self._find(name)
 
-    async def change(self, verb: str, name: str, *, wait: bool = True) -> ChangedShard:
+    async def change(
+        self, verb: ShardVerb, name: str, *, wait: bool = True
+    ) -> ChangedShard:
         """Run ``close``, ``open`` or ``lose`` on a shard.
 
         :param wait: whether to give a lost shard some time to open again. Even if
@@ -235,7 +244,7 @@ class ShardAdmin:
             shard's state does not allow the command.
         """
         shard_map = self._require_map()
-        await self._call_directory(f"{verb}_shard", name=name)
+        await self._call_directory(_CHANGES[verb](name=name))
         may_have_taken = verb == "open" and shard_map.rows[name].epoch > 0
         brief_seconds = _RETURN_SECONDS_MAX if may_have_taken else 0
         shard = await self._wait_until_open(
@@ -253,17 +262,14 @@ class ShardAdmin:
             return None
         names: list[str] = []
         while True:
-            args = {"after": names[-1] if names else ""}
+            call = LIST_RELEASED_NAMES(after=names[-1] if names else "")
             try:
-                response = await self._groups[shard.name].call(
-                    "list_released_names", args, resend=True
-                )
+                page = await send(self._groups[shard.name].call, call, resend=True)
             except ApiError:
                 return None
-            page = msgspec.json.decode(response, type=UsernameList).usernames
-            if not page:
+            if not page.usernames:
                 return tuple(names)
-            names += page
+            names += page.usernames
 
     def _find(self, name: str) -> ShardSummary:
         for shard in self.known():
@@ -276,12 +282,12 @@ class ShardAdmin:
             raise no_shard_map()
         return self._shard_map
 
-    async def _call_directory(self, call: str, **args: object) -> None:
+    async def _call_directory(self, call: BoundCall[ShardList]) -> None:
         directory = self._groups[self._membership.topology.balancers.name]
         try:
-            response = await directory.call(call, args, resend=True)
+            response = await send(directory.call, call, resend=True)
         except ApiError as error:
             if error.message.startswith("there is no call"):
                 raise still_upgrading("the cluster", "finish that first") from None
             raise
-        self._require_map().update(msgspec.json.decode(response, type=ShardList).shards)
+        self._require_map().update(response.shards)

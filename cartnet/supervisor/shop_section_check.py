@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import socket
 from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING
 
-import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import ApiError
@@ -17,9 +17,15 @@ from cartnet.base.logs.terminal import warn
 from cartnet.base.timeouts import gather, pause
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
-from cartnet.shop.settings.calls import CompareFileSettings, FileDifferences
+from cartnet.shop.api.sender import send
+from cartnet.shop.settings.calls import (
+    COMPARE_FILE_SETTINGS,
+    GET_SETTINGS,
+    CompareFileSettings,
+    FileDifferences,
+)
 from cartnet.shop.settings.file_registry import FILE_REPORT_SECONDS
-from cartnet.shop.settings.model import Settings, settings_from_file
+from cartnet.shop.settings.model import settings_from_file
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
@@ -52,7 +58,7 @@ class ShopSectionCheck:
     ) -> None:
         self.differences: FileDifferences | None = None
         self._source = plan.configuration.source
-        self._report = msgspec.to_builtins(
+        self._report = COMPARE_FILE_SETTINGS.bind(
             CompareFileSettings(
                 _describe_process(plan), settings_from_file(plan.configuration.shop)
             )
@@ -77,8 +83,8 @@ class ShopSectionCheck:
     async def _run(self) -> None:
         while not self._stopped:
             with suppress(ApiError):
-                response = await self._inventory.call("get_settings", {}, resend=True)
-                if msgspec.json.decode(response, type=Settings).version:
+                settings = await send(self._inventory.call, GET_SETTINGS(), resend=True)
+                if settings.version:
                     self.differences = None
                     return
                 await self._compare()
@@ -86,16 +92,11 @@ class ShopSectionCheck:
                 await pause(self._clock, FILE_REPORT_SECONDS)
 
     async def _ask(self, balancer: str) -> FileDifferences | None:
+        transport = partial(self._balancers.call_member, balancer)
         try:
-            response = await self._balancers.call_member(
-                balancer,
-                "compare_file_settings",
-                self._report,
-                timeout=FILE_REPORT_SECONDS,
-            )
+            return await send(transport, self._report, timeout=FILE_REPORT_SECONDS)
         except ApiError:
             return None  # It is down, or runs a release that lacks the call.
-        return msgspec.json.decode(response, type=FileDifferences)
 
     async def _compare(self) -> None:
         names = self._membership.topology.balancers.names

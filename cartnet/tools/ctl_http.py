@@ -17,8 +17,21 @@ from cartnet.ops.errors import ToolError
 from cartnet.ops.operator_login import OperatorPassword
 from cartnet.replication.cluster.topology import Group, Kind, Member, Topology
 from cartnet.replication.replica.status import Status
-from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary
+from cartnet.shop.accounts.calls import RESET_OPERATOR_PASSWORD
+from cartnet.shop.accounts.totp.calls import CREATE_LOGIN_CODE, REMOVE_TOTP
+from cartnet.shop.api.call import BoundCall
+from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.catalogue.calls import CHANGE_ITEM, GET_INVENTORY, PUT_ITEM, SET_STOCK
+from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary, ShardVerb
 from cartnet.tools.http_client import ConsoleSession
+from cartnet.web.definitions import (
+    CONTROL_REPLICA,
+    CONTROL_SHARD,
+    CREATE_SHARD,
+    GET_CLUSTER,
+    GET_SHARDS,
+    TRANSFER,
+)
 
 
 class _ReportedGroup(msgspec.Struct):
@@ -45,24 +58,22 @@ class HttpInventory:
     async def call(
         self, call: str, args: Mapping[str, Any], /, *, resend: bool
     ) -> msgspec.Raw:
-        if call == "reset_operator_password":
+        if call == RESET_OPERATOR_PASSWORD.name:
             raise ApiError(
                 "forbidden",
                 "to reset a lost password, run this on a host of the cluster without"
                 " --url; to change a known one, use the operator's page",
             )
-        if call in ("remove_totp", "create_login_code"):
+        if call in (REMOVE_TOTP.name, CREATE_LOGIN_CODE.name):
             raise _admin_port_error()
-        if call == "set_stock":
-            response = await self._set_stock(args["item"], args["stock"])
-        else:
-            response = await self._console.call(call, args)
-        return msgspec.Raw(msgspec.json.encode(response))
+        if call == SET_STOCK.name:
+            return await self._set_stock(args["item"], args["stock"])
+        return await self._console.call(call, args)
 
-    async def _set_stock(self, item: str, stock: int) -> Any:
-        change = {"item": item, "stock": stock}
+    async def _set_stock(self, item: str, stock: int) -> msgspec.Raw:
+        change = CHANGE_ITEM(item=item, stock=stock)
         try:
-            return await self._console.call("change_item", change)
+            return await send_raw(self._console.call, change)
         except ApiError as error:
             if error.code not in {"not_found", "unavailable", "bad_request"}:
                 raise
@@ -70,14 +81,14 @@ class HttpInventory:
         # Release 0.1.0 can only replace a whole item. The same goes for an inventory
         # that is still being upgraded from it.
         try:
-            inventory = await self._console.call("get_inventory", {})
+            inventory = await send_raw(self._console.call, GET_INVENTORY())
         except ApiError as second:
             # A shop with a large catalogue must be newer than release 0.1.0. Its
             # refusal of the first call was therefore real, so raise that error.
             raise (refusal if second.code == "too_large" else second) from None
-        for fields in inventory["items"]:
+        for fields in msgspec.json.decode(inventory)["items"]:
             if fields.pop("id") == item:
-                return await self._console.call("put_item", fields | change)
+                return await self._console.call(PUT_ITEM.name, fields | change.args)
         raise ApiError("not_found", f"no item is called {item}")
 
 
@@ -88,21 +99,17 @@ class HttpShards:
         self._console = console
 
     async def fetch(self) -> Sequence[ShardSummary]:
-        response = await self._console.call("get_shards", {})
-        return msgspec.convert(response["shards"], list[ShardSummary])
+        return (await send(self._console.call, GET_SHARDS())).shards
 
     async def add(self, name: str, addresses: Sequence[str]) -> ShardSummary:
-        args = {"name": name, "addresses": addresses}
-        return msgspec.convert(
-            await self._console.call("create_shard", args), ShardSummary
-        )
+        call = CREATE_SHARD(name=name, addresses=tuple(addresses))
+        return await send(self._console.call, call)
 
-    async def change(self, verb: str, name: str) -> ChangedShard:
-        args = {"name": _checked_name(name), "command": verb}
-        response = await self._console.call("control_shard", args)
-        return msgspec.convert(response, ChangedShard)
+    async def change(self, verb: ShardVerb, name: str) -> ChangedShard:
+        call = CONTROL_SHARD(name=_checked_name(name), command=verb)
+        return await send(self._console.call, call)
 
-    async def call_for_user(self, call: str, username: str) -> NoReturn:
+    async def call_for_user(self, call: BoundCall[object], username: str) -> NoReturn:
         raise _admin_port_error()
 
 
@@ -142,9 +149,8 @@ class HttpCluster:
         return healed
 
     async def transfer(self, group: str, target: str) -> None:
-        await self._console.call(
-            "transfer", {"group": _checked_name(group), "to": target}
-        )
+        call = TRANSFER(group=_checked_name(group), to=target)
+        await send_raw(self._console.call, call)
 
     async def add_replica(self, group: str, address: str) -> NoReturn:
         raise _membership_error()
@@ -153,8 +159,8 @@ class HttpCluster:
         raise _membership_error()
 
     async def control(self, verb: str, name: str) -> None:
-        args = {"replica": _checked_name(name), "command": verb}
-        await self._console.call("control_replica", args)
+        call = CONTROL_REPLICA(replica=_checked_name(name), command=verb)
+        await send_raw(self._console.call, call)
 
 
 def _admin_port_error() -> ApiError:
@@ -212,9 +218,9 @@ async def _reply(commands: AdminCommandRunner, words: list[str]) -> tuple[str, b
 
 
 async def _fetch_report(console: ConsoleSession) -> _ClusterReport:
-    response = await console.call("get_cluster", {})
+    response = await send_raw(console.call, GET_CLUSTER())
     try:
-        return msgspec.convert(response, _ClusterReport)
+        return msgspec.json.decode(response, type=_ClusterReport)
     except msgspec.ValidationError as error:
         raise ConnectionError(f"its cluster report is invalid: {error}") from None
 

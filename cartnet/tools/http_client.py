@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Coroutine, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 from typing import Any, Final, TypeVar, cast
 from urllib.parse import quote, urlencode
 
@@ -24,6 +25,8 @@ from cartnet.base.errors import CODES, ApiError
 from cartnet.ops.errors import ToolError
 from cartnet.ops.operator_login import OperatorPassword
 from cartnet.replication.cluster.address import PORT_MAX
+from cartnet.shop.accounts.calls import GET_RIGHTS, LOGIN, LOGOUT
+from cartnet.shop.api.sender import send_raw
 from cartnet.tools.operator_client import CallResult, ShopCall
 from cartnet.web.http.routes import PREFIX, ROUTES
 
@@ -75,21 +78,21 @@ class ConsoleSession:
         """Log in as the operator, or check the API token. Raises like :meth:`call`."""
         self._token = password.token
         if self._token is None:
-            await password.log_in(lambda arguments: self.call("login", arguments))
+            await password.log_in(partial(self.call, LOGIN.name))
         else:
-            await self.call("get_rights", {})
+            await send_raw(self.call, GET_RIGHTS())
 
     async def close(self) -> None:
         """Log out, if the console is still reachable, and close the connections."""
         if self._session is not None:
             with suppress(ApiError, OSError):
-                await self.call("logout", {})
+                await send_raw(self.call, LOGOUT())
         await self._pool.closeCachedConnections()
 
     async def call(
         self, name: str, args: Mapping[str, Any], key: str | None = None
-    ) -> Any:
-        """Make a call through its HTTP route, and return the decoded JSON response.
+    ) -> msgspec.Raw:
+        """Make a call through its HTTP route, and return the JSON response.
 
         After a ``login``, later calls use its session, as on the line protocol.
 
@@ -111,7 +114,8 @@ class ConsoleSession:
                 n: str(v).lower() for n, v in other_args.items() if isinstance(v, bool)
             }
             path += f"?{urlencode(other_args | flags, doseq=True)}"
-        return await self.request(route.method, path, body, key, name == "login")
+        result = await self.request(route.method, path, body, key, route.call is LOGIN)
+        return msgspec.Raw(msgspec.json.encode(result))
 
     async def request(
         self,
@@ -194,10 +198,9 @@ class HttpConnection:
 
     async def _send(self, call: ShopCall) -> CallResult:
         try:
-            response = await self._session.call(call.name, call.args, call.key)
+            return await self._session.call(call.name, call.args, call.key)
         except ApiError as error:
             return error
-        return msgspec.Raw(msgspec.json.encode(response))
 
 
 def _origin(url: str) -> str:

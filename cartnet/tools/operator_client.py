@@ -19,6 +19,8 @@ from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
 from cartnet.ops.errors import ToolError
 from cartnet.ops.operator_login import OperatorPassword, needs_code
+from cartnet.shop.accounts.calls import GET_RIGHTS, LOGIN
+from cartnet.shop.api.call import BoundCall
 
 if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
@@ -53,6 +55,10 @@ class ShopCall(NamedTuple):
     name: str
     args: Mapping[str, Any]
     key: str | None = None
+
+    @classmethod
+    def of(cls, call: BoundCall[object], key: str | None = None) -> ShopCall:
+        return cls(call.name, call.args, key)
 
 
 CallResult: TypeAlias = msgspec.Raw | ApiError
@@ -125,6 +131,10 @@ class OperatorClient:
         if connection is not None:
             connection.close()
 
+    def send(self, call: BoundCall[T]) -> T:
+        """Make one call, and return its declared response. Raises like :meth:`call`."""
+        return call.decode_response(self.call(call.name, call.args, msgspec.Raw))
+
     def call(
         self, name: str, args: Mapping[str, Any], response_type: Callable[..., T]
     ) -> T:
@@ -193,11 +203,12 @@ class OperatorClient:
 
     def _log_in(self, connection: ShopConnection) -> CallResult:
         if self._password.token is not None:  # The connection sends it with each call.
-            return connection.send_all([ShopCall("get_rights", {})])[0]
-        (result,) = connection.send_all([ShopCall("login", self._password.arguments)])
+            return connection.send_all([ShopCall.of(GET_RIGHTS())])[0]
+        arguments = self._password.arguments
+        (result,) = connection.send_all([ShopCall(LOGIN.name, arguments)])
         if isinstance(result, ApiError) and needs_code(result):
             arguments = self._password.fetch_arguments_with_code()
-            (result,) = connection.send_all([ShopCall("login", arguments)])
+            (result,) = connection.send_all([ShopCall(LOGIN.name, arguments)])
         return result
 
     def _fail_over(self, error: OSError | ApiError) -> None:

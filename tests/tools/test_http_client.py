@@ -7,6 +7,7 @@ import socket
 from contextlib import closing
 from typing import Any, cast
 
+import msgspec
 import pytest
 from twisted.internet import reactor
 from twisted.internet.defer import Deferred, gatherResults, maybeDeferred
@@ -91,7 +92,8 @@ class ConsoleSessionTests(TestCase):
     async def request(
         self, response: bytes, seconds_max: float = 30, scheme: str = "http"
     ) -> object:
-        return await self.web(response, seconds_max, scheme).call("get_inventory", {})
+        web = self.web(response, seconds_max, scheme)
+        return msgspec.json.decode(await web.call("get_inventory", {}))
 
     async def test_answers(self) -> None:
         """A success returns its JSON, and an error response raises that error."""

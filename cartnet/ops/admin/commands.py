@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol, cast
 
 import msgspec
 
@@ -11,13 +11,23 @@ from cartnet.base.escapes import one_line
 from cartnet.base.limits import STOCK_MAX
 from cartnet.ops.admin.format import columns, format_list, format_shards, format_status
 from cartnet.ops.admin.replies import AdminReply
+from cartnet.shop.accounts.calls import RESET_OPERATOR_PASSWORD
+from cartnet.shop.accounts.totp.calls import CREATE_LOGIN_CODE, REMOVE_TOTP
 from cartnet.shop.api.admin_commands import (
     ADMIN_COMMANDS,
     REPLICA_CONTROLS,
     RUN_REPLICA,
 )
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.field_types import ItemId, is_valid
-from cartnet.shop.catalogue.results import Inventory, Item
+from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.catalogue.calls import (
+    GET_INVENTORY,
+    GET_ITEM,
+    RESET_INVENTORY,
+    SET_STOCK,
+)
+from cartnet.shop.catalogue.results import Item
 from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:
@@ -26,7 +36,7 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Topology
     from cartnet.replication.replica.status import Status
     from cartnet.supervisor.membership_admin import MembershipChange
-    from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary
+    from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary, ShardVerb
 
 
 def is_write_command(words: list[str]) -> bool:
@@ -61,9 +71,11 @@ class ShardControl(Protocol):
 
     async def add(self, name: str, addresses: Sequence[str], /) -> ShardSummary: ...
 
-    async def change(self, verb: str, name: str, /) -> ChangedShard: ...
+    async def change(self, verb: ShardVerb, name: str, /) -> ChangedShard: ...
 
-    async def call_for_user(self, call: str, username: str, /) -> None: ...
+    async def call_for_user(
+        self, call: BoundCall[object], username: str, /
+    ) -> None: ...
 
 
 class ClusterControl(Protocol):
@@ -150,7 +162,7 @@ class AdminCommandRunner:
                 shard = await self._cluster.shards.add(name, addresses)
                 return _shard_reply(shard, *_replica_count_warning(shard))
             case ["close-shard" | "open-shard" | "lose-shard" as command, name]:
-                verb = command.removesuffix("-shard")
+                verb = cast("ShardVerb", command.removesuffix("-shard"))
                 return _changed_shard_reply(
                     await self._cluster.shards.change(verb, name)
                 )
@@ -167,7 +179,7 @@ class AdminCommandRunner:
             case ["stock", item, quantity]:
                 return await self._set_stock(item, quantity)
             case ["reset-inventory"]:
-                await self._cluster.inventory.call("reset_inventory", {}, resend=False)
+                await self._change(RESET_INVENTORY())
                 return await self._stock(None)
             case ["reset-operator-password"]:
                 return await self._reset_operator_password()
@@ -175,8 +187,8 @@ class AdminCommandRunner:
                 return await self._remove_totp(username)
             case ["login-code"]:
                 inventory = self._cluster.inventory
-                response = await inventory.call("create_login_code", {}, resend=True)
-                return _text_reply(msgspec.json.decode(response)["code"])
+                created = await send(inventory.call, CREATE_LOGIN_CODE(), resend=True)
+                return _text_reply(created.code)
             case _:
                 raise usage_error(words[0])
 
@@ -230,12 +242,10 @@ class AdminCommandRunner:
         inventory = self._cluster.inventory
         try:
             # Release 0.1.0 has no other way to read an item.
-            response = await inventory.call("get_inventory", {}, resend=True)
+            return (await send(inventory.call, GET_INVENTORY(), resend=True)).items
         except ApiError as error:
             if error.code != "too_large":
                 raise
-        else:
-            return msgspec.json.decode(response, type=Inventory).items
         if item is None:
             raise ApiError(
                 "too_large",
@@ -244,12 +254,11 @@ class AdminCommandRunner:
         if not is_valid(item, ItemId):
             return ()
         try:
-            response = await inventory.call("get_item", {"item": item}, resend=True)
+            return (await send(inventory.call, GET_ITEM(item=item), resend=True),)
         except ApiError as refusal:
             if refusal.code != "not_found":
                 raise
             return ()
-        return (msgspec.json.decode(response, type=Item),)
 
     async def _stock(self, item: str | None) -> AdminReply:
         items = await self._read_items(item)
@@ -260,32 +269,31 @@ class AdminCommandRunner:
         rows = [[each.id, str(each.stock)] for each in items]
         return AdminReply(tuple(columns(rows)), {each.id: each.stock for each in items})
 
+    async def _change(self, call: BoundCall[object]) -> None:
+        # Do not retry: that could overwrite a change made by someone else in between.
+        await send_raw(self._cluster.inventory.call, call, resend=False)
+
     async def _set_stock(self, item: str, quantity: str) -> AdminReply:
         if not (quantity.isascii() and quantity.isdigit() and len(quantity) <= 20):
             raise _bad_stock(quantity)
         stock = int(quantity)
         if stock > STOCK_MAX:
             raise _bad_stock(quantity)
-        # Do not retry: that could overwrite a change made by someone else in between.
-        await self._cluster.inventory.call(
-            "set_stock", {"item": item, "stock": stock}, resend=False
-        )
+        await self._change(SET_STOCK(item=item, stock=stock))
         return AdminReply((f"{item}  {stock}",), {item: stock})
 
     async def _remove_totp(self, username: str) -> AdminReply:
         if username.casefold() == OPERATOR:
-            args = {"username": OPERATOR}
-            await self._cluster.inventory.call("remove_totp", args, resend=False)
+            await self._change(REMOVE_TOTP(username=OPERATOR))
         else:
-            await self._cluster.shards.call_for_user("remove_totp", username)
+            call = REMOVE_TOTP(username=username)
+            await self._cluster.shards.call_for_user(call, username)
         return _text_reply(f"removed the second factor of {username}")
 
     async def _reset_operator_password(self) -> AdminReply:
-        response = await self._cluster.inventory.call(
-            "reset_operator_password", {}, resend=False
-        )
-        password = msgspec.json.decode(response)["password"]
-        if password is None:
+        inventory = self._cluster.inventory
+        reset = await send(inventory.call, RESET_OPERATOR_PASSWORD(), resend=False)
+        if (password := reset.password) is None:
             # Do not change this text. In JSON mode, it is the only way for a client to
             # distinguish this reply from one that contains a new password.
             return _text_reply("the operator's password is the configured one again")

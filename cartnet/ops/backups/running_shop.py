@@ -26,7 +26,9 @@ from cartnet.ops.backups.format import Rows
 from cartnet.ops.errors import ToolError
 from cartnet.replication.replica.backup_source import CopyInfo, CopyStatus
 from cartnet.replication.replica.status import Status
-from cartnet.shop.shards.calls import ShardList
+from cartnet.shop.api.calls import READ_COPY, STATUS, TAKE_COPY
+from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.shards.calls import GET_SHARD_MAP
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -149,7 +151,9 @@ class _RetryBudget:
 
     async def _stopped_reason(self) -> str | None:
         """Return why the group needs repair. None if it has a working leader."""
-        outcomes = await self._client.call_members("status", timeout=STATUS_SECONDS_MAX)
+        outcomes = await self._client.call_members(
+            STATUS.name, timeout=STATUS_SECONDS_MAX
+        )
         statuses = [
             msgspec.json.decode(each, type=Status)
             for each in outcomes
@@ -174,12 +178,11 @@ async def _wait_for_shard_map(
 
 async def fetch_shard_map(directory: GroupClient) -> Sequence[ShardRow]:
     try:
-        response = await directory.call("get_shard_map", {}, resend=True)
+        return (await send(directory.call, GET_SHARD_MAP(), resend=True)).shards
     except ApiError as error:
         if error.code == "bad_request":
             return ()  # An older release has no shard map.
         raise
-    return msgspec.json.decode(response, type=ShardList).shards
 
 
 async def _copy_group(
@@ -200,8 +203,8 @@ async def _copy_group(
             writer.begin()
             for part in range(info.parts):
                 progress(f"copying {group.name}, {part + 1} of {info.parts}")
-                args = {"copy": copy, "part": part}
-                response = await client.call("read_copy", args, resend=True)
+                call = READ_COPY(copy=copy, part=part)
+                response = await send_raw(client.call, call, resend=True)
                 writer.write(_PART.decode(response).rows, group.kind)
                 retries.record_progress()
         except ApiError as error:
@@ -220,7 +223,7 @@ async def _wait_for_copy(
     environment: Environment, client: GroupClient, copy: str
 ) -> CopyInfo:
     while True:
-        response = await client.call("take_copy", {"copy": copy}, resend=True)
+        response = await send_raw(client.call, TAKE_COPY(copy=copy), resend=True)
         taken = _COPY.decode(response).taken
         if taken is not None:
             return taken

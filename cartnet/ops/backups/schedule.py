@@ -5,7 +5,6 @@ from __future__ import annotations
 import sys
 from typing import TYPE_CHECKING, Any, Final
 
-import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.utils import getProcessOutputAndValue
 
@@ -14,7 +13,8 @@ from cartnet.base.timeouts import pause
 from cartnet.ops.backups.folder import BackupFolder, Listing
 from cartnet.ops.backups.format import OMISSION
 from cartnet.replication.replica.status import BackupStatus
-from cartnet.shop.orders.results import OffsetRanges
+from cartnet.shop.api.sender import send
+from cartnet.shop.orders.calls import LIST_PLACES
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -120,18 +120,13 @@ class BackupSchedule:
         while not self._stopped:
             seconds, is_leader = CHECK_SECONDS, bool(self._leaders)
             try:
-                response = await inventory.call(
-                    "list_places", {"limit": 1}, resend=True
-                )
+                places = await send(inventory.call, LIST_PLACES(limit=1), resend=True)
             except ApiError:
                 seconds = RETRY_SECONDS
             else:
                 is_leader = bool(self._leaders)
                 # The order feed's name is the inventory's group id.
-                await self._check(
-                    msgspec.json.decode(response, type=OffsetRanges).feed,
-                    is_leader=is_leader,
-                )
+                await self._check(places.feed, is_leader=is_leader)
             if not self._stopped and is_leader == bool(self._leaders):
                 self._sleep = pause(self._environment.clock, seconds)
                 await self._sleep.addErrback(lambda error: error.trap(CancelledError))

@@ -14,6 +14,7 @@ from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.listener import Listener, listen_on
 from cartnet.replication.replica.status import Heartbeat, Status
 from cartnet.replication.rpc.handshake import Identity
+from cartnet.shop.api.calls import HEARTBEAT, STATUS, SUPERVISE
 from cartnet.shop.assembly.definitions import CALL_TABLE, decode_arguments
 
 if TYPE_CHECKING:
@@ -173,18 +174,18 @@ class Gateway:
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         match request.call:
-            case "status" | "heartbeat":
+            case STATUS.name | HEARTBEAT.name:
                 decode_arguments(request.call, request.args, trusted=caller.trusted)
                 status = self.status()
                 heartbeat = Heartbeat(self.name, role=status.role, leader=status.leader)
-                return succeed(status if request.call == "status" else heartbeat)
-            case "supervise":
+                return succeed(status if request.call == STATUS.name else heartbeat)
+            case SUPERVISE.name:
                 if not caller.trusted:
                     raise ApiError(
                         "forbidden",
                         "only the cluster's own processes may make this call",
                     )
-                command = decode_arguments("supervise", request.args, trusted=True)
+                command = decode_arguments(request.call, request.args, trusted=True)
                 return self._supervise(cast("Supervise", command))
             case _:
                 return self._calls.call(request, caller)

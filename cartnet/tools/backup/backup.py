@@ -36,6 +36,7 @@ from cartnet.replication.storage import owner
 from cartnet.server import command_reactor
 from cartnet.server.clients import group_clients
 from cartnet.server.pictures import connect_to_replicas
+from cartnet.shop.api.calls import HEARTBEAT
 from cartnet.shop.pictures.names import BUCKETS
 from cartnet.tools.backup.file_reader import find_shards, open_group
 from cartnet.tools.backup.file_writer import writing_to
@@ -173,7 +174,7 @@ def connect(configuration: Configuration, reactor: Any) -> Iterator[RunningShop]
 
 async def _is_any_replica_up(clients: Iterable[GroupClient]) -> bool:
     requests = [
-        Deferred.fromCoroutine(client.call_member(name, "heartbeat"))
+        Deferred.fromCoroutine(client.call_member(name, HEARTBEAT.name))
         for client in clients
         for name in client.group.names
     ]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import msgspec
@@ -11,7 +12,8 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.ops.errors import ToolError
 from cartnet.replication.replica.status import Status
-from cartnet.shop.api.responses import ShopId
+from cartnet.shop.api.calls import GET_SHOP_ID, SUPERVISE
+from cartnet.shop.api.sender import send, send_raw
 from cartnet.tools.backup.backup import connect
 from cartnet.tools.backup.live_shop import is_inventory_running
 from cartnet.tools.backup.upload import DatabaseSource
@@ -66,17 +68,17 @@ async def _ask_replicas(configuration: Configuration, reactor: Any) -> OwnShop |
     with connect(configuration, reactor) as shop:
         client = shop.inventory
         deadline = shop.environment.clock.seconds() + _ANSWER_SECONDS_MAX
-        reply = await client.call("get_shop_id", resend=True, deadline=deadline)
+        call = GET_SHOP_ID.bind(None)
+        shop_id = (await send(client.call, call, resend=True, deadline=deadline)).id
         found = await gather(_ask_rounds(client, name) for name in client.group.names)
-    shop_id = msgspec.json.decode(reply, type=ShopId).id
     return OwnShop(shop_id, dict(filter(None, found))) if shop_id else None
 
 
 async def _ask_rounds(client: GroupClient, member: str) -> tuple[str, int] | None:
     with suppress(ApiError):
-        reply = await client.call_member(
-            member, "supervise", {"command": "status"}, timeout=_ANSWER_SECONDS_MAX
-        )
+        transport = partial(client.call_member, member)
+        call = SUPERVISE(command="status")
+        reply = await send_raw(transport, call, timeout=_ANSWER_SECONDS_MAX)
         offsite = msgspec.json.decode(reply, type=Status).offsite
         if offsite is not None and offsite.chain is not None:
             return offsite.chain, offsite.rounds

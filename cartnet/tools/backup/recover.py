@@ -29,6 +29,7 @@ from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.recovery import force_single_voter
 from cartnet.server import command_reactor
 from cartnet.server.clients import group_clients
+from cartnet.shop.api.calls import STATUS
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.tools.backup.reconcile import after_recovery, after_shard_recovery
 from cartnet.tools.backup.recover_files import SurvivingFile, lock_surviving_files
@@ -94,7 +95,7 @@ async def _leader(reactor: Any, configuration: Configuration, group: str) -> str
         await Discovery(membership, {group: client}, environment.clock).query_all()
         for name in membership.combined.group(group).names:
             try:
-                response = await client.call_member(name, "status")
+                response = await client.call_member(name, STATUS.name)
             except ApiError:
                 continue
             status = msgspec.json.decode(response, type=Status)

@@ -13,9 +13,13 @@ from typing import TYPE_CHECKING, Any, Protocol
 import msgspec
 
 from cartnet.base.timeouts import gather
-from cartnet.shop.catalogue.results import DescribedItems
-from cartnet.shop.picture_copies.calls import ITEMS_PER_COPY_MAX
-from cartnet.shop.picture_copies.results import PictureCopies
+from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.catalogue.calls import LIST_ITEMS
+from cartnet.shop.picture_copies.calls import (
+    FIND_PICTURE_COPIES,
+    ITEMS_PER_COPY_MAX,
+    USE_PICTURE_COPY,
+)
 from cartnet.shop.pictures.links import in_batches, links_of
 from cartnet.tools.copy_pictures.downloader import DOWNLOADS_AT_ONCE
 from cartnet.tools.copy_pictures.http_get import NotCopied
@@ -27,7 +31,7 @@ if TYPE_CHECKING:
 class Shop(Protocol):
     """The interface of :class:`~cartnet.tools.copy_pictures.shop_client.ShopClient`."""
 
-    async def call(self, name: str, args: Mapping[str, Any]) -> Any: ...
+    async def call(self, name: str, args: Mapping[str, Any]) -> msgspec.Raw: ...
 
     async def upload(self, data: bytes) -> str: ...
 
@@ -75,8 +79,8 @@ class Copier:
         """
         await self._read_items()
         for urls in in_batches(self._items_by_url):
-            found = await self._shop.call("find_picture_copies", {"urls": urls})
-            self._earlier_copies |= msgspec.convert(found, PictureCopies).copies
+            found = await send(self._shop.call, FIND_PICTURE_COPIES(urls=tuple(urls)))
+            self._earlier_copies |= found.copies
         self.counts.links = len(self._items_by_url)
         queue = iter(self._items_by_url)
         await gather(self._work(queue) for _ in range(DOWNLOADS_AT_ONCE))
@@ -84,17 +88,16 @@ class Copier:
             raise self._error
 
     async def _read_items(self) -> None:
-        args: dict[str, str] = {}
+        call = LIST_ITEMS()
         while True:
-            response = await self._shop.call("list_items", args)
-            page = msgspec.convert(response, DescribedItems)
+            page = await send(self._shop.call, call)
             for item in page.items:
                 for url in links_of(item):
                     self._items_by_url.setdefault(url, []).append(item.id)
             self.counts.items += len(page.items)
             if page.next is None:
                 return
-            args = {"after": page.next}
+            call = LIST_ITEMS(after=page.next)
 
     async def _work(self, queue: Iterator[str]) -> None:
         """Copy pictures until none is left, or any worker has met an error."""
@@ -116,5 +119,5 @@ class Copier:
         items = self._items_by_url[url]
         for start in range(0, len(items), ITEMS_PER_COPY_MAX):
             some = items[start : start + ITEMS_PER_COPY_MAX]
-            args = {"url": url, "picture": picture, "items": some}
-            await self._shop.call("use_picture_copy", args)
+            call = USE_PICTURE_COPY(url=url, picture=picture, items=tuple(some))
+            await send_raw(self._shop.call, call)

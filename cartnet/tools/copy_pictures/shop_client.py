@@ -52,8 +52,8 @@ class ShopClient:
     async def close(self) -> None:
         await self._console.close()
 
-    async def call(self, name: str, args: Mapping[str, Any]) -> Any:
-        """Make a call, and return its decoded response.
+    async def call(self, name: str, args: Mapping[str, Any]) -> msgspec.Raw:
+        """Make a call, and return its response.
 
         :raises ToolError: if the shop refuses it, or stays unavailable.
         """

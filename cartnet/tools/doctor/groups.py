@@ -6,6 +6,7 @@ The web server tells that only to staff, who cannot log in to a stopped shop.
 from __future__ import annotations
 
 from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
@@ -14,6 +15,8 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.ops.errors import ToolError
 from cartnet.replication.replica.status import Status
+from cartnet.shop.api.calls import SUPERVISE
+from cartnet.shop.api.sender import send_raw
 from cartnet.tools.backup.backup import connect
 
 if TYPE_CHECKING:
@@ -29,9 +32,9 @@ async def find_stopped(configuration: Configuration, reactor: Any) -> dict[str, 
 
     async def ask(client: GroupClient, member: str) -> None:
         with suppress(ApiError):
-            reply = await client.call_member(
-                member, "supervise", {"command": "status"}, timeout=_ANSWER_SECONDS_MAX
-            )
+            transport = partial(client.call_member, member)
+            call = SUPERVISE(command="status")
+            reply = await send_raw(transport, call, timeout=_ANSWER_SECONDS_MAX)
             if reason := msgspec.json.decode(reply, type=Status).stopped:
                 reasons[client.group.name] = reason
 

@@ -14,8 +14,6 @@ from http import HTTPStatus
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-import msgspec
-
 from cartnet.base.errors import ApiError
 from cartnet.ops import ctl
 from cartnet.ops.backups.offsite.bucket import open_bucket, require_settings
@@ -23,7 +21,7 @@ from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.listing import BucketReader
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import split
-from cartnet.shop.catalogue.results import Inventory
+from cartnet.shop.catalogue.calls import CHANGE_ITEMS, GET_ITEMS, SharedChangeArgs
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS, is_demo_item
 from cartnet.tools.doctor.shop import local_server
 from cartnet.tools.operator_client import run_as_operator
@@ -208,12 +206,12 @@ def hide_demo_items(configuration: Configuration) -> None:
 
 
 def _hide_demo_items(client: OperatorClient) -> list[str]:
-    query = {"ids": [item.id for item in INITIAL_ITEMS]}
-    on_sale = client.call("get_items", query, Inventory).items
+    demo_ids = tuple(item.id for item in INITIAL_ITEMS)
+    on_sale = client.send(GET_ITEMS(ids=demo_ids)).items
     ids = [item.id for item in on_sale if is_demo_item(item)]
     if ids:
-        change = {"items": [{"ids": ids, "hidden": True}]}
-        client.call("change_items", change, msgspec.Raw)
+        change = SharedChangeArgs(ids=tuple(ids), hidden=True)
+        client.send(CHANGE_ITEMS(items=(change,)))
     return ids
 
 

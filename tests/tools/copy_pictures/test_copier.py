@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import msgspec
 import pytest
 from twisted.internet.defer import Deferred
 
@@ -44,7 +45,7 @@ class Shop:
         self.calls_left -= name == "use_picture_copy"
         if self.calls_left < 0:
             raise ToolError("the shop is down")
-        return self.ask(name, **args)
+        return msgspec.json.encode(self.ask(name, **args))
 
     async def upload(self, data):
         return copy(data.decode())

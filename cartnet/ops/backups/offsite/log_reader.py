@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import math
 from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -21,6 +22,8 @@ from cartnet.ops.backups.running_shop import fetch_shard_map
 from cartnet.ops.errors import ToolError
 from cartnet.replication.replica.log_source import LOG_HOLD_SECONDS, LogPart
 from cartnet.replication.storage.journal import NULL_COMMAND
+from cartnet.shop.api.calls import HOLD_LOG, READ_LOG
+from cartnet.shop.api.sender import send_raw
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Collection, Iterable
@@ -65,8 +68,8 @@ async def read_log(
     """
     name, deadline = client.group.name, clock.seconds() + READ_LOG_SECONDS_MAX
     try:
-        args = {"after": after}
-        reply = await client.call("read_log", args, resend=True, deadline=deadline)
+        call = READ_LOG(after=after)
+        reply = await send_raw(client.call, call, resend=True, deadline=deadline)
     except ApiError as error:
         if error.code == "not_found":
             raise ChainBroken(
@@ -169,13 +172,12 @@ class LogReader:
 
     async def _hold_logs(self) -> None:
         async def hold(tail: _Tail, member: str) -> None:
-            args = {"reader": self._id, "after": tail.end}
+            transport = partial(tail.client.call_member, member)
+            call = HOLD_LOG(reader=self._id, after=tail.end)
             # Ignore a failure. At worst, unread entries are compacted away, and a new
             # chain has to be started.
             with suppress(ApiError):
-                await tail.client.call_member(
-                    member, "hold_log", args, timeout=READ_LOG_SECONDS_MAX
-                )
+                await send_raw(transport, call, timeout=READ_LOG_SECONDS_MAX)
 
         topology = self._shop.membership.topology
         await gather(
