@@ -24,8 +24,8 @@ from cartnet.ops.backups.completeness import (
 )
 from cartnet.ops.backups.format import Rows
 from cartnet.ops.errors import ToolError
-from cartnet.replication.replica.backup_source import CopyInfo, CopyStatus
 from cartnet.replication.replica.status import Status
+from cartnet.replication.rpc.responses import CopyInfo, CopyStatus
 from cartnet.shop.api.calls import READ_COPY, STATUS, TAKE_COPY
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.shards.calls import GET_SHARD_MAP

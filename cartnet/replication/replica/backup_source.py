@@ -8,6 +8,7 @@ import msgspec
 from twisted.internet.defer import maybeDeferred
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.rpc.responses import CopyInfo, CopyPart, CopyStatus
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -23,32 +24,6 @@ COPY_IDLE_SECONDS_MAX: Final = 60.0
 
 COPY_DONE_SECONDS: Final = 3.0
 """A snapshot taken for a backup is discarded this long after its last part was read."""
-
-
-class CopyInfo(msgspec.Struct, frozen=True):
-    """Describes a finished copy of a group's tables.
-
-    :ivar index: the last log index that the copy includes.
-    :ivar version: the format version of the tables.
-    """
-
-    index: int
-    version: int
-    digest: str
-    parts: int
-
-
-class CopyStatus(msgspec.Struct, frozen=True):
-    """The state of a copy. ``taken`` is null until the copy is ready."""
-
-    copy: str
-    taken: CopyInfo | None
-
-
-class CopyPart(msgspec.Struct, frozen=True):
-    """One part of a :class:`~cartnet.replication.storage.snapshot.Snapshot`."""
-
-    rows: msgspec.Raw
 
 
 class BackupSource:

@@ -22,9 +22,10 @@ from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import NotInMemory, Tables
 from cartnet.replication.raft.follower import Follower
 from cartnet.replication.replica.flush_schedule import FlushSchedule
-from cartnet.replication.replica.log_source import LogHolds, LogPart, not_in_log
+from cartnet.replication.replica.log_source import LogHolds, not_in_log
 from cartnet.replication.replica.pending_requests import PendingProposals, PendingReads
 from cartnet.replication.replica.snapshots import SnapshotTransfers
+from cartnet.replication.rpc.responses import LogPart
 from cartnet.replication.storage.transaction import Write
 
 if TYPE_CHECKING:

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-import msgspec
-
 from cartnet.base.errors import ApiError
 
 if TYPE_CHECKING:
@@ -13,31 +11,6 @@ if TYPE_CHECKING:
 
 LOG_HOLD_SECONDS: Final = 60.0
 """A replica keeps log entries for a backup this long after the backup last asked."""
-
-
-class LogPart(msgspec.Struct, frozen=True):
-    """The commands of the committed entries after the index that a backup asked for.
-
-    :ivar previous_term: the term of the entry at that index.
-    :ivar last_term: the term of this part's last entry, or ``previous_term`` if the
-        part is empty.
-    :ivar end: the last applied index. A read up to it has every acknowledged write.
-    :ivar term: the leader's term.
-    :ivar group_id: the group's id, or null if it is still being formed.
-    :ivar epoch: the epoch of the group's last restore or recovery, or 0.
-    :ivar digest: the newest digest of the tables that the leader has recorded, or null.
-    :ivar digest_index: the index at which the tables had that digest.
-    """
-
-    commands: list[msgspec.Raw]
-    previous_term: int
-    last_term: int
-    end: int
-    term: int
-    group_id: str | None
-    epoch: int
-    digest: str | None
-    digest_index: int
 
 
 def not_in_log(after: int) -> ApiError:

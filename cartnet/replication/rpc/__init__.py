@@ -7,6 +7,7 @@ Read in this order::
     requests.py       encodes and decodes requests
     field_types.py    constrained types for request fields
     arguments.py      the arguments of the calls that every replica serves
+    responses.py      the responses of those calls that a backup makes
     call_table.py     the application's description of its calls
     replies.py        encodes and decodes replies and events
     raft_messages.py  encodes and decodes Raft's messages

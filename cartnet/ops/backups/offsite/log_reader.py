@@ -20,7 +20,8 @@ from cartnet.ops.backups.completeness import needed_shards
 from cartnet.ops.backups.offsite.layout import Round, Segment
 from cartnet.ops.backups.running_shop import fetch_shard_map
 from cartnet.ops.errors import ToolError
-from cartnet.replication.replica.log_source import LOG_HOLD_SECONDS, LogPart
+from cartnet.replication.replica.log_source import LOG_HOLD_SECONDS
+from cartnet.replication.rpc.responses import LogPart
 from cartnet.replication.storage.journal import NULL_COMMAND
 from cartnet.shop.api.calls import HOLD_LOG, READ_LOG
 from cartnet.shop.api.sender import send_raw
