@@ -59,9 +59,6 @@ class _Part(msgspec.Struct):
     rows: Rows
 
 
-_PART = msgspec.json.Decoder(_Part)
-
-
 @dataclass(frozen=True)
 class RunningShop:
     """The clients with which a backup reads a shop that runs on replicas.
@@ -203,9 +200,9 @@ async def _copy_group(
             writer.begin()
             for part in range(info.parts):
                 progress(f"copying {group.name}, {part + 1} of {info.parts}")
-                call = READ_COPY(copy=copy, part=part)
-                response = await send_raw(client.call, call, resend=True)
-                writer.write(_PART.decode(response).rows, group.kind)
+                call = READ_COPY(copy=copy, part=part).decoded_as(_Part)
+                response = await send(client.call, call, resend=True)
+                writer.write(response.rows, group.kind)
                 retries.record_progress()
         except ApiError as error:
             if error.code == "bad_request":

@@ -6,14 +6,12 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-import msgspec
-
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.ops.errors import ToolError
 from cartnet.replication.replica.status import Status
 from cartnet.shop.api.calls import GET_SHOP_ID, SUPERVISE
-from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.api.sender import send
 from cartnet.tools.backup.backup import connect
 from cartnet.tools.backup.live_shop import is_inventory_running
 from cartnet.tools.backup.upload import DatabaseSource
@@ -77,9 +75,9 @@ async def _ask_replicas(configuration: Configuration, reactor: Any) -> OwnShop |
 async def _ask_rounds(client: GroupClient, member: str) -> tuple[str, int] | None:
     with suppress(ApiError):
         transport = partial(client.call_member, member)
-        call = SUPERVISE(command="status")
-        reply = await send_raw(transport, call, timeout=_ANSWER_SECONDS_MAX)
-        offsite = msgspec.json.decode(reply, type=Status).offsite
+        call = SUPERVISE(command="status").decoded_as(Status)
+        status = await send(transport, call, timeout=_ANSWER_SECONDS_MAX)
+        offsite = status.offsite
         if offsite is not None and offsite.chain is not None:
             return offsite.chain, offsite.rounds
     return None

@@ -7,11 +7,10 @@ from __future__ import annotations
 
 import importlib
 from contextlib import ExitStack, closing, suppress
+from functools import partial
 from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
-
-import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
@@ -30,6 +29,7 @@ from cartnet.replication.storage.recovery import force_single_voter
 from cartnet.server import command_reactor
 from cartnet.server.clients import group_clients
 from cartnet.shop.api.calls import STATUS
+from cartnet.shop.api.sender import send
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.tools.backup.reconcile import after_recovery, after_shard_recovery
 from cartnet.tools.backup.recover_files import SurvivingFile, lock_surviving_files
@@ -93,12 +93,12 @@ async def _leader(reactor: Any, configuration: Configuration, group: str) -> str
     client = clients[group]
     try:
         await Discovery(membership, {group: client}, environment.clock).query_all()
+        call = STATUS.bind(None).decoded_as(Status)
         for name in membership.combined.group(group).names:
             try:
-                response = await client.call_member(name, STATUS.name)
+                status = await send(partial(client.call_member, name), call)
             except ApiError:
                 continue
-            status = msgspec.json.decode(response, type=Status)
             if status.role == "leader" and status.stopped is None:
                 return name
         return None

@@ -9,14 +9,12 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-import msgspec
-
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.ops.errors import ToolError
 from cartnet.replication.replica.status import Status
 from cartnet.shop.api.calls import SUPERVISE
-from cartnet.shop.api.sender import send_raw
+from cartnet.shop.api.sender import send
 from cartnet.tools.backup.backup import connect
 
 if TYPE_CHECKING:
@@ -33,9 +31,9 @@ async def find_stopped(configuration: Configuration, reactor: Any) -> dict[str, 
     async def ask(client: GroupClient, member: str) -> None:
         with suppress(ApiError):
             transport = partial(client.call_member, member)
-            call = SUPERVISE(command="status")
-            reply = await send_raw(transport, call, timeout=_ANSWER_SECONDS_MAX)
-            if reason := msgspec.json.decode(reply, type=Status).stopped:
+            call = SUPERVISE(command="status").decoded_as(Status)
+            status = await send(transport, call, timeout=_ANSWER_SECONDS_MAX)
+            if reason := status.stopped:
                 reasons[client.group.name] = reason
 
     with suppress(ToolError), connect(configuration, reactor) as shop:
