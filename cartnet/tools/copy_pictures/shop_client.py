@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
 from twisted.internet.defer import DeferredLock
@@ -33,6 +33,9 @@ _RESPONSE_SECONDS: Final = 180.0
 It is long because an upload may queue behind other uploads, each of which may take 45
 seconds to process.
 """
+
+
+T = TypeVar("T")
 
 
 class ShopClient:
@@ -87,7 +90,7 @@ class ShopClient:
             raise NotCopied("the picture is damaged or incomplete")
         return uploaded.picture
 
-    async def _retry(self, send: Callable[[], Awaitable[Any]]) -> Any:
+    async def _retry(self, send: Callable[[], Awaitable[T]]) -> T:
         deadline = self._clock.seconds() + STALL_SECONDS_MAX
         while True:
             seconds = RETRY_PAUSE_SECONDS
