@@ -25,9 +25,9 @@ from cartnet.ops.backups.completeness import (
 from cartnet.ops.backups.format import Rows
 from cartnet.ops.errors import ToolError
 from cartnet.replication.replica.status import Status
-from cartnet.replication.rpc.responses import CopyInfo, CopyStatus
+from cartnet.replication.rpc.responses import CopyInfo
 from cartnet.shop.api.calls import READ_COPY, STATUS, TAKE_COPY
-from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.api.sender import send
 from cartnet.shop.shards.calls import GET_SHARD_MAP
 
 if TYPE_CHECKING:
@@ -51,8 +51,6 @@ RETRY_SECONDS_MAX: Final = 60.0
 
 STATUS_SECONDS_MAX: Final = 1.0
 """The timeout for asking a replica why its group cannot be copied."""
-
-_COPY = msgspec.json.Decoder(CopyStatus)
 
 
 class _Part(msgspec.Struct):
@@ -220,8 +218,7 @@ async def _wait_for_copy(
     environment: Environment, client: GroupClient, copy: str
 ) -> CopyInfo:
     while True:
-        response = await send_raw(client.call, TAKE_COPY(copy=copy), resend=True)
-        taken = _COPY.decode(response).taken
+        taken = (await send(client.call, TAKE_COPY(copy=copy), resend=True)).taken
         if taken is not None:
             return taken
         await deferLater(environment.clock, POLL_SECONDS)

@@ -19,6 +19,7 @@ from cartnet.replication.rpc.arguments import (
     Supervise,
     TakeCopy,
 )
+from cartnet.replication.rpc.responses import CopyPart, CopyStatus, LogPart
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.responses import InventoryVersions, KnownGroups, OwnStatus, ShopId
@@ -114,11 +115,17 @@ REMOVE_REPLICA: Final = Call(
     "remove_replica", RemoveReplica, "replica", response=MembershipReport, group="any"
 )
 
-TAKE_COPY: Final = Call("take_copy", TakeCopy, "replica", group="any")
+TAKE_COPY: Final = Call(
+    "take_copy", TakeCopy, "replica", response=CopyStatus, group="any"
+)
 
-READ_COPY: Final = Call("read_copy", ReadCopy, "replica", group="any")
+READ_COPY: Final = Call(
+    "read_copy", ReadCopy, "replica", response=CopyPart, group="any"
+)
 
-READ_LOG: Final = Call("read_log", ReadLog, "replica", is_read=True, group="any")
+READ_LOG: Final = Call(
+    "read_log", ReadLog, "replica", response=LogPart, is_read=True, group="any"
+)
 
 HOLD_LOG: Final = Call("hold_log", HoldLog, "replica", group="any")
 

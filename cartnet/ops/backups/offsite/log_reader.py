@@ -24,7 +24,7 @@ from cartnet.replication.replica.log_source import LOG_HOLD_SECONDS
 from cartnet.replication.rpc.responses import LogPart
 from cartnet.replication.storage.journal import NULL_COMMAND
 from cartnet.shop.api.calls import HOLD_LOG, READ_LOG
-from cartnet.shop.api.sender import send_raw
+from cartnet.shop.api.sender import send, send_raw
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Collection, Iterable
@@ -45,8 +45,6 @@ not answer in time is left out of that upload.
 """
 
 _HOLD_INTERVAL_SECONDS: Final = LOG_HOLD_SECONDS / 6
-
-_decode = msgspec.json.Decoder(LogPart).decode
 
 
 class ChainBroken(ToolError):
@@ -70,7 +68,7 @@ async def read_log(
     name, deadline = client.group.name, clock.seconds() + READ_LOG_SECONDS_MAX
     try:
         call = READ_LOG(after=after)
-        reply = await send_raw(client.call, call, resend=True, deadline=deadline)
+        return await send(client.call, call, resend=True, deadline=deadline)
     except ApiError as error:
         if error.code == "not_found":
             raise ChainBroken(
@@ -80,7 +78,6 @@ async def read_log(
         if error.code == "bad_request":
             reason = "its leader runs an older release"
         raise ApiError(error.code, f"{name} cannot be read: {reason}") from None
-    return _decode(reply)
 
 
 class _Tail:
