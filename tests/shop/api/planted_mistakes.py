@@ -36,7 +36,7 @@ async def wrong_argument_type(client: Client) -> None:
 
 
 async def wrong_response_type(client: Client) -> ShardNames:
-    return await send(client.call, calls.GET_SHARD_MAP(), resend=True)  # return-value
+    return await send(client.call, calls.GET_SHARD_MAP(), resend=True)  # arg-type
 
 
 def wrong_handler_result(dispatcher: Dispatcher, routes: Routes) -> None:

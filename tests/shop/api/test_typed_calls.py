@@ -26,7 +26,7 @@ MAY_USE_STRINGS = (
     "shop/checkout/coordinator.py",
 )
 
-SENDER = re.compile(r"(\w*_)?(call|ask|send|forward|dispatch)(_\w+)?|Request|\w+Call")
+SENDER = re.compile(r"(\w*_)?(call|ask|forward|dispatch)(_\w+)?|_?send|Request|\w+Call")
 
 
 class PageArgs(Arguments, frozen=True):
