@@ -15,9 +15,10 @@ from msgspec import Struct
 from msgspec.structs import FieldInfo, fields
 
 from cartnet.base.resources import resource
+from cartnet.replication.replica.status import Heartbeat, Status
 from cartnet.replication.rpc.field_types import LogLines
 from cartnet.shop.addresses.calls import AddressArgs
-from cartnet.shop.api import field_types, responses
+from cartnet.shop.api import field_types
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS, REPLICA_CONTROLS
 from cartnet.shop.api.arguments import describe_type
 from cartnet.shop.api.call import Call
@@ -47,7 +48,8 @@ EXPLAINED: Final = {
     Order: "order",
     DescribedItem: "described item",
     Item: "item",
-    responses.OwnStatus: "[state](#a-replicas-state)",
+    Status: "[state](#a-replicas-state)",
+    Heartbeat: "[state](#a-replicas-state)",
     ClusterReport: "the cluster",
     Settings: "settings",
     SharedChangeArgs: "change",

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import msgspec
 
-from cartnet.shop.api.identity import Whoami  # noqa: F401
 from cartnet.shop.sessions.users import AccountIdentity
 
 

@@ -8,6 +8,7 @@ from cartnet.base import versions
 from cartnet.replication.cluster.membership_view import MembershipReport
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.store import Versions
+from cartnet.replication.replica.status import Heartbeat, Status
 from cartnet.replication.rpc.arguments import (
     AddReplica,
     Cancel,
@@ -22,7 +23,7 @@ from cartnet.replication.rpc.arguments import (
 from cartnet.replication.rpc.responses import CopyPart, CopyStatus, LogPart
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.responses import InventoryVersions, KnownGroups, OwnStatus, ShopId
+from cartnet.shop.api.responses import InventoryVersions, KnownGroups, ShopId
 
 CANCEL: Final = Call(
     "cancel",
@@ -46,7 +47,7 @@ STATUS: Final = Call(
     NoArguments,
     "anyone",
     "Get the replica's status. Only replica ports serve it",
-    OwnStatus,
+    Status,
     group="any",
 )
 
@@ -55,7 +56,7 @@ HEARTBEAT: Final = Call(
     NoArguments,
     "anyone",
     "Get the replica's name, term, role and leader. Only replica ports serve it",
-    OwnStatus,
+    Heartbeat,
     group="any",
 )
 

@@ -11,10 +11,6 @@ class Done(msgspec.Struct):
     done: str
 
 
-class OwnStatus(msgspec.Struct):
-    """A replica's status, as :mod:`cartnet.replication.replica.status` defines it."""
-
-
 class ShopId(msgspec.Struct):
     """The shop's id, which is null until the shop has started for the first time."""
 

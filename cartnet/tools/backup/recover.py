@@ -21,7 +21,6 @@ from cartnet.replication.client.discovery import Discovery
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import slot_of
 from cartnet.replication.raft.quorum import majority
-from cartnet.replication.replica.status import Status
 from cartnet.replication.storage import digest, join_marker, journal, owner
 from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.folders import sync_folder
@@ -93,7 +92,7 @@ async def _leader(reactor: Any, configuration: Configuration, group: str) -> str
     client = clients[group]
     try:
         await Discovery(membership, {group: client}, environment.clock).query_all()
-        call = STATUS.bind(None).decoded_as(Status)
+        call = STATUS.bind(None)
         for name in membership.combined.group(group).names:
             try:
                 status = await send(partial(client.call_member, name), call)

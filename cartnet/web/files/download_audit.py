@@ -9,8 +9,9 @@ from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.audit import AuditRecord
-from cartnet.shop.accounts.calls import GET_RIGHTS, WHOAMI
+from cartnet.shop.accounts.calls import GET_RIGHTS
 from cartnet.shop.api.audit import session_id
+from cartnet.shop.api.identity import WHOAMI
 from cartnet.shop.api.sender import send
 from cartnet.shop.assembly.rate_limits import FollowUpCaller
 from cartnet.web.files.retry import call_once

@@ -24,7 +24,8 @@ from cartnet.base.timeouts import with_timeout
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.accounts.calls import LOGOUT
-from cartnet.shop.accounts.results import Session, Whoami
+from cartnet.shop.accounts.results import Session
+from cartnet.shop.api.identity import Whoami
 from cartnet.web.files import upload_limits as uploads
 from cartnet.web.files.books_export import JOURNAL, TAX_REPORT, BooksExport
 from cartnet.web.files.catalogue import CatalogueFileHandlers
