@@ -29,7 +29,9 @@ from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
 from cartnet.server.last_upload import upload_last_changes
+from cartnet.shop.api.sender import send_raw
 from cartnet.shop.assembly.rate_limits import unknown_calls
+from cartnet.shop.catalogue.calls import GET_INVENTORY
 from cartnet.supervisor.child_processes import ChildProcessSupervisor
 from cartnet.supervisor.in_process import InProcessSupervisor
 from cartnet.supervisor.lifeline import SUPERVISED, report_started
@@ -304,7 +306,9 @@ class Process(Service):
         """Wait until the inventory group is initialised with an operator account."""
         while True:
             try:
-                await self._cluster.inventory.call("get_inventory", {}, resend=True)
+                await send_raw(
+                    self._cluster.inventory.call, GET_INVENTORY(), resend=True
+                )
             except ApiError as error:
                 if error.code == "too_large":
                     return

@@ -9,7 +9,6 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
-import msgspec
 from twisted.internet.defer import Deferred
 from twisted.internet.selectreactor import SelectReactor
 from twisted.python.failure import Failure
@@ -20,7 +19,8 @@ from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.storage.owner import StartError
 from cartnet.server.clients import group_clients, with_tls
 from cartnet.server.system_environment import system_environment
-from cartnet.shop.shards.calls import ShardList
+from cartnet.shop.api.sender import send
+from cartnet.shop.shards.calls import GET_SHARD_MAP
 
 if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
@@ -60,11 +60,10 @@ async def _fetch(configuration: Configuration, name: str, reactor: Any) -> list[
     try:
         for stale in (False, True):  # Without a leader, any balancer's map will do.
             with suppress(ApiError):
-                response = await balancers.call(
-                    "get_shard_map", {}, stale=stale, resend=True
+                found = await send(
+                    balancers.call, GET_SHARD_MAP(), stale=stale, resend=True
                 )
-                rows = msgspec.json.decode(response, type=ShardList).shards
-                return [row.group for row in rows if row.addresses]
+                return [row.group for row in found.shards if row.addresses]
         return []
     finally:
         clients.stop()

@@ -16,7 +16,6 @@ from cartnet.shop.api.field_types import (
     Flag,
     GroupId,
     LinkSecret,
-    OrderId,
     OrdersLimit,
     SingleLine,
 )
@@ -43,6 +42,7 @@ from cartnet.shop.books.results import (
     ShardEntries,
     TaxReport,
 )
+from cartnet.shop.documents.calls import READ_DOCUMENT, DocumentId, ReadDocumentArgs
 from cartnet.shop.documents.results import Document
 
 DOCUMENTS_PER_PAGE_DEFAULT: Final = 100
@@ -68,9 +68,6 @@ FirstCount = Annotated[
         ge=1, le=FIRST_COUNT_MAX, description=f"an integer from 1 to {FIRST_COUNT_MAX}"
     ),
 ]
-DocumentId = Annotated[
-    str, Meta(pattern=r"\A[0-9]{1,18}-[01]\Z", description="a document's id")
-]
 Date = Annotated[
     str,
     Meta(
@@ -92,11 +89,6 @@ class StartInvoiceSeriesArgs(Arguments, frozen=True):
     prefix: Logged[Prefix]
     first: FirstCount = 1
     by: Trusted[SingleLine] | None = None
-
-
-class ReadDocumentArgs(Arguments, frozen=True):
-    order: OrderId
-    document: DocumentId
 
 
 class GetDocumentArgs(ReadDocumentArgs, frozen=True):
@@ -277,15 +269,6 @@ class ListShardEntriesArgs(Arguments, frozen=True):
 class EraseBuyersArgs(Arguments, frozen=True):
     before: Date
 
-
-READ_DOCUMENT: Final = Call(
-    "read_document",
-    ReadDocumentArgs,
-    "replica",
-    response=Document,
-    is_large=True,
-    group="shard",
-)
 
 LIST_DOCUMENT_TASKS: Final = Call(
     "list_document_tasks",

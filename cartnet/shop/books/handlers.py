@@ -38,7 +38,7 @@ class LedgerHandlers:
 
     async def _number(
         self, context: RequestContext[calls.NumberDocumentsArgs]
-    ) -> object:
+    ) -> Numbered:
         dispatcher, times = self._dispatcher, context.args.legacy_times
         saved = await dispatcher.read_linearizable(context, settings.saved)
         current = saved or self._from_file

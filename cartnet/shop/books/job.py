@@ -3,28 +3,19 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Final, TypeVar
 
-import msgspec
-from msgspec.structs import asdict
 from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
 from cartnet.base.timeouts import gather, pause
+from cartnet.shop.api.sender import send
+from cartnet.shop.books import calls
 from cartnet.shop.books.ledger import group_id_of
-from cartnet.shop.books.results import (
-    DocumentCounts,
-    DocumentTasks,
-    LedgerCounts,
-    Numbered,
-    Progress,
-    Reconciled,
-    ShardEntries,
-)
+from cartnet.shop.books.results import DocumentTasks
 from cartnet.shop.documents.days import date_at
 from cartnet.shop.documents.rules import keeps_books
-from cartnet.shop.machines.results import NoResult
 from cartnet.shop.pricing.tax import home_of
 from cartnet.shop.shards.job import POLL_SECONDS, ShardJob
 
@@ -36,6 +27,7 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
+    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.settings.cache import SettingsCache
 
 COMPARISON_SECONDS: Final = 300
@@ -103,7 +95,7 @@ class BooksJob(ShardJob):
     async def serve(self, shard: Client) -> bool:
         try:
             await self._compare_if_due(shard)
-            tasks = await self._call(shard, "list_document_tasks", DocumentTasks)
+            tasks = await self._send(shard, calls.LIST_DOCUMENT_TASKS())
             if tasks.entries:
                 await self._number(shard, tasks)
         except ApiError:
@@ -119,37 +111,23 @@ class BooksJob(ShardJob):
             await self._erase_if_due(shard)
         return False
 
-    async def _call(
-        self, group: Client, call: str, response: type[T], /, **args: Any
-    ) -> T:
+    async def _send(self, group: Client, call: BoundCall[T]) -> T:
         deadline = self._clock.seconds() + self._request_timeout
-        raw = await group.call(call, args, resend=True, deadline=deadline)
-        return msgspec.json.decode(raw, type=response)
+        return await send(group.call, call, resend=True, deadline=deadline)
 
     async def _number(self, shard: Client, tasks: DocumentTasks) -> None:
-        numbered = await self._call(
-            self._inventory,
-            "number_documents",
-            Numbered,
-            entries=tasks.entries,
-            legacy_times=tasks.legacy_times,
-        )
+        number = calls.NUMBER_DOCUMENTS(tasks.entries, tasks.legacy_times)
+        numbered = await self._send(self._inventory, number)
         group_id = group_id_of(tasks.entries[0])
-        await self._call(
-            shard, "finish_documents", NoResult, group_id=group_id, **asdict(numbered)
-        )
+        finish = calls.FINISH_DOCUMENTS(group_id, numbered.numbers, numbered.letterhead)
+        await self._send(shard, finish)
 
     async def _store_legacy(self, shard: Client) -> None:
         settings = self._settings.current
         country, region = home_of(settings)
-        await self._call(
-            shard,
-            "store_legacy_documents",
-            Progress,
-            country=country,
-            region=region,
-            taxed_by_region=sorted({r.country for r in settings.tax_rates if r.region}),
-        )
+        taxed_by_region = sorted({r.country for r in settings.tax_rates if r.region})
+        store = calls.STORE_LEGACY_DOCUMENTS(country, region, tuple(taxed_by_region))
+        await self._send(shard, store)
 
     async def _erase_if_due(self, shard: Client) -> None:
         name, settings = shard.group.name, self._settings.current
@@ -157,7 +135,7 @@ class BooksJob(ShardJob):
             return
         year = int(date_at(self._store.now(), settings.timezone)[:4])
         before = f"{year - settings.invoice_years}-01-01"
-        if not (await self._call(shard, "erase_buyers", Progress, before=before)).count:
+        if not (await self._send(shard, calls.ERASE_BUYERS(before=before))).count:
             self._erase_at[name] = self._clock.seconds() + ERASURE_SECONDS
 
     # --- After data was lost ---------------------------------------------------------
@@ -167,12 +145,10 @@ class BooksJob(ShardJob):
         name = shard.group.name
         if self._clock.seconds() < self._compare_at.get(name, 0):
             return
-        stored = await self._call(shard, "count_documents", DocumentCounts)
+        stored = await self._send(shard, calls.COUNT_DOCUMENTS())
         if stored.group_id is None:
             return
-        entered = await self._call(
-            self._inventory, "count_ledger", LedgerCounts, group_id=stored.group_id
-        )
+        entered = await self._send(self._inventory, calls.COUNT_LEDGER(stored.group_id))
         # A document that has no number in its shard may already be in the ledger.
         surplus = entered.entries - stored.numbered
         if not 0 <= surplus <= stored.unnumbered:
@@ -184,19 +160,17 @@ class BooksJob(ShardJob):
     async def _reconcile(self, shard: Client, group_id: str, position: int) -> None:
         after, rebuilt, lost = None, 0, 0
         while True:
-            page = await self._call(
-                shard, "list_shard_entries", ShardEntries, after=after
-            )
+            page = await self._send(shard, calls.LIST_SHARD_ENTRIES(after=after))
             if page.group_id != group_id:
                 return  # The shard has been wiped meanwhile, and so has a new id.
-            result = await self._call(
-                self._inventory,
-                "reconcile_ledger",
-                Reconciled,
+            reconcile = calls.RECONCILE_LEDGER(
                 position=position,
                 after=after,
-                **asdict(page),
+                group_id=group_id,
+                entries=page.entries,
+                through=page.through,
             )
+            result = await self._send(self._inventory, reconcile)
             rebuilt, lost = rebuilt + result.rebuilt, lost + result.lost
             if (after := page.through) is None:
                 break

@@ -9,9 +9,10 @@ from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.books import calls
 from cartnet.shop.books.reports import add_up
-from cartnet.shop.books.results import DocumentTasks, PartialReport
+from cartnet.shop.documents.calls import READ_DOCUMENT
 from cartnet.shop.orders.calls import GET_ORDER, VIEW_ORDER, GetOrderArgs, ViewOrderArgs
 from cartnet.shop.shards.probe import PROBE_SECONDS_MAX
 
@@ -20,11 +21,9 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.books.results import TaxReport
     from cartnet.shop.orders.shard_ids import ShardIds
     from cartnet.shop.routing.routes import Routes
-
-_decode_partial = msgspec.json.Decoder(PartialReport).decode
-_decode_tasks = msgspec.json.Decoder(DocumentTasks).decode
 
 
 class BooksRoutes:
@@ -39,7 +38,7 @@ class BooksRoutes:
 
     async def _get_document(
         self, context: RequestContext[calls.GetDocumentArgs]
-    ) -> object:
+    ) -> msgspec.Raw:
         """Return an invoice or a credit note, if the caller may read its order."""
         args = context.args
         if args.access_key is None:
@@ -48,29 +47,23 @@ class BooksRoutes:
             link = ViewOrderArgs(args.order, args.access_key)
             await self._routes.call(VIEW_ORDER, link, context)
         shard = await self._ids.of_order(args.order, context.deadline)
-        return await shard.call(
-            "read_document",
-            {"order": args.order, "document": args.document},
-            resend=True,
-            deadline=context.deadline,
-        )
+        read = READ_DOCUMENT(order=args.order, document=args.document)
+        return await send_raw(shard.call, read, resend=True, deadline=context.deadline)
 
     async def _get_tax_report(
         self, context: RequestContext[calls.PeriodArgs]
-    ) -> object:
+    ) -> TaxReport:
         """Sum the ledger page by page, with a full request timeout for each page."""
         seconds = context.deadline - self._clock.seconds()
         await self._routes.require_right(context)
         shards = await self._routes.forwarder.shards.all(context.deadline)
         has_older = any(await gather(map(self._has_older_orders, shards)))
-        args, total = msgspec.to_builtins(context.args), None
+        inventory = self._routes.forwarder.inventory
+        args, total = calls.SumLedgerArgs(context.args.since, context.args.until), None
         while True:
             deadline = self._clock.seconds() + seconds
-            page = _decode_partial(
-                await self._routes.forwarder.inventory.call(
-                    "sum_ledger", args, resend=True, deadline=deadline
-                )
-            )
+            call = calls.SUM_LEDGER.bind(args)
+            page = await send(inventory.call, call, resend=True, deadline=deadline)
             report = page.report
             if total is not None:
                 rows, lost = total.rows + report.rows, total.lost + report.lost
@@ -78,7 +71,7 @@ class BooksRoutes:
             if page.next is None:
                 awaits = has_older and report.keeps_books
                 return replace(report, awaits_older_orders=awaits)
-            args, total = {**args, "after": page.next}, report
+            args, total = replace(args, after=page.next), report
 
     async def _has_older_orders(self, shard: Client) -> bool:
         """Return whether a shard has old orders that are not in the ledger yet.
@@ -87,10 +80,8 @@ class BooksRoutes:
         """
         deadline = self._clock.seconds() + PROBE_SECONDS_MAX
         try:
-            tasks = _decode_tasks(
-                await shard.call(
-                    calls.LIST_DOCUMENT_TASKS.name, {}, resend=True, deadline=deadline
-                )
+            tasks = await send(
+                shard.call, calls.LIST_DOCUMENT_TASKS(), resend=True, deadline=deadline
             )
         except ApiError:
             return False

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, cast
 
 from msgspec.structs import asdict
 
@@ -11,11 +11,13 @@ from cartnet.base.timeouts import gather
 from cartnet.shop.books import calls, shard_rules
 from cartnet.shop.books.commands import EraseBuyers
 from cartnet.shop.books.results import Progress
+from cartnet.shop.documents.calls import READ_DOCUMENT, ReadDocumentArgs
 from cartnet.shop.orders.commands import StoreLegacyDocuments
 
 if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.documents.results import Document
 
 _LEGACY_ORDERS_IN_FLIGHT: Final = 8
 """The most old orders (from before bookkeeping began) whose invoices and credit notes
@@ -29,11 +31,11 @@ class DocumentHandlers:
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
-        dispatcher.serve(calls.READ_DOCUMENT, self._read)
+        dispatcher.serve(READ_DOCUMENT, self._read)
         dispatcher.serve(calls.STORE_LEGACY_DOCUMENTS, self._store_legacy)
         dispatcher.serve(calls.ERASE_BUYERS, self._erase_buyers)
 
-    async def _read(self, context: RequestContext[calls.ReadDocumentArgs]) -> object:
+    async def _read(self, context: RequestContext[ReadDocumentArgs]) -> Document:
         args = context.args
         found = await self._dispatcher.read_linearizable(
             context, lambda tables: shard_rules.find(tables, args.order, args.document)
@@ -44,7 +46,7 @@ class DocumentHandlers:
 
     async def _store_legacy(
         self, context: RequestContext[calls.StoreLegacyDocumentsArgs]
-    ) -> object:
+    ) -> Progress:
         """Store the documents of orders from before bookkeeping began.
 
         Stop after half of the request timeout.
@@ -64,11 +66,12 @@ class DocumentHandlers:
 
     async def _erase_buyers(
         self, context: RequestContext[calls.EraseBuyersArgs]
-    ) -> object:
+    ) -> Progress:
         before = context.args.before
         due = await self._dispatcher.read_linearizable(
             context, lambda tables: shard_rules.erasable(tables, before)
         )
         if not due:
             return Progress(0)
-        return await self._dispatcher.propose(EraseBuyers(before), context.deadline)
+        erased = await self._dispatcher.propose(EraseBuyers(before), context.deadline)
+        return cast("Progress", erased)

@@ -31,6 +31,7 @@ from cartnet.shop.api.marks import Advertised, Omittable, Trusted, marked_fields
 from cartnet.shop.checkout.commands import (
     RequestedLine,
 )
+from cartnet.shop.checkout.results import BatchDecided
 from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.pricing.calls import MethodId, QuoteArgs
 from cartnet.shop.pricing.results import Choice
@@ -192,6 +193,7 @@ CHECKOUT: Final = Call(
 )
 
 
+# The response is a `Decision`, which cannot be declared because it is a union.
 TAKE: Final = Call(
     "take",
     AllocateStockArgs,
@@ -205,6 +207,7 @@ TAKE_BATCH: Final = Call(
     "take_batch",
     AllocateBatchArgs,
     "replica",
+    response=BatchDecided,
     count_nested_keys=lambda args: sum(map(TAKE.count_keys, args.takes)),
     group="inventory",
 )

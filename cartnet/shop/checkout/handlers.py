@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, cast
 
 import msgspec
 from msgspec.structs import replace
@@ -23,12 +23,12 @@ from cartnet.shop.checkout.commands import (
     Restock,
 )
 from cartnet.shop.checkout.machine import known_result
-from cartnet.shop.checkout.results import CheckoutBegun
+from cartnet.shop.checkout.results import BatchDecided, CheckoutBegun
 from cartnet.shop.checkout.saga import Superseded
 from cartnet.shop.machines.idempotency import CONFLICT
 from cartnet.shop.orders import contact_arguments, contacts
 from cartnet.shop.orders.private_links import new_access_key
-from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
 from cartnet.shop.orders.views import for_customer
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.quote import NO_CHOICE
@@ -85,9 +85,11 @@ class CheckoutHandlers:
         self._currency = currency
         dispatcher.serve(calls.CHECKOUT, guesses.wrap(self._checkout))
 
-    async def _checkout(self, context: RequestContext[calls.CheckoutArgs]) -> object:
+    async def _checkout(
+        self, context: RequestContext[calls.CheckoutArgs]
+    ) -> PlacedOrder:
         try:
-            return await self._place_or_repeat(context)
+            return as_placed(await self._place_or_repeat(context))
         except ApiError as error:
             if (cart := error.details.get("cart")) is not None:
                 # The client replaces its cart with this one, so it must be complete.
@@ -294,7 +296,7 @@ class AllocationHandlers:
 
     async def _allocate_batch(
         self, context: RequestContext[calls.AllocateBatchArgs]
-    ) -> object:
+    ) -> BatchDecided:
         if self._dispatcher.store.version < AllocateBatch.since:
             # Answer `bad_request`, as an older release does, so that the shard sends
             # its allocations singly. After `unavailable`, it would retry the batch.
@@ -303,7 +305,8 @@ class AllocationHandlers:
                 "the inventory accepts no batches until its upgrade has finished",
             )
         command = AllocateBatch(tuple(map(self._build_command, context.args.takes)))
-        return await self._dispatcher.propose(command, context.deadline)
+        decided = await self._dispatcher.propose(command, context.deadline)
+        return cast("BatchDecided", decided)
 
     def _build_command(self, args: calls.AllocateStockArgs) -> AllocateStock:
         """Build an allocation from the arguments that the format version supports."""

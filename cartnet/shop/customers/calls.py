@@ -7,10 +7,10 @@ from typing import Final
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
-from cartnet.shop.accounts.calls import IdentityArgs
 from cartnet.shop.accounts.results import AccountList, UsernameList
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Email, PageCursor
+from cartnet.shop.api.identity import IdentityArgs
 from cartnet.shop.customers.commands import RaiseEpoch
 from cartnet.shop.customers.results import ErasedOrders, GuestData, OpenOrders
 

@@ -22,7 +22,7 @@ from cartnet.shop.customers.guest_data import is_guest_with, is_same_address
 from cartnet.shop.customers.results import GuestData
 from cartnet.shop.documents.results import Document
 from cartnet.shop.orders.calls import FIND_ORDERS, FindOrders
-from cartnet.shop.orders.results import Order, Orders
+from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.search import OrderPosition
 from cartnet.shop.orders.views import for_customer
 from cartnet.shop.withdrawals.calls import (
@@ -31,7 +31,6 @@ from cartnet.shop.withdrawals.calls import (
     WITHDRAWALS_PER_PAGE_MAX,
     ListWithdrawalsArgs,
 )
-from cartnet.shop.withdrawals.results import Withdrawals
 
 if TYPE_CHECKING:
     from cartnet.shop.api.call import Call
@@ -71,7 +70,7 @@ class GuestExport:
     async def _read_orders(self, before: str | None) -> GuestData:
         """Search for the address as text, and keep the orders that have exactly it."""
         search = FindOrders(text=self._email[:CONTACT_CHARACTERS_MAX], before=before)
-        found = await self._call(FIND_ORDERS, search, Orders)
+        found = await self._fetch(FIND_ORDERS, search)
         orders: list[Order] = []
         documents: list[Document] = []
         cursor, bytes_left = found.next or _ALL_WITHDRAWALS, ORDERS_PAGE_BYTES_MAX
@@ -79,7 +78,7 @@ class GuestExport:
             if not is_guest_with(order.user, order.contact, self._email):
                 continue
             of_order = await gather(
-                self._call(GET_DOCUMENT, GetDocumentArgs(order.id, each.id), Document)
+                self._fetch(GET_DOCUMENT, GetDocumentArgs(order.id, each.id))
                 for each in order.documents or ()
             )
             bytes_left -= _size([order, of_order])
@@ -93,7 +92,7 @@ class GuestExport:
     async def _add_withdrawals(self, page: GuestData) -> GuestData:
         """Add the next statements from the address, even those that name no order."""
         args = ListWithdrawalsArgs(limit=WITHDRAWALS_PER_PAGE_MAX, before=page.next)
-        found = await self._call(LIST_WITHDRAWALS, args, Withdrawals)
+        found = await self._fetch(LIST_WITHDRAWALS, args)
         if found.missing_shards:
             raise ApiError(
                 "unavailable", "Part of the shop is not responding. Try again later."
@@ -105,9 +104,9 @@ class GuestExport:
         ]
         return replace(page, withdrawals=tuple(own), next=found.next)
 
-    async def _call(self, call: Call[A], args: A, response_type: type[T]) -> T:
+    async def _fetch(self, call: Call[A, T], args: A) -> T:
         response = await self._routes.call(call, args, self._context)
-        return msgspec.json.decode(msgspec.json.encode(response), type=response_type)
+        return call.decode_response(msgspec.json.encode(response))
 
 
 def _size(value: object) -> int:

@@ -16,8 +16,8 @@ from cartnet.shop.sessions.users import AccountIdentity
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.accounts.calls import IdentityArgs
     from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.identity import IdentityArgs
     from cartnet.shop.api.request_context import RequestContext
 
 NAMES_PER_PAGE_MAX: Final = 200

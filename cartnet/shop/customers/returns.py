@@ -15,11 +15,10 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-import msgspec
-
 from cartnet.shop.accounts import directory
-from cartnet.shop.accounts.results import AccountList
 from cartnet.shop.api.errors import read_timed_out
+from cartnet.shop.api.sender import send
+from cartnet.shop.customers.calls import LIST_ACCOUNTS, RAISE_EPOCH, RELEASE_NAME
 from cartnet.shop.sessions.users import AccountIdentity
 
 if TYPE_CHECKING:
@@ -38,16 +37,17 @@ async def release_taken_names(
     name, after = shard.group.name, ""
     # Raise the epoch first. The shard then refuses any delayed sign-up, which could
     # otherwise add an account that the scan below has already passed.
-    await shard.call("raise_epoch", {"epoch": epoch}, resend=True)
+    await send(shard.call, RAISE_EPOCH(epoch=epoch), resend=True)
     while True:
-        response = await shard.call("list_accounts", {"after": after}, resend=True)
-        page = msgspec.json.decode(response, type=AccountList).accounts
+        response = await send(shard.call, LIST_ACCOUNTS(after=after), resend=True)
+        page = response.accounts
         if not page:
             return
         reading = dispatcher.store.read(partial(_select_taken, name, page))
         deadline = dispatcher.environment.clock.seconds() + dispatcher.request_timeout
         for account in await dispatcher.wait_until(deadline, reading, read_timed_out):
-            await shard.call("release_name", msgspec.to_builtins(account), resend=True)
+            release = RELEASE_NAME(user=account.user, created_at=account.created_at)
+            await send(shard.call, release, resend=True)
         after = page[-1].user
 
 

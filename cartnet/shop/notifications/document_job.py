@@ -12,13 +12,15 @@ from twisted.internet.defer import CancelledError, Deferred
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause, with_timeout
 from cartnet.shop.api.errors import timed_out
+from cartnet.shop.api.sender import send
+from cartnet.shop.documents.calls import READ_DOCUMENT
 from cartnet.shop.documents.pdf.extra import can_make_pdfs
 from cartnet.shop.documents.pdf.renderer import PdfFailed
 from cartnet.shop.documents.results import Document
 from cartnet.shop.notifications import document_rules
+from cartnet.shop.notifications.calls import READ_RECIPIENT
 from cartnet.shop.notifications.commands import DeferDocumentMail, RemoveDocumentMail
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.results import Recipient
 from cartnet.shop.notifications.sending.mail_retries import after_failure
 
 if TYPE_CHECKING:
@@ -192,7 +194,7 @@ class DocumentMailJob:
         document = await self._numbered(mail)
         # Ask for the order's current e-mail address. The one in the document may have
         # been corrected or erased since.
-        to = await self._call(mail, "read_recipient", Recipient)
+        to = await send(self._call_shard, READ_RECIPIENT(order=mail.order_id))
         if not to.email:
             return
         if self._send_mail is None:
@@ -205,24 +207,19 @@ class DocumentMailJob:
         await self._send_mail(message, f"document.{digest[:24]}")
 
     async def _numbered(self, mail: DocumentMailRow) -> Document:
+        read = READ_DOCUMENT(document=mail.document, order=mail.order_id)
         for _ in range(_NUMBER_POLLS_MAX):
-            found = await self._call(
-                mail, "read_document", Document, document=mail.document
-            )
+            found = await send(self._call_shard, read)
             if found.date is not None:
                 return found
             await pause(self._clock, _POLL_SECONDS)
         raise Undelivered("the document has no number yet")
 
-    async def _call(
-        self, mail: DocumentMailRow, call: str, response: type[T], /, **args: Any
-    ) -> T:
-        """Make a call to the shard that stores the order which a mail is about."""
+    async def _call_shard(self, call: str, args: dict[str, Any]) -> msgspec.Raw:
+        """Make a call to the shard of the order in its argument ``order``."""
         deadline = self._clock.seconds() + self._request_timeout
-        shard = await self._shards.of_order(mail.order_id, deadline)
-        args["order"] = mail.order_id
-        raw = await shard.call(call, args, resend=True, deadline=deadline)
-        return msgspec.json.decode(raw, type=response)
+        shard = await self._shards.of_order(args["order"], deadline)
+        return await shard.call(call, args, resend=True, deadline=deadline)
 
     def _in_time(self, request: Deferred[T]) -> Deferred[T]:
         return with_timeout(self._clock, self._request_timeout, request, timed_out)

@@ -50,7 +50,7 @@ class SubscriberHandlers:
         dispatcher.serve(calls.RETRY_MAIL, self._retry_mail)
         dispatcher.serve(calls.DISCARD_MAIL, self._discard_mail)
 
-    async def _list_subscribers(self, context: RequestContext) -> object:
+    async def _list_subscribers(self, context: RequestContext) -> Receivers:
         def query(tables: Tables) -> Receivers:
             subscribers = all_subscribers(tables)
             return Receivers(tuple(_describe(tables, each) for each in subscribers))
@@ -59,7 +59,7 @@ class SubscriberHandlers:
 
     async def _resume_subscriber(
         self, context: RequestContext[calls.ResumeSubscriberArgs]
-    ) -> object:
+    ) -> Receivers:
         name = context.args.name
         subscribers = await self._dispatcher.read_linearizable(context, all_subscribers)
         for each in subscribers:
@@ -75,19 +75,21 @@ class SubscriberHandlers:
 
     async def _list_undelivered_mail(
         self, context: RequestContext[calls.OrderMailArgs]
-    ) -> object:
+    ) -> UndeliveredMails:
         order, now = context.args.order, self._dispatcher.store.now()
         return await self._dispatcher.read_linearizable(
             context, lambda tables: _list_mails(tables, order, now)
         )
 
-    async def _retry_mail(self, context: RequestContext[calls.OrderMailArgs]) -> object:
+    async def _retry_mail(
+        self, context: RequestContext[calls.OrderMailArgs]
+    ) -> UndeliveredMails:
         await self._dispatcher.propose(RetryMail(context.args.order), context.deadline)
         return await self._list_undelivered_mail(context)
 
     async def _discard_mail(
         self, context: RequestContext[calls.OrderMailArgs]
-    ) -> object:
+    ) -> UndeliveredMails:
         order = context.args.order
         held_back = partial(undelivered.held_back, order=order)
         while await self._dispatcher.read_linearizable(context, held_back):

@@ -13,7 +13,9 @@ from cartnet.base.timeouts import with_timeout
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.api.poller import CoalescingPoller
+from cartnet.shop.api.sender import send_raw
 from cartnet.shop.orders import events as order_events
+from cartnet.shop.orders.calls import PLACE_EVENTS
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -85,8 +87,8 @@ class EventReporter:
             )
             if shard_id is not None and events > self._reported:
                 name = self._store.group.name
-                args = {"group_id": shard_id, "events": events, "shard": name}
-                call = self._inventory.call("place_events", args, resend=True)
+                report = PLACE_EVENTS(group_id=shard_id, events=events, shard=name)
+                call = send_raw(self._inventory.call, report, resend=True)
                 await self._with_timeout(call)
                 self._reported = events
         except ApiError:

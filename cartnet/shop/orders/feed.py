@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from functools import partial
 from itertools import pairwise
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred
@@ -11,6 +12,8 @@ from twisted.internet.defer import CancelledError, Deferred
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, ORDERS_PAGE_BYTES_MAX
 from cartnet.base.timeouts import pause
+from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.orders import calls
 from cartnet.shop.orders.results import OffsetRange, OffsetRanges
 
 if TYPE_CHECKING:
@@ -22,10 +25,13 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client, WatchHandle
     from cartnet.replication.replica.interfaces import Sink
+    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.orders.shard_ids import ShardIds
 
 EVENTS_AT_ONCE_MAX: Final = 100
 """The most order events that are read at once for a subscriber."""
+
+T = TypeVar("T")
 
 
 class FeedEvent(msgspec.Struct, frozen=True):
@@ -39,7 +45,6 @@ class _Orders(msgspec.Struct):
     orders: list[msgspec.Raw]
 
 
-_RANGES = msgspec.json.Decoder(OffsetRanges)
 _ORDERS = msgspec.json.Decoder(_Orders)
 _encode = msgspec.json.Encoder().encode
 
@@ -64,7 +69,7 @@ class OrderFeed:
         *,
         with_access_keys: bool = False,
     ) -> None:
-        self._options = {"with_access_keys": True} if with_access_keys else {}
+        self._with_access_keys = with_access_keys
         self._inventory = inventory
         self._clock = clock
         self._request_timeout = request_timeout
@@ -93,8 +98,8 @@ class OrderFeed:
             ) from None
 
     async def ask_shard(
-        self, call: str, order: str, deadline: float
-    ) -> msgspec.Raw | None:
+        self, call: BoundCall[T], order: str, deadline: float
+    ) -> T | None:
         """Make a call about an order to its shard. Return None if that is lost.
 
         :raises ApiError: The shard did not respond.
@@ -102,19 +107,16 @@ class OrderFeed:
         shard = await self._ids.find(order.rpartition("-")[0], deadline)
         if shard is None:
             return None
-        args = {"order": order}
-        return await shard.call(call, args, resend=True, deadline=deadline)
+        return await send(shard.call, call, resend=True, deadline=deadline)
 
     async def _read(
         self, after: str | None, limit: int, deadline: float
     ) -> list[FeedEvent]:
-        response = await self._inventory.call(
-            "list_places",
-            {"limit": limit} if after is None else {"after": after, "limit": limit},
-            resend=True,
-            deadline=deadline,
-        )
-        ranges = _RANGES.decode(response)
+        if after is None:
+            call = calls.LIST_PLACES(limit=limit)
+        else:
+            call = calls.LIST_PLACES(after=after, limit=limit)
+        ranges = await send(self._inventory.call, call, resend=True, deadline=deadline)
         orders: dict[str, Iterator[msgspec.Raw]] = {}
         shard_error: ApiError | None = None
         for group_id, parts in _by_shard(ranges.parts).items():
@@ -137,21 +139,18 @@ class OrderFeed:
         numbers = [n + 1 for part in parts for n in range(part.after, part.through)]
         after, through = min(numbers) - 1, max(numbers)
         shard = await self._ids.find(group_id, deadline)
-        args = {"group_id": group_id, "after": after, "through": through}
+        read = partial(calls.LIST_EVENTS, group_id, after, through)
         # PostgreSQL leaves gaps in the numbers, and may publish them out of sequence.
         if any(one.through != next_one.after for one, next_one in pairwise(parts)):
-            args["numbers"] = numbers
+            read = partial(read, numbers=tuple(numbers))
+        call = read(with_access_keys=True) if self._with_access_keys else read()
         # Events never change, so try a stale read from any replica first.
         for stale in (True, False):
             if shard is None:
                 break
             try:
-                response = await shard.call(
-                    "list_events",
-                    {**args, **self._options},
-                    stale=stale,
-                    resend=True,
-                    deadline=deadline,
+                response = await send_raw(
+                    shard.call, call, stale=stale, resend=True, deadline=deadline
                 )
             except ApiError as refused:
                 if refused.code != "not_found":
@@ -205,7 +204,7 @@ class OrderFeed:
         self._waiting[wake] = None
         if self._following is None:
             self._following = self._inventory.watch(
-                "watch_places", lambda: None, self._on_offset
+                calls.WATCH_PLACES.name, lambda: None, self._on_offset
             )
         return grown
 

@@ -73,7 +73,7 @@ class OffsetHandlers(Listener):
 
     async def _list_offsets(
         self, context: RequestContext[calls.ListOffsetsArgs]
-    ) -> object:
+    ) -> OffsetRanges:
         after, limit = context.args.after, context.args.limit
 
         def query(tables: Tables) -> OffsetRanges:
@@ -87,14 +87,14 @@ class OffsetHandlers(Listener):
 
         return await self._dispatcher.read_linearizable(context, query)
 
-    async def _watch_offsets(self, context: RequestContext) -> object:
+    async def _watch_offsets(self, context: RequestContext) -> WatchResult:
         return WatchResult(self._feed.subscribe)
 
-    async def _list_shards(self, context: RequestContext) -> object:
+    async def _list_shards(self, context: RequestContext) -> shard_calls.ShardNames:
         names = await self._dispatcher.read_linearizable(
             context, feed_offsets.shards_with_orders
         )
-        return {"shards": names}
+        return shard_calls.ShardNames(names)
 
 
 def _parse_cursor(cursor: str, feed_id: str) -> int:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hmac
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Protocol
 
 import msgspec
 from msgspec.structs import replace
@@ -20,7 +20,13 @@ from cartnet.shop.orders.commands import ConfirmPayment, CorrectOrder
 from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.private_links import new_access_key
-from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.results import (
+    EventOrders,
+    Order,
+    OrdersPage,
+    PlacedOrder,
+    as_placed,
+)
 from cartnet.shop.orders.views import for_customer, for_staff
 from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.sessions.users import GUEST_PREFIX
@@ -30,9 +36,8 @@ if TYPE_CHECKING:
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.api.request_context import RequestContext, Response
     from cartnet.shop.checkout.coordinator import Coordinator
-    from cartnet.shop.orders.results import Orders
 
 
 class _Change(Protocol):
@@ -74,30 +79,36 @@ class OrderHandlers:
 
     async def _list_orders(
         self, context: RequestContext[calls.ListOrdersArgs]
-    ) -> object:
+    ) -> Response[OrdersPage]:
         user, args = self._dispatcher.user_query(context), context.args
 
-        def query(tables: Tables) -> Orders:
+        def query(tables: Tables) -> OrdersPage:
             page = orders.list_page(tables, user(tables), args.limit, args.before)
-            return replace(page, orders=tuple(map(for_customer, page.orders)))
+            return OrdersPage(tuple(map(for_customer, page.orders)), page.next)
 
         return await self._dispatcher.read_response(context, query)
 
-    async def _get_order(self, context: RequestContext[calls.GetOrderArgs]) -> object:
+    async def _get_order(
+        self, context: RequestContext[calls.GetOrderArgs]
+    ) -> Response[PlacedOrder]:
         user, order = self._customer_query(context), context.args.order
 
-        def query(tables: Tables) -> Order:
+        def query(tables: Tables) -> PlacedOrder:
             customer = user(tables)
             found = orders.find(tables, customer, order)
             if found is None and customer is None:
                 UNKNOWN.raise_()
             if found is None:
                 raise ApiError("not_found", "You have no such order.")
-            return for_staff(found) if customer is None else for_customer(found)
+            return as_placed(
+                for_staff(found) if customer is None else for_customer(found)
+            )
 
         return await self._dispatcher.read_response(context, query)
 
-    async def _view_order(self, context: RequestContext[calls.ViewOrderArgs]) -> object:
+    async def _view_order(
+        self, context: RequestContext[calls.ViewOrderArgs]
+    ) -> PlacedOrder:
         """Return an order to a caller who has the secret of its private link."""
         found = await self._dispatcher.read_linearizable(
             context, lambda tables: orders.find(tables, None, context.args.order)
@@ -108,14 +119,14 @@ class OrderHandlers:
             UNKNOWN.raise_()
         if not hmac.compare_digest(found.access_key or "", context.args.access_key):
             UNKNOWN.raise_()
-        return for_customer(found)
+        return as_placed(for_customer(found))
 
     async def _change_order(
         self,
         context: RequestContext[_Change],
-    ) -> object:
+    ) -> PlacedOrder:
         order = await self._propose_and_restock(context)
-        return for_staff(order) if context.args.by else for_customer(order)
+        return as_placed(for_staff(order) if context.args.by else for_customer(order))
 
     async def _propose_and_restock(self, context: RequestContext[_Change]) -> Order:
         """Propose a change to an order, and wait for any restock that it starts."""
@@ -143,7 +154,7 @@ class OrderHandlers:
 
     async def _correct_order(
         self, context: RequestContext[calls.CorrectOrderArgs]
-    ) -> object:
+    ) -> PlacedOrder:
         """Correct an order's contact details, retrying if they change concurrently."""
         while True:
             command = await self._build_correction(context)
@@ -154,7 +165,7 @@ class OrderHandlers:
                     raise
             else:
                 assert isinstance(order, Order)
-                return for_staff(order)
+                return as_placed(for_staff(order))
 
     async def _build_correction(
         self, context: RequestContext[calls.CorrectOrderArgs]
@@ -178,36 +189,38 @@ class OrderHandlers:
             by=args.by,
         )
 
-    async def _find_orders(self, context: RequestContext[calls.FindOrders]) -> object:
+    async def _find_orders(
+        self, context: RequestContext[calls.FindOrders]
+    ) -> calls.FoundOrders:
         order_filter = msgspec.convert(
             context.args, search.OrderFilter, from_attributes=True
         )
 
-        def query(tables: Tables) -> Orders:
+        def query(tables: Tables) -> calls.FoundOrders:
             try:
                 page = search.find(tables, order_filter)
             except ValueError:
                 raise ApiError(
                     "not_found", "There is no such page of orders."
                 ) from None
-            return replace(page, orders=tuple(map(for_staff, page.orders)))
+            return calls.FoundOrders(tuple(map(for_staff, page.orders)), page.next)
 
         return await self._dispatcher.read_linearizable(context, query)
 
     async def _list_events(
         self, context: RequestContext[calls.ListEventsArgs]
-    ) -> object:
+    ) -> EventOrders:
         """Return the order that each requested event concerns, up to a full page."""
         args = context.args
 
-        def query(tables: Tables) -> dict[str, Any]:
+        def query(tables: Tables) -> EventOrders:
             if group_id(tables) != args.group_id:
                 UNKNOWN.raise_()
             found = orders.orders_at_events(
                 tables, args.after, args.through, args.numbers
             )
             visible = found if args.with_access_keys else map(for_staff, found)
-            return {"orders": orders.page_by_size(visible)}
+            return EventOrders(orders.page_by_size(visible))
 
         return await self._dispatcher.read(context, query)
 

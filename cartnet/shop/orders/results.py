@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, cast
 
 import msgspec
 
@@ -233,6 +233,11 @@ class PlacedOrder(Order, omit_defaults=True, frozen=True):
     """An order, with the names and prices from the time of its checkout."""
 
     stale: bool = False
+
+
+def as_placed(order: Order) -> PlacedOrder:
+    """Give an order the type of a response. Both encode alike, so no copy is made."""
+    return cast("PlacedOrder", order)
 
 
 class OrdersPage(Orders, omit_defaults=True, frozen=True):

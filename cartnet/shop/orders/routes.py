@@ -12,10 +12,11 @@ from cartnet.base.timeouts import gather
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.api.sender import send_raw
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.orders import calls, views
 from cartnet.shop.orders.feed import OrderFeed, OrderSubscription
-from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
 from cartnet.shop.orders.search import OrderPosition
 from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.shards.probe import is_response
@@ -25,7 +26,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.api.request_context import RequestContext, Response
     from cartnet.shop.orders.shard_ids import ShardIds
     from cartnet.shop.routing.routes import Routes
 
@@ -80,7 +81,7 @@ class OrderRoutes:
         routes.add(calls.WATCH_ORDERS, self._watch)
         routes.add(calls.LIST_ORDER_EVENTS, self._list_events)
 
-    async def _get(self, context: RequestContext[calls.GetOrderArgs]) -> object:
+    async def _get(self, context: RequestContext[calls.GetOrderArgs]) -> msgspec.Raw:
         if self._rights.is_inventory_session(context.request.session):
             await self._require_right(context)
         else:
@@ -93,14 +94,17 @@ class OrderRoutes:
         order = context.args.order
         return (await self._look_up(order, context))[1]
 
-    async def _view(self, context: RequestContext[calls.ViewOrderArgs]) -> object:
+    async def _view(self, context: RequestContext[calls.ViewOrderArgs]) -> msgspec.Raw:
         """Return an order to a caller who has the secret of its private link."""
-        shard = await self._ids.of_order(context.args.order, context.deadline)
+        request, deadline = context.request, context.deadline
+        shard = await self._ids.of_order(context.args.order, deadline)
         return await shard.call(
-            "view_order", context.request.args, resend=True, deadline=context.deadline
+            request.call, request.args, resend=True, deadline=deadline
         )
 
-    async def _cancel(self, context: RequestContext[calls.CancelOrderArgs]) -> object:
+    async def _cancel(
+        self, context: RequestContext[calls.CancelOrderArgs]
+    ) -> Response[PlacedOrder]:
         is_inventory_session = self._rights.is_inventory_session(
             context.request.session
         )
@@ -115,7 +119,7 @@ class OrderRoutes:
 
     async def _refund(
         self, context: RequestContext[refund_calls.RefundOrderArgs]
-    ) -> object:
+    ) -> Response[PlacedOrder]:
         if context.request.key is None:
             await self._require_right(context)
             raise ApiError(
@@ -125,14 +129,16 @@ class OrderRoutes:
             )
         return await self._forward(context)
 
-    async def _forward(self, context: RequestContext[_AboutOrder]) -> object:
+    async def _forward(
+        self, context: RequestContext[_AboutOrder]
+    ) -> Response[PlacedOrder]:
         """Check the caller's right, then forward the call to the order's shard."""
         staff = await self._require_right(context)
         shard, _ = await self._look_up(context.args.order, context)
         response = await self._forwarder.forward_as_staff(context, shard, staff.user)
         if "orders" in staff.rights:
             return response
-        return views.for_payments(msgspec.json.decode(response, type=Order))
+        return as_placed(views.for_payments(msgspec.json.decode(response, type=Order)))
 
     async def _has_right(self, context: RequestContext) -> bool:
         """Return whether a customer also has the staff right for this call."""
@@ -149,14 +155,13 @@ class OrderRoutes:
     ) -> tuple[Client, msgspec.Raw]:
         """Return the shard that holds an order, and the order."""
         shard = await self._ids.of_order(order, context.deadline)
-        found = await shard.call(
-            "get_order", {"order": order}, resend=True, deadline=context.deadline
-        )
+        call = calls.GET_ORDER(order=order)
+        found = await send_raw(shard.call, call, resend=True, deadline=context.deadline)
         return shard, found
 
     # --- Calls that span all shards --------------------------------------------------
 
-    async def _find(self, context: RequestContext[calls.FindOrders]) -> object:
+    async def _find(self, context: RequestContext[calls.FindOrders]) -> msgspec.Raw:
         await self._require_right(context)
         filters = msgspec.to_builtins(context.args)
         if "user" in filters:
@@ -172,7 +177,7 @@ class OrderRoutes:
         if len(missing) == len(shards):
             raise ApiError("unavailable", "no shard is responding: try again later")
         merged = _merge_pages([page for page in pages if page], context.args.limit)
-        return {**merged, "missing_shards": missing} if missing else merged
+        return _encode({**merged, "missing_shards": missing} if missing else merged)
 
     async def _find_if_up(
         self, shard: Client, filters: dict[str, Any], deadline: float
@@ -217,18 +222,23 @@ class OrderRoutes:
 
     async def _list_events(
         self, context: RequestContext[calls.ListOrderEventsArgs]
-    ) -> object:
+    ) -> msgspec.Raw:
         await self._require_right(context)
         args = context.args
-        return {
-            "events": await self._feed.read(args.after, args.limit, context.deadline)
-        }
+        events = await self._feed.read(args.after, args.limit, context.deadline)
+        return _encode({"events": events})
+
+
+def _encode(response: dict[str, object]) -> msgspec.Raw:
+    """Encode a response whose orders are still the shards' raw JSON."""
+    return msgspec.Raw(msgspec.json.encode(response))
 
 
 async def _find_in(shard: Client, filters: dict[str, Any], deadline: float) -> _Page:
+    search = calls.FIND_ORDERS(**filters)
     try:
         return _PAGE.decode(
-            await shard.call("find_orders", filters, resend=True, deadline=deadline)
+            await send_raw(shard.call, search, resend=True, deadline=deadline)
         )
     except ApiError as error:
         if error.code == "bad_request" and "owed_on_delivery" in filters:

@@ -6,6 +6,8 @@ from typing import TYPE_CHECKING
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.field_types import GroupId, is_valid
+from cartnet.shop.api.sender import send_raw
+from cartnet.shop.orders.calls import LIST_EVENTS
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.shards.clients import missing_shard
 
@@ -70,16 +72,13 @@ class ShardIds:
         shards = {name: self._shards[name] for name in names}
         # The first error is the cause. Later calls may only have run out of time.
         errors: dict[str, ApiError] = {}
+        probe = LIST_EVENTS(group_id=group_id, after=0, through=0)
         # A group id never changes, so try a stale read from any replica first.
         for stale in (True, False):
             for name, shard in shards.items():
                 try:
-                    await shard.call(
-                        "list_events",
-                        {"group_id": group_id, "after": 0, "through": 0},
-                        stale=stale,
-                        resend=True,
-                        deadline=deadline,
+                    await send_raw(
+                        shard.call, probe, stale=stale, resend=True, deadline=deadline
                     )
                 except ApiError as error:
                     if error.code != "not_found":

@@ -5,13 +5,14 @@ from __future__ import annotations
 import heapq
 from collections import defaultdict
 from datetime import datetime, time, timedelta
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 from zoneinfo import ZoneInfo
 
 import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.shop.api.sender import send
 from cartnet.shop.overview import calls
 from cartnet.shop.overview.calls import shard_upgrading
 from cartnet.shop.overview.queries import ORDERS_COUNTED_MAX
@@ -22,10 +23,9 @@ from cartnet.shop.overview.results import (
     OrderCounts,
     Overview,
     Sales,
-    SalesPart,
     Subtotal,
 )
-from cartnet.shop.search.results import StockSummary
+from cartnet.shop.search.calls import GET_STOCK_SUMMARY
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -43,8 +43,6 @@ LOW_ITEMS_LISTED_MAX: Final = 20
 """The most items that the overview lists as low on stock. Its count of such items has
 no limit.
 """
-
-T = TypeVar("T")
 
 
 class OverviewRoutes:
@@ -104,10 +102,9 @@ class OverviewRoutes:
     async def _read_low_stock(self, threshold: int, deadline: float) -> LowStock:
         if self._catalogue.complete:
             return _low_stock(self._catalogue.items.values(), threshold)
-        response = await self._forwarder.inventory.call_any_member(
-            "get_stock_summary", {"threshold": threshold}, deadline=deadline
-        )
-        summary = msgspec.json.decode(response, type=StockSummary)
+        inventory = self._forwarder.inventory
+        call = GET_STOCK_SUMMARY(threshold=threshold)
+        summary = await send(inventory.call_any_member, call, deadline=deadline)
         low = [item for item in summary.lowest if item.stock <= threshold]
         return LowStock(threshold, summary.low, _listed(low))
 
@@ -117,21 +114,19 @@ async def _read_shard(
 ) -> tuple[OrderCounts, list[Subtotal]]:
     """Read a shard's figures in parts, so that its other reads run in between."""
 
-    async def call(name: str, args: dict[str, Any], result: type[T]) -> T:
+    async def call_shard(name: str, args: dict[str, Any]) -> msgspec.Raw:
         try:
-            response = await shard.call(name, args, resend=True, deadline=deadline)
+            return await shard.call(name, args, resend=True, deadline=deadline)
         except ApiError as error:
             if error.code == "bad_request":  # An older release does not know the call.
                 raise shard_upgrading() from None
             raise
-        return msgspec.json.decode(response, type=result)
 
-    counts = await call("count_orders", {}, OrderCounts)
+    counts = await send(call_shard, calls.COUNT_ORDERS())
     subtotals: list[Subtotal] = []
     after = None
     while True:
-        args = {"midnights": midnights, "after": after}
-        part = await call("sum_sales", args, SalesPart)
+        part = await send(call_shard, calls.SUM_SALES(tuple(midnights), after))
         subtotals += part.subtotals
         if (after := part.next) is None:
             return counts, subtotals

@@ -37,6 +37,8 @@ from cartnet.shop.payments.results import (
 from cartnet.shop.payments.stripe.tasks import list_disputed_orders
 from cartnet.shop.payments.tables import PaymentSessionRow
 
+UnmatchedReason = Literal["wrong_amount", "already_paid", "unknown_order"]
+
 
 class PayOrderArgs(GetOrderArgs, frozen=True):
     access_key: LinkSecret | None = None
@@ -145,7 +147,7 @@ class RecordUnmatchedPaymentArgs(Arguments, frozen=True):
     order: OrderId
     reference: SingleLine
     amount: Total
-    reason: Literal["wrong_amount", "already_paid", "unknown_order"]
+    reason: UnmatchedReason
     currency: SingleLine | None = None
     provider: SingleLine | None = None
 

@@ -47,7 +47,7 @@ class PaymentSessionHandlers:
         dispatcher.serve(calls.UPDATE_CLEARING, self._update_clearing)
         dispatcher.serve(refund_calls.UPDATE_REFUND, self._update_refund)
 
-    async def _get_state(self, context: RequestContext[GetOrderArgs]) -> object:
+    async def _get_state(self, context: RequestContext[GetOrderArgs]) -> PaymentState:
         def query(tables: Tables) -> PaymentState:
             row = orders.by_id(tables, context.args.order) or UNKNOWN.raise_()
             order = for_staff(orders.to_response(tables, row))
@@ -60,7 +60,7 @@ class PaymentSessionHandlers:
 
     async def _list_tasks(
         self, context: RequestContext[calls.ListStripeTasksArgs]
-    ) -> object:
+    ) -> StripeTasks:
         store = self._dispatcher.store
         if not versions.CARD_PAYMENTS.is_available(store.version):
             return StripeTasks((), None)
@@ -71,7 +71,7 @@ class PaymentSessionHandlers:
 
     async def _open(
         self, context: RequestContext[calls.OpenPaymentSessionArgs]
-    ) -> object:
+    ) -> PaymentSessionRow:
         command = OpenPaymentSession(**asdict(context.args))
         session = await self._dispatcher.propose(command, context.deadline)
         if not isinstance(session, PaymentSessionRow):
@@ -80,7 +80,7 @@ class PaymentSessionHandlers:
 
     async def _close(
         self, context: RequestContext[calls.ClosePaymentSessionArgs]
-    ) -> object:
+    ) -> NoResult:
         command = ClosePaymentSession(**asdict(context.args))
         await self._dispatcher.propose(command, context.deadline)
         self._coordinator.rescan()
@@ -88,7 +88,7 @@ class PaymentSessionHandlers:
 
     async def _update_clearing(
         self, context: RequestContext[calls.UpdateClearingArgs]
-    ) -> object:
+    ) -> NoResult:
         command = UpdateClearing(**asdict(context.args))
         await self._dispatcher.propose(command, context.deadline)
         # A failed payment shortens the order's hold on stock, so scan again.
@@ -97,7 +97,7 @@ class PaymentSessionHandlers:
 
     async def _update_refund(
         self, context: RequestContext[refund_calls.UpdateRefundArgs]
-    ) -> object:
+    ) -> NoResult:
         command = UpdateRefund(**asdict(context.args))
         await self._dispatcher.propose(command, context.deadline)
         return NoResult()
@@ -110,7 +110,7 @@ class UnmatchedPaymentHandlers:
         self._dispatcher = dispatcher
         dispatcher.serve(calls.LIST_UNMATCHED_PAYMENTS, self._list)
 
-    async def _list(self, context: RequestContext) -> object:
+    async def _list(self, context: RequestContext) -> UnmatchedPayments:
         if not versions.CARD_PAYMENTS.is_available(self._dispatcher.store.version):
             return UnmatchedPayments(())
         return await self._dispatcher.read_linearizable(context, unmatched.list_due)

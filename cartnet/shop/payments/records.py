@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
-from cartnet.shop.orders.results import Order
-from cartnet.shop.payments.results import (
-    DisputedOrders,
-    PaymentState,
-    StripeTasks,
-    UnmatchedPayments,
-)
+from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.orders.calls import CONFIRM_PAYMENT, GET_ORDER
+from cartnet.shop.payments import calls
+from cartnet.shop.payments.results import PaymentState, UnmatchedPayments
 
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
@@ -23,6 +20,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.versions import Capability
     from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.orders.results import Order
     from cartnet.shop.orders.shard_ids import ShardIds
     from cartnet.shop.payments.results import (
@@ -31,11 +29,7 @@ if TYPE_CHECKING:
         UnmatchedPayment,
     )
 
-_DISPUTED: Final = msgspec.json.Decoder(DisputedOrders)
-_ORDER: Final = msgspec.json.Decoder(Order)
-_STATE: Final = msgspec.json.Decoder(PaymentState)
-_TASKS: Final = msgspec.json.Decoder(StripeTasks)
-_UNMATCHED: Final = msgspec.json.Decoder(UnmatchedPayments)
+T = TypeVar("T")
 
 
 class Payment(msgspec.Struct, frozen=True):
@@ -75,30 +69,28 @@ class PaymentRecords:
         """Return the deadline of a call that starts now."""
         return self._clock.seconds() + self._request_timeout
 
-    def call(self, group: Client, call: str, /, **args: Any) -> Deferred[msgspec.Raw]:
-        return group.call(call, args, resend=True, deadline=self.deadline())
+    async def call_shard(self, call: str, args: dict[str, Any]) -> msgspec.Raw:
+        """Make a call to the shard of the order in its argument ``order``."""
+        shard = await self._ids.of_order(args["order"], self.deadline())
+        return await shard.call(call, args, resend=True, deadline=self.deadline())
 
-    async def call_shard(self, call: str, /, order: str, **args: Any) -> msgspec.Raw:
-        """Make a call about an order to the shard that holds it."""
-        shard = await self._ids.of_order(order, self.deadline())
-        return await self.call(shard, call, order=order, **args)
+    def _call_inventory(self, call: str, args: dict[str, Any]) -> Deferred[msgspec.Raw]:
+        return self._inventory.call(call, args, resend=True, deadline=self.deadline())
 
     async def find_order(self, order: str) -> Order | None:
-        found = await self._read("get_order", order)
-        return None if found is None else _ORDER.decode(found)
+        return await self._find(GET_ORDER(order=order))
 
     async def find_state(self, order: str) -> PaymentState | None:
-        found = await self._read("get_payment_state", order)
-        return None if found is None else _STATE.decode(found)
+        return await self._find(calls.GET_PAYMENT_STATE(order=order))
 
     async def supports(self, order: str, capability: Capability) -> bool:
         """Return whether the format version of an order's shard has a capability."""
         state = await self.find_state(order)
         return state is not None and capability.is_available(state.version)
 
-    async def _read(self, call: str, order: str) -> msgspec.Raw | None:
+    async def _find(self, call: BoundCall[T]) -> T | None:
         try:
-            return await self.call_shard(call, order)
+            return await send(self.call_shard, call)
         except ApiError as error:
             if error.code != "not_found":
                 raise
@@ -114,16 +106,17 @@ class PaymentRecords:
         tasks: list[StripeTask] = []
         after: int | None = 0
         while after is not None:
-            page = _TASKS.decode(
-                await self.call(shard, "list_stripe_tasks", after=after)
-            )
+            call = calls.LIST_STRIPE_TASKS(after=after)
+            page = await send(shard.call, call, resend=True, deadline=self.deadline())
             tasks += page.tasks + page.disputed if with_disputed else page.tasks
             after = page.next
         return tasks
 
     async def list_disputed(self, shard: Client) -> tuple[DisputedOrder, ...]:
         """Return a shard's orders whose disputes need attention."""
-        return _DISPUTED.decode(await self.call(shard, "list_disputed_orders")).orders
+        call = calls.LIST_DISPUTED_ORDERS()
+        found = await send(shard.call, call, resend=True, deadline=self.deadline())
+        return found.orders
 
     # --- Payments that arrive --------------------------------------------------------
 
@@ -141,14 +134,16 @@ class PaymentRecords:
             return
         if _mismatch(payment, order) is None:
             try:
-                await self.call_shard(
-                    "confirm_payment",
-                    payment.order,
-                    amount=payment.amount,
-                    reference=payment.reference,
-                    by=payment.provider,
-                    provider=payment.provider,
-                    livemode=payment.livemode,
+                await send_raw(
+                    self.call_shard,
+                    CONFIRM_PAYMENT(
+                        order=payment.order,
+                        amount=payment.amount,
+                        reference=payment.reference,
+                        by=payment.provider,
+                        provider=payment.provider,
+                        livemode=payment.livemode,
+                    ),
                 )
             except ApiError as error:
                 if error.code not in ("conflict", "not_found"):
@@ -170,15 +165,16 @@ class PaymentRecords:
             return
         if payment.currency is None and order is not None:
             payment = replace(payment, currency=order.currency)
-        await self.call(
-            self._inventory,
-            "record_unmatched_payment",
-            reason=reason,
-            order=payment.order,
-            reference=payment.reference,
-            amount=payment.amount,
-            currency=payment.currency,
-            provider=payment.provider,
+        await send(
+            self._call_inventory,
+            calls.RECORD_UNMATCHED_PAYMENT(
+                reason=reason,
+                order=payment.order,
+                reference=payment.reference,
+                amount=payment.amount,
+                currency=payment.currency,
+                provider=payment.provider,
+            ),
         )
 
     async def resolve(self, order: str, reference: str, by: str) -> None:
@@ -187,12 +183,11 @@ class PaymentRecords:
         Do nothing if the payment is not recorded as unmatched.
         """
         try:
-            await self.call(
-                self._inventory,
-                "resolve_unmatched_payment",
-                order=order,
-                reference=reference,
-                by=by,
+            await send(
+                self._call_inventory,
+                calls.RESOLVE_UNMATCHED_PAYMENT(
+                    order=order, reference=reference, by=by
+                ),
             )
         except ApiError as error:
             if error.code != "not_found":
@@ -202,12 +197,11 @@ class PaymentRecords:
         self, order: str, reference: str, *, is_disputed: bool
     ) -> None:
         """Record whether a payment is disputed, if it is an unmatched one."""
-        await self.call(
-            self._inventory,
-            "dispute_unmatched_payment",
-            order=order,
-            reference=reference,
-            is_disputed=is_disputed,
+        await send(
+            self._call_inventory,
+            calls.DISPUTE_UNMATCHED_PAYMENT(
+                order=order, reference=reference, is_disputed=is_disputed
+            ),
         )
 
     async def list_unmatched(self) -> UnmatchedPayments:
@@ -217,9 +211,9 @@ class PaymentRecords:
         This method finds such corrected payments and marks them as resolved, so that
         ordinary confirmations need no call to the inventory group.
         """
-        listed = await self.call(self._inventory, "list_unmatched_payments")
+        listed = await send(self._call_inventory, calls.LIST_UNMATCHED_PAYMENTS())
         due = []
-        for payment in _UNMATCHED.decode(listed).payments:
+        for payment in listed.payments:
             if await self._has_paid_its_order(payment):
                 await self.resolve(payment.order, payment.reference, by="cartnet")
             else:
@@ -237,7 +231,7 @@ def is_paid_by(order: Order, reference: str) -> bool:
     return order.payment is not None and order.payment.reference == reference
 
 
-def _mismatch(payment: Payment, order: Order | None) -> str | None:
+def _mismatch(payment: Payment, order: Order | None) -> calls.UnmatchedReason | None:
     """Return why a payment cannot be applied to an order, or None if it can."""
     if order is None:
         return "unknown_order"

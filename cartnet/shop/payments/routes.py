@@ -14,10 +14,17 @@ from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.base.timeouts import with_timeout
 from cartnet.shop.api.errors import timed_out
+from cartnet.shop.api.sender import send_raw
 from cartnet.shop.orders import calls as order_calls
 from cartnet.shop.payments import calls
 from cartnet.shop.payments.records import Payment
-from cartnet.shop.payments.results import DisputedOrder, StripeStatus, StuckRefund
+from cartnet.shop.payments.results import (
+    DisputedOrder,
+    PaymentPage,
+    StripeStatus,
+    StuckRefund,
+    UnmatchedPayments,
+)
 from cartnet.shop.payments.stripe.service import not_payable
 from cartnet.shop.refunds.failures import is_dispute
 from cartnet.shop.settings.file_warning import STRIPE_KEYS_MISSING
@@ -28,7 +35,8 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.api.request_context import Handler, RequestContext, Response
+    from cartnet.shop.orders.results import PlacedOrder
     from cartnet.shop.payments.records import PaymentRecords
     from cartnet.shop.payments.stripe.service import StripeService
     from cartnet.shop.routing.routes import Routes
@@ -54,6 +62,9 @@ class PaymentRoutes:
     :param stripe: None if the shop has no Stripe account.
     """
 
+    _cancel_order: Handler[order_calls.CancelOrderArgs, PlacedOrder]
+    _confirm_payment: Handler[order_calls.ConfirmPaymentArgs, PlacedOrder]
+
     def __init__(
         self,
         routes: Routes,
@@ -77,13 +88,13 @@ class PaymentRoutes:
         routes.add(calls.GET_STRIPE_STATUS, self._get_stripe_status)
         routes.add(calls.LIST_UNMATCHED_PAYMENTS, self._list_unmatched)
 
-    async def _start(self, context: RequestContext[calls.PayOrderArgs]) -> object:
+    async def _start(self, context: RequestContext[calls.PayOrderArgs]) -> PaymentPage:
         await self._read_own_order(context, context.args.access_key)
         if self._stripe is None:
             raise not_payable()
-        return {"url": await self._stripe.start_payment(context.args.order)}
+        return PaymentPage(await self._stripe.start_payment(context.args.order))
 
-    async def _check(self, context: RequestContext[calls.PayOrderArgs]) -> object:
+    async def _check(self, context: RequestContext[calls.PayOrderArgs]) -> msgspec.Raw:
         order = await self._read_own_order(context, context.args.access_key)
         if self._stripe is None:
             return order
@@ -98,12 +109,11 @@ class PaymentRoutes:
         """Return the order, if the caller is its customer or has its private link."""
         order = context.args.order
         if access_key is not None:
-            return await self._records.call_shard(
-                "view_order", order, access_key=access_key
-            )
-        return await self._forwarder.shard_of(context.request).call(
-            "get_order",
-            {"order": order},
+            view = order_calls.VIEW_ORDER(order=order, access_key=access_key)
+            return await send_raw(self._records.call_shard, view)
+        return await send_raw(
+            self._forwarder.shard_of(context.request).call,
+            order_calls.GET_ORDER(order=order),
             session=context.request.session,
             resend=True,
             deadline=self._records.deadline(),
@@ -111,7 +121,7 @@ class PaymentRoutes:
 
     async def _cancel(
         self, context: RequestContext[order_calls.CancelOrderArgs]
-    ) -> object:
+    ) -> Response[PlacedOrder]:
         """Cancel an order, after ending its Stripe session.
 
         The session is ended first because the customer may just have paid. If it cannot
@@ -138,7 +148,7 @@ class PaymentRoutes:
 
     async def _confirm(
         self, context: RequestContext[order_calls.ConfirmPaymentArgs]
-    ) -> object:
+    ) -> Response[PlacedOrder]:
         """Confirm a payment.
 
         If the payment cannot be applied to its order, record it as an unmatched payment
@@ -162,7 +172,7 @@ class PaymentRoutes:
             if error.code != "bad_request" and not error.details.get("upgrading"):
                 raise
 
-    async def _get_stripe_status(self, context: RequestContext) -> object:
+    async def _get_stripe_status(self, context: RequestContext) -> StripeStatus:
         await self._rights.require(context.request.session, "orders", context.deadline)
         settings = await self._settings.get()
         if self._stripe is None:
@@ -206,7 +216,7 @@ class PaymentRoutes:
         except ApiError:
             return ()
 
-    async def _list_unmatched(self, context: RequestContext) -> object:
+    async def _list_unmatched(self, context: RequestContext) -> UnmatchedPayments:
         session = context.request.session
         await self._rights.require(session, "payments", context.deadline)
         return await self._records.list_unmatched()

@@ -26,6 +26,7 @@ from cartnet.shop.orders.calls import InternalNote
 from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.refunds.commands import RefundOrder, UpdateDispute, UpdateShippingHold
 
+DisputeStatus = Literal["open", "won", "lost"]
 RefundedShipping = Annotated[
     bool | Annotated[int, Meta(ge=0, le=INTEGER_MAX)],
     Meta(description="true, false or an amount"),
@@ -105,7 +106,7 @@ class UpdateDisputeArgs(Arguments, frozen=True):
     order: OrderId
     dispute: SingleLine
     amount: Total
-    status: Literal["open", "won", "lost"]
+    status: DisputeStatus
     previous: SingleLine | None = None
     reason: SingleLine | None = None
     due_by: Timestamp | None = None

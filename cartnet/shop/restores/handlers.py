@@ -23,7 +23,7 @@ class ReviewReader:
         self._dispatcher = dispatcher
         dispatcher.serve(calls.READ_RESTORE_REVIEW, self._read)
 
-    async def _read(self, context: RequestContext) -> object:
+    async def _read(self, context: RequestContext) -> StoredReview:
         review = await self._dispatcher.read_linearizable(context, rules.latest)
         is_open = review is not None and review.is_open(self._dispatcher.store.now())
         return StoredReview(review if is_open else None)
@@ -41,7 +41,7 @@ class ReviewFollower:
 
     async def _follow(
         self, context: RequestContext[calls.FollowRestoreReviewArgs]
-    ) -> object:
+    ) -> StoredReview:
         dispatcher, args = self._dispatcher, context.args
         if not versions.RESTORE_REVIEWS.is_available(dispatcher.store.version):
             return StoredReview(None)

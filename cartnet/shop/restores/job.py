@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
-import msgspec
 from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.shop.api.sender import send
 from cartnet.shop.restores import calls, rules
 from cartnet.shop.restores.commands import ReportRecovery
-from cartnet.shop.restores.results import StoredReview
 from cartnet.shop.restores.tables import ReviewRow
 from cartnet.shop.shards.job import ShardJob
 
@@ -23,6 +22,9 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
+    from cartnet.shop.api.call import BoundCall
+
+T = TypeVar("T")
 
 
 class ReviewJob(ShardJob):
@@ -61,11 +63,11 @@ class ReviewJob(ShardJob):
         review = await store.read(rules.latest, stale=True)
         if review and review != self._announced and review.is_open(store.now()):
             self._announce(review)
-        if unreported := await self._send(shard, review):
+        if unreported := await self._pass_on(shard, review):
             merged = await store.propose(ReportRecovery(unreported))
             if isinstance(merged, ReviewRow):
                 self._announce(merged)
-                await self._send(shard, merged, unreported.began_at)
+                await self._pass_on(shard, merged, unreported.began_at)
         return False
 
     def _announce(self, review: ReviewRow) -> None:
@@ -73,19 +75,18 @@ class ReviewJob(ShardJob):
         for notify in self._on_loss:
             notify(review.lost_since)
 
-    async def _send(
+    async def _send(self, group: Client, call: BoundCall[T]) -> T:
+        deadline = self._clock.seconds() + self._request_timeout
+        return await send(group.call, call, resend=True, deadline=deadline)
+
+    async def _pass_on(
         self, shard: Client, review: ReviewRow | None, reported: int | None = None
     ) -> ReviewRow | None:
         """Send a review to a shard, and return the shard's own if it is unreported."""
+        follow = calls.FOLLOW_RESTORE_REVIEW(review=review, reported=reported)
         try:
-            raw = await shard.call(
-                calls.FOLLOW_RESTORE_REVIEW.name,
-                {"review": review, "reported": reported},
-                resend=True,
-                deadline=self._clock.seconds() + self._request_timeout,
-            )
+            return (await self._send(shard, follow)).review
         except ApiError as error:
             if error.code != "bad_request":
                 raise
             return None  # An older release leads the shard, and has no reviews.
-        return msgspec.json.decode(raw, type=StoredReview).review

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-import msgspec
-
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.shop.api.sender import send
 from cartnet.shop.restores import calls
 from cartnet.shop.restores.queries import REVIEW_ORDERS_LISTED_MAX
 from cartnet.shop.restores.results import (
@@ -15,7 +14,6 @@ from cartnet.shop.restores.results import (
     OrdersToReview,
     RestoreReview,
     ShardOrders,
-    StoredReview,
 )
 
 if TYPE_CHECKING:
@@ -34,7 +32,9 @@ class ReviewRoutes:
         self._routes = routes
         routes.add(calls.GET_RESTORE_REVIEW, self._get)
 
-    async def _get(self, context: RequestContext[calls.GetRestoreReviewArgs]) -> object:
+    async def _get(
+        self, context: RequestContext[calls.GetRestoreReviewArgs]
+    ) -> OpenRestoreReview:
         routes, deadline = self._routes, context.deadline
         staff = await routes.rights.find(context.request.session, deadline)
         if "orders" not in staff.rights:
@@ -62,23 +62,22 @@ class ReviewRoutes:
 
 
 async def _read_review(inventory: Client, deadline: float) -> ReviewRow | None:
-    name = calls.READ_RESTORE_REVIEW.name
+    call = calls.READ_RESTORE_REVIEW()
     try:
-        raw = await inventory.call(name, {}, resend=True, deadline=deadline)
+        stored = await send(inventory.call, call, resend=True, deadline=deadline)
     except ApiError as error:
         if error.code != "bad_request":
             raise
         return None  # An older release leads the inventory, and has no reviews.
-    return msgspec.json.decode(raw, type=StoredReview).review
+    return stored.review
 
 
 async def _list_orders(shard: Client, deadline: float) -> ShardOrders | None:
-    name = calls.LIST_ORDERS_TO_REVIEW.name
+    call = calls.LIST_ORDERS_TO_REVIEW()
     try:
-        raw = await shard.call(name, {}, resend=True, deadline=deadline)
+        return await send(shard.call, call, resend=True, deadline=deadline)
     except ApiError:
         return None
-    return msgspec.json.decode(raw, type=ShardOrders)
 
 
 def _merge(parts: Sequence[OrdersToReview]) -> OrdersToReview:

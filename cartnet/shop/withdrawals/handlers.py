@@ -13,6 +13,7 @@ from cartnet.shop.withdrawals.commands import FinishWithdrawalTask
 if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.withdrawals.results import Tasks
 
 
 class WithdrawalHandlers:
@@ -23,7 +24,7 @@ class WithdrawalHandlers:
         dispatcher.serve(calls.LIST_WITHDRAWAL_TASKS, self._list_tasks)
         dispatcher.serve(calls.FINISH_WITHDRAWAL_TASK, self._finish_task)
 
-    async def _list_tasks(self, context: RequestContext) -> object:
+    async def _list_tasks(self, context: RequestContext) -> Tasks:
         now = self._dispatcher.store.now()
         return await self._dispatcher.read_linearizable(
             context, lambda tables: queries.due_tasks(tables, now)

@@ -3,23 +3,22 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final, TypeVar, assert_never
+from typing import TYPE_CHECKING, Final, TypeVar, assert_never
 
-import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
-from cartnet.shop.machines.results import NoResult
+from cartnet.shop.api.sender import send
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.jobs import make_mail_sender
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.shards.job import POLL_SECONDS, ShardJob
-from cartnet.shop.withdrawals.calls import is_not_upgraded
+from cartnet.shop.withdrawals import calls
 from cartnet.shop.withdrawals.invoices import find_mentioned
 from cartnet.shop.withdrawals.queries import contract_numbers
-from cartnet.shop.withdrawals.results import Match, Matches, Outcome, Task, Tasks
+from cartnet.shop.withdrawals.results import Match, Outcome, Task
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -29,6 +28,7 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
+    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.job_context import JobContext
     from cartnet.shop.notifications.jobs import SendMail
     from cartnet.shop.settings.cache import SettingsCache
@@ -120,9 +120,9 @@ class WithdrawalsJob(ShardJob):
         # still be listed as due, and must not be started again.
         under_way = set(self._attempts)
         try:
-            due = await self._call(shard, "list_withdrawal_tasks", Tasks)
+            due = await self._send(shard, calls.LIST_WITHDRAWAL_TASKS())
         except ApiError as error:
-            if is_not_upgraded(error):
+            if calls.is_not_upgraded(error):
                 return False
             raise
         for task in due.tasks:
@@ -150,10 +150,10 @@ class WithdrawalsJob(ShardJob):
             self._logger.failure("withdrawal {id} failed", id=task.withdrawal.id)
             outcome = _retry(task, f"an internal error ({type(error).__name__})")
         # The outcome must be recorded, or a mail would be sent twice.
-        args = {"withdrawal": task.withdrawal.id, "task": task.name, "outcome": outcome}
+        finish = calls.FINISH_WITHDRAWAL_TASK(task.withdrawal.id, task.name, outcome)
         while (client := self._shards.get(shard)) is not None:
             with suppress(ApiError):
-                await self._call(client, "finish_withdrawal_task", NoResult, **args)
+                await self._send(client, finish)
                 return
             await pause(self._clock, POLL_SECONDS)
 
@@ -170,12 +170,9 @@ class WithdrawalsJob(ShardJob):
             case _:
                 assert_never(task.name)
 
-    async def _call(
-        self, shard: Client, call: str, response: type[T], /, **args: Any
-    ) -> T:
+    async def _send(self, group: Client, call: BoundCall[T]) -> T:
         deadline = self._clock.seconds() + self._request_timeout
-        raw = await shard.call(call, args, resend=True, deadline=deadline)
-        return msgspec.json.decode(raw, type=response)
+        return await send(group.call, call, resend=True, deadline=deadline)
 
     async def _mail(self, task: Task, owner: str | None) -> Outcome:
         """Try to mail a withdrawal to ``owner``, or to the customer if that is None."""
@@ -242,23 +239,21 @@ class WithdrawalsJob(ShardJob):
 
         :raises ApiError: if no order matches, and a shard did not respond.
         """
+        search = calls.MATCH_ORDERS(
+            email=task.withdrawal.email,
+            contract=task.withdrawal.contract,
+            order=order,
+            access_key=task.access_key,
+        )
         errors: list[ApiError] = []
 
         async def ask(shard: Client) -> list[Match]:
             try:
-                return (
-                    await self._call(shard, "match_orders", Matches, **args)
-                ).matches
+                return (await self._send(shard, search)).matches
             except ApiError as error:
                 errors.append(error)
                 return []
 
-        args = {
-            "email": task.withdrawal.email,
-            "contract": task.withdrawal.contract,
-            "order": order,
-            "access_key": task.access_key,
-        }
         responses = await gather(map(ask, self._shards.values()))
         found = [match for matches in responses for match in matches]
         if errors and not found:

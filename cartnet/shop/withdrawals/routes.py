@@ -13,6 +13,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.addresses.mail_addresses import mailbox_key
+from cartnet.shop.api.sender import send_raw
 from cartnet.shop.api.throttle import CALLERS_COUNTED_MAX, RateLimit
 from cartnet.shop.orders.calls import VIEW_ORDER, ViewOrderArgs
 from cartnet.shop.withdrawals import calls
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
@@ -39,9 +41,6 @@ WITHDRAWALS_PER_HOUR_MAX: Final = 100
 are ``rate_limited``. A withdrawal with an order's valid ``access_key`` can use a
 separate limit for that order.
 """
-
-_decode_page = msgspec.json.Decoder(Withdrawals).decode
-_decode_discarded = msgspec.json.Decoder(DiscardedWithdrawals).decode
 
 
 class WithdrawalRoutes:
@@ -65,7 +64,9 @@ class WithdrawalRoutes:
 
     # --- Customers -------------------------------------------------------------------
 
-    async def _withdraw(self, context: RequestContext[calls.WithdrawArgs]) -> object:
+    async def _withdraw(
+        self, context: RequestContext[calls.WithdrawArgs]
+    ) -> msgspec.Raw:
         # A process that could not load the settings yet must not turn a customer away.
         if not (self._settings.current.withdrawal or self._settings.is_loading):
             raise ApiError(
@@ -76,15 +77,15 @@ class WithdrawalRoutes:
         is_held_back = await self._count(context)
         args, key = context.args, context.request.key or self._forwarder.new_key()
         mailbox = _hash(mailbox_key(args.email))
-        statement = {
+        statement = calls.STORE_WITHDRAWAL(
             **msgspec.to_builtins(args),
             # Derive the id from the idempotency key and the arguments, so that a retry
             # has the same id. Reusing a key with other arguments stores a new
             # statement.
-            "withdrawal": _hash([key, args]),
-            "mailbox": mailbox,
-            "is_held_back": is_held_back,
-        }
+            withdrawal=_hash([key, args]),
+            mailbox=mailbox,
+            is_held_back=is_held_back,
+        )
         # Try the shards in an order that depends on the e-mail address. Statements from
         # one mailbox then usually reach the same shard, which can recognise retries and
         # count the mails to that mailbox.
@@ -97,12 +98,10 @@ class WithdrawalRoutes:
         return await self._store(last, statement, context.deadline)
 
     async def _store(
-        self, name: str, statement: dict[str, object], deadline: float
+        self, name: str, statement: BoundCall[object], deadline: float
     ) -> msgspec.Raw:
         shard = await self._forwarder.shards.assigned(name, deadline)
-        return await shard.call(
-            "store_withdrawal", statement, resend=True, deadline=deadline
-        )
+        return await send_raw(shard.call, statement, resend=True, deadline=deadline)
 
     def _halfway(self, context: RequestContext) -> float:
         """Return a deadline that leaves half of a request's remaining time."""
@@ -145,7 +144,9 @@ class WithdrawalRoutes:
 
     # --- Staff -----------------------------------------------------------------------
 
-    async def _list(self, context: RequestContext[calls.ListWithdrawalsArgs]) -> object:
+    async def _list(
+        self, context: RequestContext[calls.ListWithdrawalsArgs]
+    ) -> Withdrawals:
         await self._routes.require_right(context)
         shards = await self._forwarder.shards.all(context.deadline)
         results = await gather(self._list_shard(shard, context) for shard in shards)
@@ -171,18 +172,18 @@ class WithdrawalRoutes:
         """Return a page of a shard's withdrawals, or None if it cannot list them."""
         try:
             page = await shard.call(
-                "list_withdrawals",
+                calls.LIST_WITHDRAWALS.name,
                 context.request.args,
                 resend=True,
                 deadline=self._halfway(context),
             )
         except ApiError as error:
             return Withdrawals((), None) if calls.is_not_upgraded(error) else None
-        return _decode_page(page)
+        return calls.LIST_WITHDRAWALS.decode_response(page)
 
     async def _resolve(
         self, context: RequestContext[calls.ResolveWithdrawalArgs]
-    ) -> object:
+    ) -> msgspec.Raw:
         """Mark a withdrawal as dealt with, on every shard that has a copy of it."""
         results = await self._forward_to_all(context)
         for result in results:
@@ -196,13 +197,14 @@ class WithdrawalRoutes:
 
     async def _discard(
         self, context: RequestContext[calls.DiscardWithdrawalsArgs]
-    ) -> object:
+    ) -> DiscardedWithdrawals:
         """Delete withdrawals. Fail if one may be on a shard that did not do so."""
         results = await self._forward_to_all(context)
         discarded: set[str] = set()
         for result in results:
             if not isinstance(result, ApiError):
-                discarded.update(_decode_discarded(result).discarded)
+                response = calls.DISCARD_WITHDRAWALS.decode_response(result)
+                discarded.update(response.discarded)
         errors = [each for each in results if isinstance(each, ApiError)]
         if errors and not discarded.issuperset(context.args.withdrawals):
             raise errors[0]

@@ -25,6 +25,7 @@ from cartnet.replication.objects.group import group_id
 from cartnet.shop.addresses.mail_addresses import mailbox_key
 from cartnet.shop.notifications import mail_limit
 from cartnet.shop.notifications import rules as undelivered
+from cartnet.shop.notifications.calls import READ_RECIPIENT
 from cartnet.shop.notifications.commands import (
     CountMail,
     RecordMailFailure,
@@ -32,9 +33,9 @@ from cartnet.shop.notifications.commands import (
 )
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mails.mail_texts import latest_change
-from cartnet.shop.notifications.results import Recipient
 from cartnet.shop.notifications.sending.mail_retries import after_failure
 from cartnet.shop.notifications.tables import UndeliveredMailRow
+from cartnet.shop.orders.calls import GET_ORDER
 from cartnet.shop.orders.results import Order
 
 if TYPE_CHECKING:
@@ -48,6 +49,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.notifications.sending.mail import MailSubscriber
     from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 
@@ -219,7 +221,7 @@ class MailQueue:
         mailbox = sha256(mailbox_key(address).encode()).hexdigest()[:8]
         command = CountMail(subscriber.name, _offset(cursor), mailbox)
         if subscriber.client_max and versions.CLIENT_MAIL_LIMIT.is_available(version):
-            to = await self._ask_shard("read_recipient", order, Recipient)
+            to = await self._ask_shard(order, READ_RECIPIENT(order=order.id))
             if to is not None and to.client is not None:
                 command = replace(
                     command, client=to.client, client_max=subscriber.client_max
@@ -227,23 +229,22 @@ class MailQueue:
         result = await self._propose(command)
         if isinstance(result, CommandRejected):
             # The order may have been paid or shipped since this event.
-            current = await self._ask_shard("get_order", order, Order)
+            current = await self._ask_shard(order, GET_ORDER(order=order.id))
             if current is None or mail_limit.applies_to(current):
                 raise MailRejected(result.message, permanent=True)
 
-    async def _ask_shard(self, call: str, order: Order, response: type[T]) -> T | None:
+    async def _ask_shard(self, order: Order, call: BoundCall[T]) -> T | None:
         """Ask about an order. Return None if its shard is lost, or lacks the call.
 
         :raises MailRejected: the shard did not respond.
         """
         deadline = self._clock.seconds() + self._request_timeout
         try:
-            found = await self._orders.ask_shard(call, order.id, deadline)
+            return await self._orders.ask_shard(call, order.id, deadline)
         except ApiError as error:
             if error.code == "bad_request" or error.details.get("upgrading"):
                 return None
             raise MailRejected("the order cannot be read", permanent=False) from None
-        return None if found is None else msgspec.json.decode(found, type=response)
 
     # --- Retries ---------------------------------------------------------------------
 

@@ -7,15 +7,18 @@ again, and repeats this until the stored state matches Stripe's.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from functools import partial
+from typing import TYPE_CHECKING, Final, cast
 
 from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import StripeRefusedError
+from cartnet.shop.api.sender import send
 from cartnet.shop.payments.records import currency_of
 from cartnet.shop.refunds import disputes
+from cartnet.shop.refunds.calls import UPDATE_DISPUTE, DisputeStatus
 from cartnet.shop.refunds.results import Dispute
 from cartnet.shop.settings import stripe_amounts as amounts
 
@@ -83,17 +86,18 @@ class StripeDisputes:
 
     async def _report(self, order: Order, dispute: Dispute) -> None:
         statuses = {each.id: each.status for each in order.disputes}
-        await self._records.call_shard(
-            "update_dispute",
-            order.id,
+        update = partial(
+            UPDATE_DISPUTE,
+            order=order.id,
             dispute=dispute.id,
             amount=dispute.amount,
-            status=dispute.status,
+            status=cast("DisputeStatus", dispute.status),
             previous=statuses.get(dispute.id),
             reason=dispute.reason,
             due_by=dispute.due_by,
-            **({"is_inquiry": True} if dispute.inquiry else {}),
         )
+        call = update(is_inquiry=True) if dispute.inquiry else update()
+        await send(self._records.call_shard, call)
 
     async def record_unmatched(self, order_id: str, payment: str, left: int) -> None:
         """Record whether an unmatched payment is disputed, and so must not be refunded.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Literal
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
@@ -12,7 +12,9 @@ from cartnet.base.stripe_api import (
     StripeRefusedError,
     StripeUnavailableError,
 )
+from cartnet.shop.api.sender import send
 from cartnet.shop.payments.records import currency_of
+from cartnet.shop.refunds.calls import UPDATE_REFUND, UPDATE_SHIPPING_HOLD
 from cartnet.shop.refunds.disputes import holds_stripe_refunds, is_unpaid
 from cartnet.shop.refunds.failures import (
     DISPUTE_CODES,
@@ -150,8 +152,9 @@ class StripeRefunds:
         raise ApiError("unavailable", "The order's refunds keep changing: try again.")
 
     async def _set_hold(self, order: Order, *, is_refunding: bool) -> None:
-        await self._records.call_shard(
-            "update_shipping_hold", order.id, is_refunding=is_refunding
+        await send(
+            self._records.call_shard,
+            UPDATE_SHIPPING_HOLD(order=order.id, is_refunding=is_refunding),
         )
 
     async def _record_listed(self, order: Order, payment: str) -> list[StripeRefund]:
@@ -170,14 +173,16 @@ class StripeRefunds:
         return refunds
 
     async def _record(self, order: Order, refund: StripeRefund) -> None:
-        await self._records.call_shard(
-            "update_refund",
-            order.id,
-            amount=amounts.from_stripe(refund.amount, currency_of(order)),
-            outcome=refund.outcome,
-            refund=refund.refund,
-            reference=refund.id,
-            failure=refund.failure,
+        await send(
+            self._records.call_shard,
+            UPDATE_REFUND(
+                order=order.id,
+                amount=amounts.from_stripe(refund.amount, currency_of(order)),
+                outcome=refund.outcome,
+                refund=refund.refund,
+                reference=refund.id,
+                failure=refund.failure,
+            ),
         )
 
     async def _record_unknown_payment(
@@ -203,16 +208,22 @@ class StripeRefunds:
             await self._record_failure(order, refund, "pending", failure)
 
     async def _record_failure(
-        self, order: Order, refund: Refund, outcome: str, failure: str
+        self,
+        order: Order,
+        refund: Refund,
+        outcome: Literal["pending", "failed"],
+        failure: str,
     ) -> None:
-        await self._records.call_shard(
-            "update_refund",
-            order.id,
-            amount=refund.amount,
-            outcome=outcome,
-            refund=refund.id,
-            reference=refund.reference,
-            failure=_shorten(failure),
+        await send(
+            self._records.call_shard,
+            UPDATE_REFUND(
+                order=order.id,
+                amount=refund.amount,
+                outcome=outcome,
+                refund=refund.id,
+                reference=refund.reference,
+                failure=_shorten(failure),
+            ),
         )
 
 

@@ -7,9 +7,8 @@ Stripe, so any process may call it, at any time and any number of times.
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
-
-import msgspec
+from functools import partial
+from typing import TYPE_CHECKING, Final, cast
 
 from cartnet.base import versions
 from cartnet.base.currencies import Currency, iso_decimals
@@ -23,6 +22,12 @@ from cartnet.base.stripe_api import (
     SessionEvent,
     StripeRefusedError,
     StripeUnavailableError,
+)
+from cartnet.shop.api.sender import send
+from cartnet.shop.payments.calls import (
+    CLOSE_PAYMENT_SESSION,
+    OPEN_PAYMENT_SESSION,
+    UPDATE_CLEARING,
 )
 from cartnet.shop.payments.records import Payment, currency_of, is_paid_by
 from cartnet.shop.payments.sessions import action_of
@@ -133,15 +138,17 @@ class StripeService:
                 "This order cannot be paid by card: please contact the shop.",
                 {"reason": "stripe_refused"},
             ) from None
-        recorded = await self._records.call_shard(
-            "open_payment_session",
-            order_id,
-            attempt=attempt,
-            session_id=session.id,
-            url=session.url,
-            expires_at=new.expires_at,
+        recorded = await send(
+            self._records.call_shard,
+            OPEN_PAYMENT_SESSION(
+                order=order_id,
+                attempt=attempt,
+                session_id=session.id,
+                url=cast("str", session.url),  # A new session is open, so it has one.
+                expires_at=new.expires_at,
+            ),
         )
-        return msgspec.json.decode(recorded, type=PaymentSessionRow).url
+        return recorded.url
 
     def _is_payable(self, state: PaymentState) -> bool:
         order = state.order
@@ -245,21 +252,23 @@ class StripeService:
             if session.is_clearing:
                 raise
             found = DelayedPayment()
-        news: dict[str, object] = {}
+        update = partial(UPDATE_CLEARING, order=order_id, session_id=session.session_id)
         if found.has_failed and session.is_clearing:
-            news = {"has_failed": True}
+            call = update(has_failed=True)
         elif found.action != action_of(session) and await self._records.supports(
             order_id, versions.PAYMENT_ACTIONS
         ):
-            news = {"action": found.action, "has_action_ended": found.action is None}
-        if news or not session.is_clearing:
-            await self._records.call_shard(
-                "update_clearing", order_id, session_id=session.session_id, **news
-            )
+            call = update(action=found.action, has_action_ended=found.action is None)
+        elif not session.is_clearing:
+            call = update()
+        else:
+            return
+        await send(self._records.call_shard, call)
 
     async def _close(self, order_id: str, session_id: str) -> None:
-        await self._records.call_shard(
-            "close_payment_session", order_id, session_id=session_id
+        await send(
+            self._records.call_shard,
+            CLOSE_PAYMENT_SESSION(order=order_id, session_id=session_id),
         )
 
     # --- Events ----------------------------------------------------------------------
