@@ -60,7 +60,7 @@ class Routes:
         """Set the default route of the calls to a group."""
         self._defaults[group] = route
 
-    def replace(self, call: Call[A, R], route: Handler[A, R]) -> Handler[A, R]:
+    def replace(self, call: Call[A, R], route: Handler[A, R]) -> Handler[A]:
         """Replace a call's route. Return the old route, which the new one may call."""
         former, self._own[call.name] = self.find(call), route
         return former
