@@ -26,12 +26,26 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.importer.plan.comparison import Query, Summary
 from cartnet.importer.plan.import_plan import ImportPlan
-from cartnet.shop.catalogue.results import Imported, ImportStatus, ShownItem
+from cartnet.shop.assembly.shop_info import GET_SHOP
+from cartnet.shop.catalogue.calls import (
+    ADD_IMPORT_ITEMS,
+    BEGIN_IMPORT,
+    CANCEL_IMPORT,
+    COMMIT_IMPORT,
+    GET_IMPORT,
+    GET_ITEM,
+    IMPORT_ITEMS,
+    LIST_ITEMS,
+    STAGE_ITEMS,
+)
+from cartnet.shop.catalogue.results import DescribedItems, Imported
+from cartnet.shop.picture_copies.calls import FIND_PICTURE_COPIES
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
+    from collections.abc import Callable, Sequence
 
     from cartnet.importer.plan.report import Report
+    from cartnet.shop.api.call import BoundCall
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -62,9 +76,9 @@ class Shop(Protocol):
     """Calls the shop as a member of staff, and retries transient errors."""
 
     async def call_all(
-        self, call: str, arguments: Sequence[Mapping[str, Any]], *, waits: bool = True
+        self, calls: Sequence[BoundCall[object]], *, waits: bool = True
     ) -> list[bytes | ApiError]:
-        """Make a call several times at once; return the responses in any order.
+        """Make several calls at once; return the responses in any order.
 
         :param waits: whether to wait and retry if the shop is still being upgraded.
         """
@@ -164,8 +178,8 @@ class Importer:
         while urls := await self._plan.run(ImportPlan.next_links, copies):
             self._progress(Progress("comparing"))
             try:
-                args = {"urls": urls}
-                found = await self._call("find_picture_copies", args, waits=False)
+                find = FIND_PICTURE_COPIES(urls=tuple(urls))
+                copies = (await self._send(find, waits=False)).copies
             except ApiError as error:
                 is_unknown = error.code in ("bad_request", "not_found")
                 if is_unknown or "upgrading" in error.details:
@@ -173,7 +187,6 @@ class Importer:
                     # copied any pictures.
                     return
                 raise
-            copies = msgspec.json.decode(found)["copies"]
 
     async def _compare(self, replace: bool, dry_run: bool) -> None:
         plan = self._plan
@@ -197,7 +210,7 @@ class Importer:
         if not await self._plan.run(ImportPlan.has_tax_classes):
             return []
         try:
-            shop = msgspec.json.decode(await self._call("get_shop", {}))
+            shop = msgspec.json.decode(await self._send_raw(GET_SHOP()))
         except ApiError as error:
             if error.code not in ("bad_request", "not_found"):
                 raise
@@ -205,18 +218,18 @@ class Importer:
         return [rate["class"] for rate in shop.get("tax_rates", ())]
 
     async def _list_items(self, after: str | None) -> bytes:
-        return await self._call("list_items", {} if after is None else {"after": after})
+        return await self._send_raw(list_items_after(after))
 
     async def _look_up(self, ids: Sequence[str]) -> list[bytes] | None:
         """Fetch items from the shop by id, and return those that exist.
 
         Return None if any of the shop's responses may be out of date.
         """
-        arguments = [{"item": item, "all": True} for item in ids]
+        lookups = [GET_ITEM(item=item, all=True) for item in ids]
         found = []
-        for response in await self._shop.call_all("get_item", arguments):
+        for response in await self._shop.call_all(lookups):
             if not isinstance(response, ApiError):
-                if msgspec.json.decode(response, type=ShownItem).stale:
+                if GET_ITEM.decode_response(response).stale:
                     return None
                 found.append(response)
             elif response.code != "not_found":
@@ -225,9 +238,7 @@ class Importer:
 
     async def _wait_for_other_job(self) -> None:
         while True:
-            job = msgspec.json.decode(
-                await self._call("get_import", {}), type=ImportStatus
-            )
+            job = await self._send(GET_IMPORT())
             if job.state not in _RUNNING:
                 return
             self._progress(Progress("waiting", job.merged, job.staged))
@@ -265,64 +276,61 @@ class Importer:
 
     async def _import_small(self, summary: Summary) -> Imported:
         batch = next(self._batches)
-        parts = await self._send_parts("stage_items", batch, summary)
-        args = {"batch": batch, "parts": parts, "replace": summary.replaces}
-        response = await self._commit("import_items", {**args, "check": False})
-        return msgspec.json.decode(response, type=Imported)
+        parts = await self._send_parts(batch, summary, for_job=False)
+        commit = IMPORT_ITEMS(
+            batch=batch, parts=parts, replace=summary.replaces, check=False
+        )
+        return await self._commit(commit)
 
     async def _run_job(self, summary: Summary) -> Imported:
         batch, total = next(self._batches), summary.to_send
-        begin = {"batch": batch, "replace": summary.replaces, "total": total}
-        await self._call("begin_import", begin, waits=False)
+        begin = BEGIN_IMPORT(batch=batch, replace=summary.replaces, total=total)
+        await self._send_raw(begin, waits=False)
         try:
-            await self._send_parts("add_import_items", batch, summary)
-            response = await self._commit(
-                "commit_import", {"batch": batch, "count": total}
-            )
+            await self._send_parts(batch, summary, for_job=True)
+            job = await self._commit(COMMIT_IMPORT(batch=batch, count=total))
         except GeneratorExit:
             raise
         except BaseException:
             # If this fails too, the job expires. A committed job cannot be cancelled.
             with suppress(ApiError, OSError):
-                await self._call("cancel_import", {"batch": batch})
+                await self._send_raw(CANCEL_IMPORT(batch=batch))
                 self.is_committing = False
             raise
-        job = msgspec.json.decode(response, type=ImportStatus)
         return Imported(0, job.added, job.changed, job.unchanged, job.removed)
 
-    async def _send_parts(self, call: str, batch: str, summary: Summary) -> int:
+    async def _send_parts(self, batch: str, summary: Summary, *, for_job: bool) -> int:
         """Upload all changes, and return the number of parts."""
-        await self._plan.run(ImportPlan.begin_parts, call == "add_import_items")
+        await self._plan.run(ImportPlan.begin_parts, for_job)
+        call = ADD_IMPORT_ITEMS if for_job else STAGE_ITEMS
         numbers, sent = count(), 0
         while parts := await self._plan.run(ImportPlan.next_parts, IMPORT_WINDOW_PARTS):
-            arguments = [
-                {
-                    "batch": batch,
-                    "part": next(numbers),
-                    "items": msgspec.Raw(part.items),
-                }
-                for part in parts
+            # The plan has already encoded the items.
+            encoded: list[Any] = [msgspec.Raw(part.items) for part in parts]
+            uploads = [
+                call(batch=batch, part=next(numbers), items=items) for items in encoded
             ]
             waits = not summary.field_versions
-            for response in await self._shop.call_all(call, arguments, waits=waits):
+            for response in await self._shop.call_all(uploads, waits=waits):
                 if isinstance(response, ApiError):
                     raise response
             sent += sum(part.size for part in parts)
             self._progress(Progress("uploading", sent, summary.to_send))
         return next(numbers)
 
-    async def _commit(self, call: str, args: Mapping[str, Any]) -> bytes:
+    async def _commit(self, call: BoundCall[T]) -> T:
         self.is_committing = True
         try:
-            return await self._call(call, args)
+            return await self._send(call)
         except ApiError:
             self.is_committing = False
             raise
 
-    async def _call(
-        self, call: str, args: Mapping[str, Any], *, waits: bool = True
-    ) -> bytes:
-        (response,) = await self._shop.call_all(call, [args], waits=waits)
+    async def _send(self, call: BoundCall[T], *, waits: bool = True) -> T:
+        return call.decode_response(await self._send_raw(call, waits=waits))
+
+    async def _send_raw(self, call: BoundCall[object], *, waits: bool = True) -> bytes:
+        (response,) = await self._shop.call_all([call], waits=waits)
         if isinstance(response, ApiError):
             raise response
         return response
@@ -335,6 +343,11 @@ def _is_too_new(error: ApiError) -> bool:
     return "upgrading" in error.details or (
         error.code == "bad_request" and "has no field" in error.message
     )
+
+
+def list_items_after(after: str | None) -> BoundCall[DescribedItems]:
+    """Return the call for the page of items after an id, or for the first page."""
+    return LIST_ITEMS() if after is None else LIST_ITEMS(after=after)
 
 
 async def read_plan(plan: PlanRunner, progress: Callable[[Progress], object]) -> None:

@@ -22,11 +22,14 @@ from cartnet.importer.importer import (
     ImportResult,
     PlanRunner,
     Progress,
+    list_items_after,
 )
 from cartnet.importer.plan.comparison import Summary
 from cartnet.importer.plan.import_plan import ImportPlan
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.ops.errors import ToolError
+from cartnet.shop.assembly.shop_info import GET_SHOP
+from cartnet.shop.catalogue.calls import CHANGE_ITEM, GET_INVENTORY, GET_ITEMS, PUT_ITEM
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Imported
 from cartnet.tools.operator_client import (
@@ -37,9 +40,10 @@ from cartnet.tools.operator_client import (
 )
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
+    from collections.abc import Callable, Coroutine, Iterator, Sequence
 
     from cartnet.config.configuration import Configuration
+    from cartnet.shop.api.call import BoundCall
 
 T = TypeVar("T")
 
@@ -92,20 +96,20 @@ def fetch_page(client: OperatorClient, after: str | None) -> tuple[bytes, bool]:
     An old inventory cannot list items by page or import them atomically. All its items
     are returned at once.
     """
-    args = {} if after is None else {"after": after}
+    call = list_items_after(after).decoded_as(msgspec.Raw)
     try:
-        return bytes(client.call("list_items", args, msgspec.Raw)), False
+        return bytes(client.send(call)), False
     except ApiError as error:
         if after or (error.code not in _UNKNOWN_CALL_CODES and not is_upgrading(error)):
             raise
-    items = client.call("get_inventory", {}, _InventoryResponse).items
+    items = client.send(GET_INVENTORY().decoded_as(_InventoryResponse)).items
     return msgspec.json.encode(DescribedItems(tuple(items), None)), True
 
 
 def fetch_currency(client: OperatorClient) -> Currency:
     """Return the currency of the shop's prices."""
     try:
-        shop = client.call("get_shop", {}, _ShopResponse)
+        shop = client.send(GET_SHOP().decoded_as(_ShopResponse))
     except ApiError as error:
         if error.code not in _UNKNOWN_CALL_CODES:
             raise
@@ -124,7 +128,7 @@ def probe_currency(configuration: Configuration) -> Currency | None:
             suppress(OSError),
             closing(LineConnection(member.address, timeout, configuration)) as line,
         ):
-            (result,) = line.send_all([ShopCall("get_shop", {})])
+            (result,) = line.send_all([ShopCall.of(GET_SHOP())])
             if not isinstance(result, ApiError):
                 shop = msgspec.json.decode(result, type=_ShopResponse)
                 return Currency(shop.currency, shop.decimals)
@@ -138,12 +142,10 @@ class _BlockingShop:
         self._client = client
 
     async def call_all(
-        self, call: str, arguments: Sequence[Mapping[str, Any]], *, waits: bool = True
+        self, calls: Sequence[BoundCall[object]], *, waits: bool = True
     ) -> list[bytes | ApiError]:
         try:
-            results = list(
-                self._client.call_all([ShopCall(call, a) for a in arguments])
-            )
+            results = list(self._client.call_all([ShopCall.of(each) for each in calls]))
         except KeyboardInterrupt:
             self._client.close()  # Half a request may have been sent.
             raise
@@ -224,8 +226,8 @@ class CatalogueUpload(Importer):
         # An import job does not report the catalogue's revision. Get it from get_items,
         # which reports it whichever id is looked up.
         with suppress(ApiError, OSError):
-            args = {"ids": ["A"]}
-            revision = self._client.call("get_items", args, _ItemResponse).revision
+            lookup = GET_ITEMS(ids=("A",)).decoded_as(_ItemResponse)
+            revision = self._client.send(lookup).revision
         return msgspec.structs.replace(counts, revision=revision)
 
     async def _item_calls(self) -> list[ShopCall]:
@@ -257,9 +259,9 @@ class CatalogueUpload(Importer):
             values = {name: getattr(item, name) for name in _LEGACY_FIELDS}
             given = {name: value for name, value in values.items() if value is not None}
             if given:
-                name = "put_item" if given == values else "change_item"
+                call = PUT_ITEM if given == values else CHANGE_ITEM
                 key = f"import-{self._run_id}-{number}"
-                calls.append(ShopCall(name, {"item": item.item, **given}, key))
+                calls.append(ShopCall.of(call(item=item.item, **given), key))
         return calls
 
     def _send_one_by_one(self, calls: list[ShopCall]) -> int:
@@ -267,7 +269,7 @@ class CatalogueUpload(Importer):
         # Release 0.1.0 lacks change_item. Sort those calls first and send the first
         # one alone, so that nothing has changed if it fails.
         calls = sorted(calls, key=lambda call: call.name)
-        results = chain(self._send(calls[:1]), self._send(calls[1:]))
+        results = chain(self._call_each(calls[:1]), self._call_each(calls[1:]))
         self._state = f"0 of {len(calls)} items were imported"
         revision = 0
         for done_count, (call, result) in enumerate(results, 1):
@@ -280,14 +282,16 @@ class CatalogueUpload(Importer):
             self._progress(Progress("uploading", done_count, len(calls)))
         return revision
 
-    def _send(self, calls: Sequence[ShopCall]) -> Iterator[tuple[ShopCall, CallResult]]:
+    def _call_each(
+        self, calls: Sequence[ShopCall]
+    ) -> Iterator[tuple[ShopCall, CallResult]]:
         for start in range(0, len(calls), IMPORT_WINDOW_ITEMS):
             yield from self._client.call_all(calls[start : start + IMPORT_WINDOW_ITEMS])
 
 
 def _describe_item_error(call: ShopCall, error: ApiError) -> str:
     is_unsupported = error.code == "bad_request" or is_upgrading(error)
-    if call.name == "change_item" and is_unsupported:
+    if call.name == CHANGE_ITEM.name and is_unsupported:
         return (
             f"{UPGRADING_MESSAGE}: rows without a stock, a name or a price can be"
             " imported after the upgrade"

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from contextlib import closing
 from datetime import UTC, datetime
+from functools import partial
 from io import BytesIO
 from typing import IO, TYPE_CHECKING, Any, Final, get_args
 
@@ -21,8 +22,9 @@ from cartnet.base.escapes import quote_value
 from cartnet.base.limits import STOCK_MAX
 from cartnet.base.timeouts import gather, pause
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.shop.assembly.shop_info import ShopLocale
-from cartnet.shop.catalogue.results import DescribedItems
+from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
+from cartnet.shop.catalogue.calls import LIST_ITEMS
 from cartnet.web.files.downloads import ResponseStream
 from cartnet.web.files.retry import call_with_retry
 from cartnet.web.http.errors import body_of
@@ -39,6 +41,7 @@ if TYPE_CHECKING:
     from cartnet.importer.fields.context import ImportOptions
     from cartnet.importer.importer import Progress
     from cartnet.importer.plan.report import Report
+    from cartnet.shop.api.call import BoundCall
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
@@ -191,18 +194,18 @@ class CatalogueFileHandlers:
         export = CsvExport(decimals, separator, decimal, for_editing=for_editing)
 
         def format_page(response: bytes) -> tuple[bytes, str | None]:
-            page = msgspec.json.decode(response, type=DescribedItems)
+            page = LIST_ITEMS.decode_response(response)
             return export.format(page), page.next
 
-        async def next_part(args: dict[str, str]) -> tuple[bytes, str | None]:
-            response = await shop.call("list_items", args)
+        async def next_part(call: BoundCall[object]) -> tuple[bytes, str | None]:
+            response = await send_raw(shop.call, call)
             part: tuple[bytes, str | None]
             part = await self._environment.in_thread(format_page, response)
             return part
 
-        data, after = await next_part({})
+        data, after = await next_part(LIST_ITEMS())
         while after is not None and not data:
-            data, after = await next_part({"after": after})
+            data, after = await next_part(LIST_ITEMS(after=after))
         headers = {
             "Content-Type": "text/csv; charset=utf-8",
             "Content-Disposition": 'attachment; filename="catalogue.csv"',
@@ -217,7 +220,7 @@ class CatalogueFileHandlers:
             try:
                 await stream.write(data)
                 while after is not None and not stream.closed:
-                    data, after = await next_part({"after": after})
+                    data, after = await next_part(LIST_ITEMS(after=after))
                     await stream.write(data)
             except Exception:
                 request.internal_error(Failure())
@@ -290,21 +293,21 @@ class StaffShop:
         return msgspec.json.encode(response)
 
     async def call_all(
-        self, call: str, arguments: Sequence[Mapping[str, Any]], *, waits: bool = True
+        self, calls: Sequence[BoundCall[object]], *, waits: bool = True
     ) -> list[bytes | ApiError]:
-        async def result(args: Mapping[str, Any]) -> bytes | ApiError:
+        async def result(call: BoundCall[object]) -> bytes | ApiError:
             try:
-                return await self.call(call, args, waits=waits)
+                return await send_raw(self.call, call, waits=waits)
             except ApiError as error:
                 return error
 
-        return await gather(result(args) for args in arguments)
+        return await gather(result(call) for call in calls)
 
     async def pause(self, seconds: float) -> None:
         await pause(self._clock, seconds)
 
     async def currency(self) -> Currency:
-        shop = msgspec.json.decode(await self.call("get_shop", {}), type=ShopLocale)
+        shop = await send(self.call, GET_SHOP().decoded_as(ShopLocale))
         return Currency(shop.currency, shop.decimals)
 
 
@@ -327,9 +330,8 @@ async def require_catalogue_permission(
     :raises ApiError: ``unauthenticated``, ``forbidden``, or the error from an inventory
         group that does not respond.
     """
-    await call_with_retry(
-        calls, clock, request, "list_items", {"after": _AFTER_ALL_ITEMS}, first=True
-    )
+    transport = partial(call_with_retry, calls, clock, request, first=True)
+    await send_raw(transport, LIST_ITEMS(after=_AFTER_ALL_ITEMS))
 
 
 def _parse_options(query: Mapping[str, Any]) -> ImportOptions:

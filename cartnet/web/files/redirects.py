@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from functools import partial
 from io import BytesIO
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Final, TypeVar
 from urllib.parse import urlsplit
 
 import msgspec
@@ -13,10 +14,17 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_PART_BYTES_MAX
 from cartnet.base.worker_process import TookTooLong, WorkerProcess
 from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.shop.api.sender import send
+from cartnet.shop.redirects.calls import (
+    CHECK_REDIRECT_TARGETS,
+    LIST_REDIRECTS,
+    PUT_REDIRECTS,
+    RedirectArgs,
+)
 from cartnet.shop.redirects.paths import path_of
-from cartnet.shop.redirects.results import MissingTargets, Redirect, RedirectList
+from cartnet.shop.redirects.results import Redirect
 from cartnet.shop.redirects.rules import REDIRECTS_MAX, REDIRECTS_PER_CALL_MAX, TOO_MANY
-from cartnet.shop.search.results import Categories
+from cartnet.shop.search.calls import LIST_CATEGORIES
 from cartnet.shop.search.text import CATEGORY_SEPARATOR
 from cartnet.web.files.csv_format import CSV_TYPE, CsvFormat
 from cartnet.web.files.retry import call_with_retry
@@ -29,6 +37,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.config.shop import ShopConfig
+    from cartnet.shop.api.call import BoundCall
     from cartnet.web.files.redirect_plan import RedirectPlan
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
@@ -61,8 +70,9 @@ class RedirectFileHandlers:
         if len(stored) + plan.report.added > REDIRECTS_MAX:
             TOO_MANY.raise_()
         for number, part in enumerate(_split(plan.changes)):
+            redirects = tuple(RedirectArgs(each.source, each.target) for each in part)
             try:
-                await self._call(request, "put_redirects", {"redirects": part})
+                await self._send(request, PUT_REDIRECTS(redirects=redirects))
             except ApiError as error:
                 if not number:
                     raise
@@ -121,52 +131,35 @@ class RedirectFileHandlers:
         # check them, for example during an upgrade.
         with suppress(ApiError):
             for part in _split(targets):
-                args = {"targets": part}
-                response = await self._call(request, "check_redirect_targets", args)
-                missing.update(_decode(response, MissingTargets).missing)
+                check = CHECK_REDIRECT_TARGETS(targets=tuple(part))
+                missing.update((await self._send(request, check)).missing)
             if named := {t: path for t in targets if (path := _category_in(t))}:
                 known = await self._list_categories(request)
                 missing.update(t for t, path in named.items() if path not in known)
         return missing
 
     async def _list_categories(self, request: HttpRequest) -> set[str]:
-        paths: set[str] = set()
-        args: dict[str, str] = {}
-        while True:
-            response = await self._call(request, "list_categories", args)
-            page = _decode(response, Categories)
-            paths.update(each.path for each in page.categories)
-            if page.next is None:
-                return paths
-            args = {"after": page.next}
+        page = await self._send(request, LIST_CATEGORIES())
+        categories = list(page.categories)
+        while page.next is not None:
+            page = await self._send(request, LIST_CATEGORIES(after=page.next))
+            categories += page.categories
+        return {each.path for each in categories}
 
     async def _list(self, request: HttpRequest) -> list[Redirect]:
-        redirects: list[Redirect] = []
-        args: dict[str, str] = {}
-        while True:
-            response = await self._call(request, "list_redirects", args, first=not args)
-            page = _decode(response, RedirectList)
+        page = await self._send(request, LIST_REDIRECTS(), first=True)
+        redirects = list(page.redirects)
+        while page.next is not None:
+            page = await self._send(request, LIST_REDIRECTS(after=page.next))
             redirects += page.redirects
-            if page.next is None:
-                return redirects
-            args = {"after": page.next}
+        return redirects
 
-    async def _call(
-        self,
-        request: HttpRequest,
-        call: str,
-        args: Mapping[str, Any],
-        *,
-        first: bool = False,
-    ) -> object:
+    async def _send(
+        self, request: HttpRequest, call: BoundCall[T], *, first: bool = False
+    ) -> T:
         clock = self._environment.clock
-        return await call_with_retry(
-            self._calls, clock, request, call, args, first=first, awaits_upgrade=False
-        )
-
-
-def _decode(response: object, response_type: type[T]) -> T:
-    return msgspec.json.decode(msgspec.json.encode(response), type=response_type)
+        transport = partial(call_with_retry, self._calls, clock, request)
+        return await send(transport, call, first=first, awaits_upgrade=False)
 
 
 def _category_in(address: str) -> str:

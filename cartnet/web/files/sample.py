@@ -10,8 +10,10 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import use_language
 from cartnet.base.resources import resource
-from cartnet.shop.assembly.shop_info import ShopLocale
-from cartnet.shop.catalogue.results import DescribedItems, Item, SelectedItems
+from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
+from cartnet.shop.catalogue.calls import CHANGE_ITEM, GET_ITEMS, REMOVE_ITEM
+from cartnet.shop.catalogue.results import DescribedItems, Item
 from cartnet.shop.pictures.names import is_intact
 from cartnet.web.files.catalogue import StaffShop, require_catalogue_permission
 from cartnet.web.files.sample_items import sample_extras, sample_items
@@ -71,7 +73,7 @@ class SampleHandlers:
         from cartnet.importer.writer import CsvExport
 
         shop, taken, samples = await self._look_up(request)
-        info = msgspec.json.decode(await shop.call("get_shop", {}), type=ShopLocale)
+        info = await send(shop.call, GET_SHOP().decoded_as(ShopLocale))
         with use_language(info.language):
             missing = [item for item in sample_items() if item.id not in taken]
             extras = sample_extras(missing)
@@ -86,7 +88,7 @@ class SampleHandlers:
             added, removed = report.added, report.removed
             # A shop that is being upgraded refuses the fields of format version 8. Its
             # sample items then go without those fields.
-            await shop.call_all("change_item", extras, waits=False)
+            await shop.call_all([CHANGE_ITEM(**each) for each in extras], waits=False)
         status = SampleStatus(len(samples) + added, added, removed)
         return respond(request, msgspec.json.encode(status))
 
@@ -95,7 +97,7 @@ class SampleHandlers:
         shop, _taken, samples = await self._look_up(request)
         for item in samples:
             try:
-                await shop.call("remove_item", {"item": item})
+                await send_raw(shop.call, REMOVE_ITEM(item=item))
             except ApiError as error:
                 if error.code != "not_found":  # A retry finds the item gone.
                     raise
@@ -115,8 +117,7 @@ class SampleHandlers:
         await require_catalogue_permission(self._calls, clock, request)
         shop = StaffShop(self._calls, clock, request)
         originals = {item.id: item for item in sample_items()}
-        response = await shop.call("get_items", {"ids": list(originals), "all": True})
-        found = msgspec.json.decode(response, type=SelectedItems)
+        found = await send(shop.call, GET_ITEMS(ids=tuple(originals), all=True))
         if found.stale:
             raise ApiError("unavailable", "the inventory has no leader; try again")
         samples = [
