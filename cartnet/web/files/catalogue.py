@@ -290,7 +290,7 @@ class StaffShop:
             first=False,
             awaits_upgrade=waits,
         )
-        return msgspec.json.encode(response)
+        return bytes(response)
 
     async def call_all(
         self, calls: Sequence[BoundCall[object]], *, waits: bool = True
