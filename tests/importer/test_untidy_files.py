@@ -361,3 +361,9 @@ def test_variants_of_a_draft_are_hidden_in_a_file_without_names() -> None:
         "t,S,s,5.00,draft\nt,M,m,6.00,\n"
     )
     assert [item.hidden for item in items(text)] == [True, True]
+
+
+def test_known_titles_decide_an_ambiguous_separator() -> None:
+    (mug,) = items("SKU,Name,Price,Sizes (S;M)\nm,Mug,4.50,S;M\n")
+
+    assert (mug.name, mug.price) == ("Mug", 450)

@@ -113,7 +113,7 @@ class RowCompleter:
         is_member = self._platform.structure == "list" and row.kind == "item"
         if parents and not is_member:
             self._inherit(row, parents[0])
-        self._identify(item, own_name, "" if is_member else self._product_name(item))
+        self._identify(item, own_name, self._product_name(item))
         if self._header.is_platform_export:
             self._apply_rules(item)
             self._skip_if_not_for_sale(row)

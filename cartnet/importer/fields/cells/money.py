@@ -36,11 +36,13 @@ _GROUPS: Final = re.compile(r"\d{1,3}([.,])(?:\d{2,3}\1)*\d{3}|\d+")
 
 _CURRENCY_WORDS: Final = frozenset(
     """
-    kr kč zł fr sfr rs rp ft lei лв руб р din rm tl r nt hk a us c s eur euro euros
-    fcfa cfa f frs ksh tsh ush dh dhs da dt tk грн сом дин đ 円 元 원 บาท au nz ca mx
-    rub рублей рубля тг тенге сум bs gs q rd kn zl kc dkr nkr skr reais pesos
+    kr fr sfr rs rp ft lei лв р din rm tl r nt hk a us c s euros f frs ksh tsh ush dh
+    dhs da dt tk сом дин đ 円 元 원 บาท au nz ca mx rub рублей рубля тг тенге сум bs gs
+    q rd kn zl kc dkr nkr skr reais pesos
     """.split()
 )
+"""The words for currencies that ``currency_in`` does not identify."""
+
 _DIGITS_MAX: Final = 18
 _FLOAT_ERROR_MAX: Final = Decimal("0.0001")
 _SCIENTIFIC: Final = re.compile(r"\d+([.,]\d+)?E[+-]?\d{1,9}", re.IGNORECASE)
@@ -208,7 +210,7 @@ def to_minor_units(
     amount = exact.to_integral_value(ROUND_HALF_UP)
     # Round only numbers that seem to be the result of a formula. A spreadsheet stores
     # those with more decimals than it displays.
-    if amount != exact and (places < 2 or value * 100 % 1 == 0):
+    if amount != exact and places < 2:
         raise ValueError(f"{quoted(cell)} is not a {_describe_price(places, is_cents)}")
     if amount < 0:
         raise ValueError(f"{quoted(cell)} is negative")
