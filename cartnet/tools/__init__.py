@@ -8,7 +8,6 @@ Read in this order::
     commands/              each subcommand's arguments and its run function
     progress.py            shows the current step and warnings
     ctl_http.py            cartnet ctl --url
-    talk.py                cartnet talk
     databases.py           cartnet databases
     certificates.py        cartnet certs
     translations.py        cartnet translations

@@ -10,19 +10,18 @@ from typing import TYPE_CHECKING
 
 from cartnet.base.logs.audit import AuditRecord
 from cartnet.base.logs.loggers import append_audit_record
+from cartnet.tools.progress import warn
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Iterator
     from pathlib import Path
 
 
 @contextmanager
-def audited(
-    logs: Path, warn: Callable[[str], object], command: str, **args: object
-) -> Iterator[None]:
+def audited(logs: Path, command: str, **args: object) -> Iterator[None]:
     """Record the outcome of the ``with`` block in this host's audit log.
 
-    If the log cannot be written, the command still runs and ``warn`` is called.
+    If the log cannot be written, the command still runs and prints a warning.
     """
     outcome = "failed"
     try:

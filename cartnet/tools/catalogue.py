@@ -40,6 +40,7 @@ from cartnet.tools.catalogue_upload import (
     run_blocking,
 )
 from cartnet.tools.operator_client import OperatorClient, run_as_operator
+from cartnet.tools.progress import show
 from cartnet.web.files.plan_runners import PlanHost
 
 if TYPE_CHECKING:
@@ -143,13 +144,10 @@ def describe_progress(progress: Progress) -> str:
             return f"{step}: {progress.done} of {progress.total} items"
 
 
-def import_catalogue(
-    parsed: Namespace, configuration: Configuration, show: Callable[[str], object]
-) -> list[str]:
+def import_catalogue(parsed: Namespace, configuration: Configuration) -> list[str]:
     """Import a catalogue file, and return the lines of the report.
 
     :param parsed: the parsed command line.
-    :param show: called with progress messages.
     :raises ToolError: if the import fails.
     """
     options = _parse_options(parsed)
@@ -247,13 +245,10 @@ def _import(parsed: Namespace, upload: CatalogueUpload) -> list[str]:
     return [*lines, *format_report(report)]
 
 
-def export_catalogue(
-    parsed: Namespace, configuration: Configuration, show: Callable[[str], object]
-) -> None:
+def export_catalogue(parsed: Namespace, configuration: Configuration) -> None:
     """Write the catalogue as a CSV file that can be imported again.
 
     :param parsed: the parsed command line.
-    :param show: called with progress messages.
     :raises ToolError: if the catalogue cannot be fetched or written.
     """
 

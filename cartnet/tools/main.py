@@ -7,6 +7,7 @@ import os
 import sys
 from collections.abc import Sequence
 from dataclasses import replace
+from importlib import import_module
 from pathlib import Path
 from typing import Final
 
@@ -15,52 +16,36 @@ from cartnet.base.logs.terminal import escape_unencodable_output
 from cartnet.config.configuration import Configuration, load
 from cartnet.config.sections import ConfigurationError
 from cartnet.ops.errors import CANNOT_CHECK, ToolError
-from cartnet.tools.commands import (
-    backup,
-    certs,
-    check,
-    config,
-    copy,
-    copy_pictures,
-    ctl,
-    databases,
-    doctor,
-    export_catalog,
-    import_catalog,
-    init,
-    recover,
-    restore,
-    sample,
-    simulate,
-    talk,
-    translations,
-)
+from cartnet.tools.commands import check
 
-COMMANDS: Final = (
-    init,
-    ctl,
-    talk,
-    databases,
-    check,
-    copy,
-    backup,
-    restore,
-    recover,
-    config,
-    doctor,
-    import_catalog,
-    copy_pictures,
-    certs,
-    export_catalog,
-    sample,
-    translations,
-    simulate,
-)
-"""The subcommands, in the order of ``cartnet --help``."""
+COMMANDS: Final = [
+    "init",
+    "ctl",
+    "talk",
+    "databases",
+    "check",
+    "copy",
+    "backup",
+    "restore",
+    "recover",
+    "config",
+    "doctor",
+    "import-catalog",
+    "copy-pictures",
+    "certs",
+    "export-catalog",
+    "sample",
+    "translations",
+    "simulate",
+]
+"""The modules of :mod:`cartnet.tools.commands`, as ``cartnet --help`` lists them."""
 
 
 def make_parser() -> argparse.ArgumentParser:
-    """Return the parser. Each subcommand sets ``run`` to its function."""
+    """Return the parser. Besides the arguments, its result has two functions.
+
+    ``run`` runs the chosen subcommand, and ``misused`` exits with a usage error.
+    """
     parser = argparse.ArgumentParser(
         prog="cartnet",
         description="Manage a cartnet shop and its servers. To start the shop, run: "
@@ -68,8 +53,11 @@ def make_parser() -> argparse.ArgumentParser:
     )
     parser.add_argument("--version", action="version", version=f"cartnet {__version__}")
     commands = parser.add_subparsers(required=True, metavar="TOOL")
-    for command in COMMANDS:
-        command.add_parser(commands)
+    for name in COMMANDS:
+        module = import_module(f"cartnet.tools.commands.{name.replace('-', '_')}")
+        module.add_parser(commands)
+        subparser = commands.choices[name]
+        subparser.set_defaults(run=module.run, misused=subparser.error)
     return parser
 
 

@@ -132,22 +132,15 @@ class OperatorClient:
             connection.close()
 
     def send(self, call: BoundCall[T]) -> T:
-        """Make one call, and return its declared response. Raises like :meth:`call`."""
-        return call.decode_response(self.call(call.name, call.args, msgspec.Raw))
-
-    def call(
-        self, name: str, args: Mapping[str, Any], response_type: Callable[..., T]
-    ) -> T:
         """Make one call and decode its response.
 
         :raises ApiError: if the call fails with a permanent error.
         :raises OSError: if the shop stays unavailable for too long.
         """
-        ((_, result),) = self.call_all([ShopCall(name, args)])
+        ((_, result),) = self.call_all([ShopCall.of(call)])
         if isinstance(result, ApiError):
             raise result
-        response: T = msgspec.json.decode(result, type=response_type)
-        return response
+        return call.decode_response(result)
 
     def call_all(
         self, calls: Sequence[ShopCall]

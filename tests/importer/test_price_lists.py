@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from argparse import ArgumentParser
 from decimal import Decimal
 from pathlib import Path
 
@@ -16,7 +15,7 @@ from cartnet.importer.fields.context import (
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem
-from cartnet.tools.commands.import_catalog import add_options
+from cartnet.tools.main import make_parser
 from tests.importer.files import (
     changes,
     compare,
@@ -289,9 +288,7 @@ def test_report_names_the_fields_of_release_0_6():
 
 @pytest.mark.parametrize("abbreviation", ["--r", "--re", "--sk"])
 def test_abbreviated_options_of_release_0_6_stay_unambiguous(abbreviation):
-    parser = ArgumentParser()
-    add_options(parser)
-    parsed = parser.parse_args(["list.csv", abbreviation])
+    parsed = make_parser().parse_args(["import-catalog", "list.csv", abbreviation])
     assert parsed.replace or parsed.skip_bad_rows
 
 

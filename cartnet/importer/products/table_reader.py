@@ -172,9 +172,9 @@ class TableReader:
                 yield (1 + count / len(rows)) / 2
         rows.clear()
         parsed = self._parsed
-        if not parsed.file_error and (error := self._prices.currency_error()):
+        if not parsed.file_error and (error := self._prices.currencies.file_error()):
             parsed.file_error = msgspec.structs.replace(error, sheet=self._sheet_name)
-        parsed.other_readings[self._index] += self._prices.other_readings()
+        parsed.other_readings[self._index] += self._prices.amounts.other_readings()
         parsed.add_sheet_notices(self._table, self._notices())
         yield 1
 

@@ -1,4 +1,4 @@
-"""Asks this server's shop which of the bucket's backups are its own."""
+"""Asks this server's shop for its status, and which off-site backups are its own."""
 
 from __future__ import annotations
 
@@ -68,16 +68,20 @@ async def _ask_replicas(configuration: Configuration, reactor: Any) -> OwnShop |
         deadline = shop.environment.clock.seconds() + _ANSWER_SECONDS_MAX
         call = GET_SHOP_ID.bind(None)
         shop_id = (await send(client.call, call, resend=True, deadline=deadline)).id
-        found = await gather(_ask_rounds(client, name) for name in client.group.names)
-    return OwnShop(shop_id, dict(filter(None, found))) if shop_id else None
+        statuses = await fetch_statuses(client)
+    uploads = filter(None, (status.offsite for status in statuses))
+    rounds = {each.chain: each.rounds for each in uploads if each.chain is not None}
+    return OwnShop(shop_id, rounds) if shop_id else None
 
 
-async def _ask_rounds(client: GroupClient, member: str) -> tuple[str, int] | None:
-    with suppress(ApiError):
+async def fetch_statuses(client: GroupClient) -> list[Status]:
+    """Return the statuses of those members of a group that answer in time."""
+    call = SUPERVISE(command="status").decoded_as(Status)
+
+    async def ask(member: str) -> Status | None:
         transport = partial(client.call_member, member)
-        call = SUPERVISE(command="status").decoded_as(Status)
-        status = await send(transport, call, timeout=_ANSWER_SECONDS_MAX)
-        offsite = status.offsite
-        if offsite is not None and offsite.chain is not None:
-            return offsite.chain, offsite.rounds
-    return None
+        with suppress(ApiError):
+            return await send(transport, call, timeout=_ANSWER_SECONDS_MAX)
+        return None
+
+    return list(filter(None, await gather(map(ask, client.group.names))))

@@ -2,7 +2,7 @@
 
 In each, ``add_parser`` declares the arguments, and ``run`` returns the exit status.
 ``run`` also receives the configuration if the subcommand has ``--config``. It imports
-its implementation itself, so that a command starts without loading the others' code.
+any heavy modules itself, so that the other subcommands start without loading them.
 
 Read in this order::
 

@@ -72,7 +72,6 @@ def add_parser(commands: Subparsers) -> None:
     )
     # The server runs this as a child process.
     instead.add_argument("--upload", action="store_true", help=argparse.SUPPRESS)
-    parser.set_defaults(run=run, misused=parser.error)
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
@@ -109,13 +108,7 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     credentials: bool = parsed.with_credentials
     with (
         progress.cleared(),
-        audited(
-            configuration.logs,
-            progress.warn,
-            "backup",
-            file=str(path),
-            credentials=credentials,
-        ),
+        audited(configuration.logs, "backup", file=str(path), credentials=credentials),
     ):
         written = backup.run(
             configuration,

@@ -35,7 +35,6 @@ def add_parser(commands: Subparsers) -> None:
         " later; the authority's certificate is kept",
     )
     parser.add_argument("folder", type=Path, metavar="FOLDER")
-    parser.set_defaults(run=run)
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:

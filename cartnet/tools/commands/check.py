@@ -60,7 +60,6 @@ def add_parser(commands: Subparsers) -> None:
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     live_options.add_options(parser)
-    parser.set_defaults(run=run, misused=parser.error)
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:

@@ -13,12 +13,11 @@ from cartnet.tools.commands.options import CONFIG, Subparsers
 
 
 def add_parser(commands: Subparsers) -> None:
-    parser = commands.add_parser(
+    commands.add_parser(
         "config",
         parents=[CONFIG],
         help="print the configuration, with all default values filled in",
     )
-    parser.set_defaults(run=run)
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:

@@ -47,7 +47,6 @@ def add_parser(commands: Subparsers) -> None:
         metavar="URL",
         help="copy the shop from the PostgreSQL database at URL into new replica files",
     )
-    parser.set_defaults(run=run)
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:

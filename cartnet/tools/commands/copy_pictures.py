@@ -34,7 +34,6 @@ def add_parser(commands: Subparsers) -> None:
         help="also download from this machine and from private networks; use this only "
         "if you trust every address in the catalogue",
     )
-    parser.set_defaults(run=run)
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
@@ -50,8 +49,6 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
         command.run,
         url=parsed.url or console_url(configuration),
         password=operator_password(parsed.password_file, configuration, parsed.url),
-        show=progress.show,
-        warn=progress.warn,
         allow_private=parsed.allow_private,
     )
     with progress.cleared():

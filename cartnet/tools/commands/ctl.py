@@ -24,12 +24,10 @@ def add_parser(commands: Subparsers) -> None:
         "[default: [admin] listen in the configuration]",
     )
     parser.add_argument("command", nargs=argparse.REMAINDER, metavar="COMMAND")
-    parser.set_defaults(run=run)
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.ops import ctl
-    from cartnet.tools.operator_client import operator_password
 
     if not " ".join(parsed.command).strip():
         raise ToolError("ctl needs a command, such as: cartnet ctl help")
@@ -38,17 +36,15 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     else:
         from cartnet.server import command_reactor
         from cartnet.tools import ctl_http
+        from cartnet.tools.operator_client import operator_password
 
-        reply, succeeded = command_reactor.run_reactor(
-            partial(
-                ctl_http.run_command,
-                url=parsed.url,
-                password=operator_password(
-                    parsed.password_file, configuration, parsed.url
-                ),
-                words=parsed.command,
-                timeout=ctl.REPLY_SECONDS_MAX,
-            )
+        job = partial(
+            ctl_http.run_command,
+            url=parsed.url,
+            password=operator_password(parsed.password_file, configuration, parsed.url),
+            words=parsed.command,
+            timeout=ctl.REPLY_SECONDS_MAX,
         )
+        reply, succeeded = command_reactor.run_reactor(job)
     (sys.stdout if succeeded else sys.stderr).write(reply)
     return 0 if succeeded else 1

@@ -26,7 +26,6 @@ def add_parser(commands: Subparsers) -> None:
         metavar="N",
         help="the number of rows to show per table [default: 3]",
     )
-    parser.set_defaults(run=run)
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:

@@ -26,7 +26,6 @@ def add_parser(commands: Subparsers) -> None:
         " from]",
     )
     mail.add_argument("--no-mail", action="store_true", help="send no test mail")
-    parser.set_defaults(run=run)
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:

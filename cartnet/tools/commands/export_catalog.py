@@ -41,12 +41,11 @@ def add_parser(commands: Subparsers) -> None:
         default=".",
         help="the decimal separator in prices [default: .]",
     )
-    parser.set_defaults(run=run)
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.tools import catalogue
 
     with progress.cleared():
-        catalogue.export_catalogue(parsed, configuration, progress.show)
+        catalogue.export_catalogue(parsed, configuration)
     return 0

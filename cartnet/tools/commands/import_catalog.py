@@ -28,11 +28,6 @@ def add_parser(commands: Subparsers) -> None:
         "another shop's export",
         description=DESCRIPTION,
     )
-    add_options(parser)
-    parser.set_defaults(run=run)
-
-
-def add_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("file", type=Path, metavar="FILE")
     parser.add_argument(
         "--dry-run",
@@ -164,6 +159,6 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.tools import catalogue
 
     with progress.cleared():
-        lines = catalogue.import_catalogue(parsed, configuration, progress.show)
+        lines = catalogue.import_catalogue(parsed, configuration)
     sys.stdout.write("".join(f"{line}\n" for line in lines))
     return 0

@@ -59,7 +59,6 @@ def add_parser(commands: Subparsers) -> None:
         "runs on the first host",
     )
     parser.add_argument("folder", type=Path, metavar="FOLDER")
-    parser.set_defaults(run=run, misused=parser.error)
 
 
 def run(parsed: argparse.Namespace) -> int:

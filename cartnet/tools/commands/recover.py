@@ -44,7 +44,6 @@ def add_parser(commands: Subparsers) -> None:
     parser.add_argument(
         "--yes", action="store_true", help="do not ask for confirmation"
     )
-    parser.set_defaults(run=run)
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
@@ -65,11 +64,7 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     with (
         keeping_owners(configuration.data, configuration.logs),
         audited(
-            configuration.logs,
-            progress.warn,
-            "recover",
-            group=parsed.group,
-            source=parsed.source,
+            configuration.logs, "recover", group=parsed.group, source=parsed.source
         ),
     ):
         configuration = recover.with_added_shard(configuration, parsed.group)

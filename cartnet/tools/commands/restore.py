@@ -52,7 +52,6 @@ def add_parser(commands: Subparsers) -> None:
         help="make a copy for practice, which uses no mail, Stripe, webhooks, pings,"
         " uploads or scheduled backups, and can never become the real shop",
     )
-    parser.set_defaults(run=run, misused=parser.error)
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
@@ -71,11 +70,7 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
         progress.cleared(),
         keeping_owners(configuration.data, configuration.logs),
         audited(
-            configuration.logs,
-            progress.warn,
-            "restore",
-            file=parsed.file,
-            rehearsal=parsed.rehearsal,
+            configuration.logs, "restore", file=parsed.file, rehearsal=parsed.rehearsal
         ),
         _backup_file(parsed, configuration) as (path, notes),
     ):

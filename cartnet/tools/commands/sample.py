@@ -21,7 +21,6 @@ def add_parser(commands: Subparsers) -> None:
     parser.add_argument(
         "--remove", action="store_true", help="remove the sample catalogue instead"
     )
-    parser.set_defaults(run=run)
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:

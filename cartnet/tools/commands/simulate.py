@@ -74,7 +74,6 @@ def add_parser(commands: Subparsers) -> None:
         action="store_true",
         help="print a line for each event of the simulation",
     )
-    parser.set_defaults(run=run)
 
 
 def run(parsed: argparse.Namespace) -> int:

@@ -20,7 +20,6 @@ def add_parser(commands: Subparsers) -> None:
     parser.add_argument(
         "files", nargs="+", type=Path, metavar="FILE", help="such as locales/it.po"
     )
-    parser.set_defaults(run=run)
 
 
 def run(parsed: argparse.Namespace) -> int:

@@ -12,9 +12,10 @@ from cartnet.ops.operator_login import OperatorPassword
 from cartnet.tools.copy_pictures.copier import Copier, Counts
 from cartnet.tools.copy_pictures.downloader import Downloader
 from cartnet.tools.copy_pictures.shop_client import ShopClient
+from cartnet.tools.progress import show, warn
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Sequence
 
 _TERMINAL_SECONDS: Final = 0.25
 _LOG_SECONDS: Final = 10.0
@@ -22,18 +23,10 @@ _LOG_SECONDS: Final = 10.0
 
 
 async def run(
-    reactor: Any,
-    url: str,
-    password: OperatorPassword,
-    show: Callable[[str], object],
-    warn: Callable[[str], object],
-    *,
-    allow_private: bool,
+    reactor: Any, url: str, password: OperatorPassword, *, allow_private: bool
 ) -> Counts:
     """Copy items' pictures from other servers into the shop that runs at ``url``.
 
-    :param show: shows the current step on a terminal.
-    :param warn: writes a line to standard error.
     :raises ToolError: if the shop refuses a call, or stays unavailable.
     """
 

@@ -5,8 +5,7 @@ from __future__ import annotations
 from decimal import Decimal
 from typing import TYPE_CHECKING
 
-from cartnet.importer.fields.cells.money import OtherReading
-from cartnet.importer.fields.notices import Notice, Remark
+from cartnet.importer.fields.notices import Notice
 from cartnet.importer.products.prices.amounts import AmountReader
 from cartnet.importer.products.prices.currency_check import CurrencyCheck
 from cartnet.importer.products.prices.sales import Sales
@@ -33,9 +32,9 @@ class PriceReader:
         self._context = context
         self._header = context.header
         self._table = table
-        self._amounts = AmountReader(context)
-        self._sales = Sales(context, self._amounts)
-        self._currencies = CurrencyCheck(context)
+        self.amounts = AmountReader(context)
+        self._sales = Sales(context, self.amounts)
+        self.currencies = CurrencyCheck(context)
         self._sizes = SizeCheck(context, table.sheet)
         self._first: tuple[str, int] | None = None
         self._dearest = ("", -1)
@@ -44,8 +43,8 @@ class PriceReader:
         """Note what a row's prices say about the whole column."""
         self._sales.survey(row)
         if row.text("price"):
-            self._currencies.survey(row)
-            value = self._amounts.survey_price(row)
+            self.currencies.survey(row)
+            value = self.amounts.survey_price(row)
             if value is not None and self._header.source is None:
                 self._sizes.survey(row, value)
 
@@ -55,10 +54,10 @@ class PriceReader:
         :raises InvalidCell: if one of them is invalid.
         """
         row = item.row
-        price = self._amounts.read(row, "price")
-        former = self._amounts.read(row, "compare_at_price")
+        price = self.amounts.read(row, "price")
+        former = self.amounts.read(row, "compare_at_price")
         if price is not None and self._header.is_platform_export:
-            self._currencies.check_row(row)
+            self.currencies.check_row(row)
             price, former = self._sales.apply_to_export(row, price, former)
         elif self._header.is_own_export and "compare_at_price" in row.texts:
             former = former or 0
@@ -72,21 +71,15 @@ class PriceReader:
                 self._dearest = label, price
         return price, former
 
-    def currency_error(self) -> Remark | None:
-        return self._currencies.file_error()
-
-    def other_readings(self) -> Iterator[OtherReading]:
-        return self._amounts.other_readings()
-
     def notices(self) -> Iterator[Notice]:
         """Yield the notices about the whole column."""
         has_cents = self._context.currency.decimals > 0
-        if has_cents and self._first and not self._amounts.is_unit_known():
+        if has_cents and self._first and not self.amounts.is_unit_known():
             yield self._unit_notice(self._first, self._dearest)
         yield from check_title(self._context, (row for _, row in self._table.preamble))
-        yield from self._amounts.notices()
+        yield from self.amounts.notices()
         yield from self._sizes.notices()
-        yield from self._currencies.notices()
+        yield from self.currencies.notices()
 
     def _unit_notice(self, first: tuple[str, int], dearest: tuple[str, int]) -> Notice:
         """Return a warning that asks whether the prices are in cents or in whole units.
@@ -94,7 +87,7 @@ class PriceReader:
         It gives the first price and the highest price as examples.
         """
         decimals = self._context.currency.decimals
-        shift = decimals if self._amounts.are_cents else -decimals
+        shift = decimals if self.amounts.are_cents else -decimals
 
         def cost(amount: int, shift: int = 0) -> str:
             return f"{Decimal(amount).scaleb(shift - decimals):.{decimals}f}"
@@ -104,6 +97,6 @@ class PriceReader:
         if dearest != first:
             text += f", and {dearest[0]}, the most expensive item, {cost(dearest[1])}"
             other += f" and {cost(dearest[1], shift)}"
-        other_unit = "whole" if self._amounts.are_cents else "cents"
+        other_unit = "whole" if self.amounts.are_cents else "cents"
         options = {"prices": other_unit}
         return Notice(f"{text}. Did you mean {other}?", options, warning=True)
