@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.request_context import Handler, RequestContext, Response
+    from cartnet.shop.api.request_context import RequestContext, Response
     from cartnet.shop.orders.results import PlacedOrder
     from cartnet.shop.payments.records import PaymentRecords
     from cartnet.shop.payments.stripe.service import StripeService
@@ -62,9 +62,6 @@ class PaymentRoutes:
     :param stripe: None if the shop has no Stripe account.
     """
 
-    _cancel_order: Handler[order_calls.CancelOrderArgs, PlacedOrder]
-    _confirm_payment: Handler[order_calls.ConfirmPaymentArgs, PlacedOrder]
-
     def __init__(
         self,
         routes: Routes,
@@ -81,10 +78,9 @@ class PaymentRoutes:
         self._clock = clock
         routes.add(calls.START_PAYMENT, self._start)
         routes.add(calls.CHECK_PAYMENT, self._check)
-        self._cancel_order = routes.replace(order_calls.CANCEL_ORDER, self._cancel)
-        self._confirm_payment = routes.replace(
-            order_calls.CONFIRM_PAYMENT, self._confirm
-        )
+        cancel = routes.replace(order_calls.CANCEL_ORDER, self._cancel)
+        confirm = routes.replace(order_calls.CONFIRM_PAYMENT, self._confirm)
+        self._cancel_order, self._confirm_payment = cancel, confirm
         routes.add(calls.GET_STRIPE_STATUS, self._get_stripe_status)
         routes.add(calls.LIST_UNMATCHED_PAYMENTS, self._list_unmatched)
 
