@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
 from cartnet.base.timeouts import gather, pause
-from cartnet.shop.api.sender import send
 from cartnet.shop.books import calls
 from cartnet.shop.books.ledger import group_id_of
 from cartnet.shop.books.results import DocumentTasks
@@ -27,7 +26,6 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
-    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.settings.cache import SettingsCache
 
 COMPARISON_SECONDS: Final = 300
@@ -39,8 +37,6 @@ ERASURE_SECONDS: Final = 24 * 3600
 """The interval at which deleted customers' details are erased from invoices and credit
 notes whose retention period has ended.
 """
-
-T = TypeVar("T")
 
 
 class BooksJob(ShardJob):
@@ -61,11 +57,10 @@ class BooksJob(ShardJob):
         request_timeout: float,
         logger: Logger,
     ) -> None:
-        super().__init__("number the invoices", shards, clock, logger)
+        super().__init__("number the invoices", shards, clock, request_timeout, logger)
         self._store = store
         self._inventory = inventory
         self._settings = settings
-        self._request_timeout = request_timeout
         self._compare_at: dict[str, float] = {}
         self._erase_at: dict[str, float] = {}
 
@@ -95,7 +90,7 @@ class BooksJob(ShardJob):
     async def serve(self, shard: Client) -> bool:
         try:
             await self._compare_if_due(shard)
-            tasks = await self._send(shard, calls.LIST_DOCUMENT_TASKS())
+            tasks = await self.send(shard, calls.LIST_DOCUMENT_TASKS())
             if tasks.entries:
                 await self._number(shard, tasks)
         except ApiError:
@@ -111,23 +106,19 @@ class BooksJob(ShardJob):
             await self._erase_if_due(shard)
         return False
 
-    async def _send(self, group: Client, call: BoundCall[T]) -> T:
-        deadline = self._clock.seconds() + self._request_timeout
-        return await send(group.call, call, resend=True, deadline=deadline)
-
     async def _number(self, shard: Client, tasks: DocumentTasks) -> None:
         number = calls.NUMBER_DOCUMENTS(tasks.entries, tasks.legacy_times)
-        numbered = await self._send(self._inventory, number)
+        numbered = await self.send(self._inventory, number)
         group_id = group_id_of(tasks.entries[0])
         finish = calls.FINISH_DOCUMENTS(group_id, numbered.numbers, numbered.letterhead)
-        await self._send(shard, finish)
+        await self.send(shard, finish)
 
     async def _store_legacy(self, shard: Client) -> None:
         settings = self._settings.current
         country, region = home_of(settings)
         taxed_by_region = sorted({r.country for r in settings.tax_rates if r.region})
         store = calls.STORE_LEGACY_DOCUMENTS(country, region, tuple(taxed_by_region))
-        await self._send(shard, store)
+        await self.send(shard, store)
 
     async def _erase_if_due(self, shard: Client) -> None:
         name, settings = shard.group.name, self._settings.current
@@ -135,7 +126,7 @@ class BooksJob(ShardJob):
             return
         year = int(date_at(self._store.now(), settings.timezone)[:4])
         before = f"{year - settings.invoice_years}-01-01"
-        if not (await self._send(shard, calls.ERASE_BUYERS(before=before))).count:
+        if not (await self.send(shard, calls.ERASE_BUYERS(before=before))).count:
             self._erase_at[name] = self._clock.seconds() + ERASURE_SECONDS
 
     # --- After data was lost ---------------------------------------------------------
@@ -145,10 +136,10 @@ class BooksJob(ShardJob):
         name = shard.group.name
         if self._clock.seconds() < self._compare_at.get(name, 0):
             return
-        stored = await self._send(shard, calls.COUNT_DOCUMENTS())
+        stored = await self.send(shard, calls.COUNT_DOCUMENTS())
         if stored.group_id is None:
             return
-        entered = await self._send(self._inventory, calls.COUNT_LEDGER(stored.group_id))
+        entered = await self.send(self._inventory, calls.COUNT_LEDGER(stored.group_id))
         # A document that has no number in its shard may already be in the ledger.
         surplus = entered.entries - stored.numbered
         if not 0 <= surplus <= stored.unnumbered:
@@ -160,7 +151,7 @@ class BooksJob(ShardJob):
     async def _reconcile(self, shard: Client, group_id: str, position: int) -> None:
         after, rebuilt, lost = None, 0, 0
         while True:
-            page = await self._send(shard, calls.LIST_SHARD_ENTRIES(after=after))
+            page = await self.send(shard, calls.LIST_SHARD_ENTRIES(after=after))
             if page.group_id != group_id:
                 return  # The shard has been wiped meanwhile, and so has a new id.
             reconcile = calls.RECONCILE_LEDGER(
@@ -170,7 +161,7 @@ class BooksJob(ShardJob):
                 entries=page.entries,
                 through=page.through,
             )
-            result = await self._send(self._inventory, reconcile)
+            result = await self.send(self._inventory, reconcile)
             rebuilt, lost = rebuilt + result.rebuilt, lost + result.lost
             if (after := page.through) is None:
                 break

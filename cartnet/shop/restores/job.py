@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.shop.api.sender import send
 from cartnet.shop.restores import calls, rules
 from cartnet.shop.restores.commands import ReportRecovery
 from cartnet.shop.restores.tables import ReviewRow
@@ -22,9 +21,6 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
-    from cartnet.shop.api.call import BoundCall
-
-T = TypeVar("T")
 
 
 class ReviewJob(ShardJob):
@@ -44,10 +40,11 @@ class ReviewJob(ShardJob):
         logger: Logger,
         on_loss: Sequence[Callable[[int], None]],
     ) -> None:
-        super().__init__("update the restore review", shards, clock, logger)
+        super().__init__(
+            "update the restore review", shards, clock, request_timeout, logger
+        )
         self._on_loss = on_loss
         self._store = store
-        self._request_timeout = request_timeout
         self._announced: ReviewRow | None = None
 
     @override
@@ -75,17 +72,13 @@ class ReviewJob(ShardJob):
         for notify in self._on_loss:
             notify(review.lost_since)
 
-    async def _send(self, group: Client, call: BoundCall[T]) -> T:
-        deadline = self._clock.seconds() + self._request_timeout
-        return await send(group.call, call, resend=True, deadline=deadline)
-
     async def _pass_on(
         self, shard: Client, review: ReviewRow | None, reported: int | None = None
     ) -> ReviewRow | None:
         """Send a review to a shard, and return the shard's own if it is unreported."""
         follow = calls.FOLLOW_RESTORE_REVIEW(review=review, reported=reported)
         try:
-            return (await self._send(shard, follow)).review
+            return (await self.send(shard, follow)).review
         except ApiError as error:
             if error.code != "bad_request":
                 raise

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.shop.api.sender import send
 from cartnet.shop.shards.probe import is_response
 
 if TYPE_CHECKING:
@@ -18,9 +19,12 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.api.call import BoundCall
 
 POLL_SECONDS: Final = 1.0
 """The interval at which a job asks each shard for work."""
+
+T = TypeVar("T")
 
 
 class ShardJob(ABC):
@@ -41,11 +45,13 @@ class ShardJob(ABC):
         action: str,
         shards: Mapping[str, Client],
         clock: IReactorTime,
+        request_timeout: float,
         logger: Logger,
     ) -> None:
         self._action = action
         self._shards = shards
         self._clock = clock
+        self._request_timeout = request_timeout
         self._logger = logger
         self._loops: list[Deferred[None]] = []
 
@@ -71,6 +77,11 @@ class ShardJob(ABC):
         loop = Deferred.fromCoroutine(work)
         self._loops.append(loop)
         loop.addErrback(lambda failure: failure.trap(CancelledError))
+
+    async def send(self, group: Client, call: BoundCall[T]) -> T:
+        """Send a call that is safe to repeat, and retry for one request timeout."""
+        deadline = self._clock.seconds() + self._request_timeout
+        return await send(group.call, call, resend=True, deadline=deadline)
 
     async def _follow_shards(self) -> None:
         await self._prepare_until_done()

@@ -10,7 +10,6 @@ from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
-from cartnet.shop.api.sender import send
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.jobs import make_mail_sender
 from cartnet.shop.orders.references import parse_order_number
@@ -28,7 +27,6 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
-    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.job_context import JobContext
     from cartnet.shop.notifications.jobs import SendMail
     from cartnet.shop.settings.cache import SettingsCache
@@ -87,12 +85,13 @@ class WithdrawalsJob(ShardJob):
         logger: Logger,
         inventory: Store,
     ) -> None:
-        super().__init__("acknowledge the withdrawals", shards, clock, logger)
+        super().__init__(
+            "acknowledge the withdrawals", shards, clock, request_timeout, logger
+        )
         self._settings = settings
         self._send_mail = send_mail
         self._owner = owner
         self._inventory = inventory
-        self._request_timeout = request_timeout
         self._idle_until: dict[str, float] = {}
         # The attempts under way, by shard, withdrawal and task.
         self._attempts: dict[tuple[str, str, str], Deferred[None]] = {}
@@ -120,7 +119,7 @@ class WithdrawalsJob(ShardJob):
         # still be listed as due, and must not be started again.
         under_way = set(self._attempts)
         try:
-            due = await self._send(shard, calls.LIST_WITHDRAWAL_TASKS())
+            due = await self.send(shard, calls.LIST_WITHDRAWAL_TASKS())
         except ApiError as error:
             if calls.is_not_upgraded(error):
                 return False
@@ -153,7 +152,7 @@ class WithdrawalsJob(ShardJob):
         finish = calls.FINISH_WITHDRAWAL_TASK(task.withdrawal.id, task.name, outcome)
         while (client := self._shards.get(shard)) is not None:
             with suppress(ApiError):
-                await self._send(client, finish)
+                await self.send(client, finish)
                 return
             await pause(self._clock, POLL_SECONDS)
 
@@ -169,10 +168,6 @@ class WithdrawalsJob(ShardJob):
                 return Outcome()
             case _:
                 assert_never(task.name)
-
-    async def _send(self, group: Client, call: BoundCall[T]) -> T:
-        deadline = self._clock.seconds() + self._request_timeout
-        return await send(group.call, call, resend=True, deadline=deadline)
 
     async def _mail(self, task: Task, owner: str | None) -> Outcome:
         """Try to mail a withdrawal to ``owner``, or to the customer if that is None."""
@@ -249,7 +244,7 @@ class WithdrawalsJob(ShardJob):
 
         async def ask(shard: Client) -> list[Match]:
             try:
-                return (await self._send(shard, search)).matches
+                return (await self.send(shard, search)).matches
             except ApiError as error:
                 errors.append(error)
                 return []

@@ -88,7 +88,8 @@ class StripeJob(ShardJob):
         environment: Environment,
         logger: Logger,
     ) -> None:
-        super().__init__("list the Stripe tasks", shards, environment.clock, logger)
+        clock, timeout = environment.clock, records.request_timeout
+        super().__init__("list the Stripe tasks", shards, clock, timeout, logger)
         self._service = service
         self._records = records
         self._environment = environment
