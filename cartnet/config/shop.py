@@ -168,11 +168,6 @@ class Terms:
     shipping_free_from: Annotated[int | None, integer(0, INTEGER_MAX)] = None
     tax: Annotated[int | None, _TAX] = None
 
-    @property
-    def is_customised(self) -> bool:
-        """Whether any term differs from its default."""
-        return self != Terms()
-
 
 @dataclass(frozen=True)
 class ShopConfig:

@@ -19,22 +19,16 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
     from cartnet.config.placement import ProcessPlan
-    from cartnet.replication.objects.store import Store
+    from cartnet.shop.jobs.context import JobContext
     from cartnet.supervisor.health import ProcessHealth
 
 
-def make_alert_job(
-    configuration: Configuration,
-    settings: SettingsCache,
-    reactor: Any,
-    environment: Environment,
-    store: Store,
-    health: ProcessHealth,
-    logger: Logger,
-) -> AlertJob:
+def make_alert_job(context: JobContext, health: ProcessHealth) -> AlertJob:
     """Return the job with which the inventory's leader mails problems, and pings."""
-    clock, timeout = environment.clock, configuration.timing.request_timeout
-    mailer = _make_mailer(configuration, settings, reactor, environment)
+    configuration, environment = context.configuration, context.environment
+    reactor, clock, timeout = context.reactor, context.clock, context.timeout
+    store, logger = context.store, context.logger
+    mailer = _make_mailer(configuration, context.settings, reactor, environment)
     send_mail = mailer.send if mailer else None
     ping = check_url = None
     if configuration.alerts.ping is not None:

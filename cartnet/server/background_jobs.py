@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from cartnet.shop.api.leader_tasks import TaskGroup
 from cartnet.shop.assembly.features import FEATURES
-from cartnet.shop.job_context import JobContext
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.mails.mail_logo import LogoCache
 from cartnet.shop.shards.clients import ShardClients
 
@@ -109,9 +109,5 @@ def make_leader_jobs(
         if configuration.subscriber_names or configuration.alerts.ping:
             from cartnet.server.alerts import make_alert_job
 
-            outside.append(
-                make_alert_job(
-                    configuration, settings, reactor, environment, store, health, logger
-                )
-            )
+            outside.append(make_alert_job(context, health))
     return TaskGroup(*jobs, _OutsideJobs(environment.outside, *outside))

@@ -14,9 +14,9 @@ A package imports only those above it in this list, except that ``checkout``,
     pages/          the shop's own pages, such as its terms
     pictures/       product pictures and their thumbnails
     settings/       the shop's settings
-    job_context.py  the objects from which features build their background jobs
+    jobs/           the building blocks of background jobs
     accounts/       accounts, logins, passwords and staff
-    catalogue/      items, stock, and spreadsheet imports
+    catalogue/      items, stock and imports
     search/         search and listing, from an index of the catalogue
     picture_copies/ uploaded copies of the pictures that items linked to
     redirects/      redirects from the addresses of an earlier shop

@@ -29,8 +29,8 @@ from cartnet.shop.books.results import Letterhead
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.documents.results import Issuer
 from cartnet.shop.documents.tables import DocumentRow
+from cartnet.shop.jobs import base as shard_job
 from cartnet.shop.orders.commands import ConfirmPayment
-from cartnet.shop.shards import job as shard_job
 from tests.postgres.shop import BY_HAND, DatabaseShop, record_round_trips
 from tests.postgres.test_orders import concurrently
 from tests.shop.books.bookshop import ADDRESS, GERMANY

@@ -11,6 +11,7 @@ from twisted.logger import Logger
 
 from cartnet.base import versions
 from cartnet.base.logs.audit import AuditRecord
+from cartnet.config.configuration import Configuration
 from cartnet.config.notifications import Mail
 from cartnet.config.shop import ShopConfig
 from cartnet.postgres.gateway.local_client import LocalClient
@@ -24,6 +25,7 @@ from cartnet.shop.assembly.inventory_handlers import InventoryHandlers
 from cartnet.shop.assembly.router import Router
 from cartnet.shop.assembly.shard_handlers import ShardHandlers
 from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.sending.mail_check import MailChecker
 from cartnet.shop.search.sqlite_index import SqliteIndex
 from cartnet.shop.settings.cache import SettingsCache
@@ -139,13 +141,13 @@ class Market:
         )
         self.clients["lb"] = LocalClient(balancers, directory, self.clock)
         self.groups["lb"].elect("lb0")
-        topology = Topology(
+        self.topology = Topology(
             "test",
             (balancers, *(self.groups[name].group for name in ("s1", "s2", "it"))),
         )
         self.catalogue = CatalogueCache(self.clients["it"])
         self.router = Router(
-            topology,
+            self.topology,
             self.clients,
             self.catalogue,
             self.environment,
@@ -163,6 +165,24 @@ class Market:
     def acts(self) -> list[AuditRecord]:
         """The audit records that the router has logged."""
         return [event["audit"] for event in self._events if "audit" in event]
+
+    def job_context(self, log: list[Any] | None = None) -> JobContext:
+        """Return the context for a background job, whose log events go to ``log``."""
+        return JobContext(
+            configuration=Configuration(self.topology),
+            settings=self.settings,
+            pictures=None,
+            reactor=None,
+            environment=self.environment,
+            clock=self.clock,
+            timeout=TIMEOUT,
+            logger=quiet() if log is None else Logger(observer=log.append),
+            on_fatal_error=self.broken.append,
+            store=self.groups["it"].members["it0"],
+            inventory=self.clients["it"],
+            shards=self.shards,
+            shard_map=None,
+        )
 
     def _connect(self, name: str) -> None:
         group, calls = self.groups[name], self.calls[name]

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.cache_tracker import ItemTracker
     from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.discounts.guess_limit import GuessLimit
-    from cartnet.shop.job_context import JobContext
+    from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.notifications.sending.mail_check import MailChecker
     from cartnet.shop.notifications.subscriber_list import SubscriberList
     from cartnet.shop.orders.feed import OrderFeed

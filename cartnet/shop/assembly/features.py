@@ -271,11 +271,7 @@ FEATURES: Final = (
         in_shard=lambda s: ReviewFollower(s.dispatcher, s.coordinator),
         in_inventory=lambda i: ReviewReader(i.dispatcher),
         in_router=lambda r: ReviewRoutes(r.routes),
-        jobs=[
-            lambda j: ReviewJob(
-                j.store, j.shards, j.clock, j.timeout, j.logger, j.on_loss
-            )
-        ],
+        jobs=[ReviewJob],
     ),
     Feature(
         "orders",
@@ -285,11 +281,7 @@ FEATURES: Final = (
         in_shard=lambda s: DocumentHandlers(s.dispatcher),
         in_inventory=lambda i: LedgerHandlers(i.dispatcher, i.shop),
         in_router=lambda r: BooksRoutes(r.routes, r.shard_ids, r.environment.clock),
-        jobs=[
-            lambda j: BooksJob(
-                j.store, j.inventory, j.shards, j.settings, j.clock, j.timeout, j.logger
-            )
-        ],
+        jobs=[BooksJob],
     ),
     Feature(
         "orders",

@@ -15,18 +15,12 @@ from cartnet.shop.books.ledger import group_id_of
 from cartnet.shop.books.results import DocumentTasks
 from cartnet.shop.documents.days import date_at
 from cartnet.shop.documents.rules import keeps_books
+from cartnet.shop.jobs.base import POLL_SECONDS, ShardJob
 from cartnet.shop.pricing.tax import home_of
-from cartnet.shop.shards.job import POLL_SECONDS, ShardJob
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
     from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.store import Store
-    from cartnet.shop.settings.cache import SettingsCache
+    from cartnet.shop.jobs.context import JobContext
 
 COMPARISON_SECONDS: Final = 300
 """The interval at which each shard's count of invoices and credit notes is compared
@@ -43,24 +37,13 @@ class BooksJob(ShardJob):
     """Numbers new invoices and credit notes, and checks the ledger that lists them.
 
     It also has the shards store these documents for orders that predate bookkeeping.
-
-    :param store: The store of the inventory group, whose leader runs this job.
     """
 
-    def __init__(
-        self,
-        store: Store,
-        inventory: Client,
-        shards: Mapping[str, Client],
-        settings: SettingsCache,
-        clock: IReactorTime,
-        request_timeout: float,
-        logger: Logger,
-    ) -> None:
-        super().__init__("number the invoices", shards, clock, request_timeout, logger)
-        self._store = store
-        self._inventory = inventory
-        self._settings = settings
+    action = "number the invoices"
+
+    def __init__(self, context: JobContext) -> None:
+        super().__init__(context)
+        self._inventory = context.inventory
         self._compare_at: dict[str, float] = {}
         self._erase_at: dict[str, float] = {}
 

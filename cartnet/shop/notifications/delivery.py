@@ -30,15 +30,13 @@ from cartnet.shop.notifications.sending.mail_queue import MailQueue
 from cartnet.shop.notifications.tables import SubscriberRow
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine
+    from collections.abc import Coroutine
     from typing import Any
 
-    from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Environment
-    from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 
 DELIVERY_SECONDS_MAX: Final = 15.0
@@ -84,44 +82,28 @@ class FeedSubscriber(Protocol):
 
 
 class SubscriberDelivery:
-    """Delivers events to one subscriber, from its recorded position, until stopped.
-
-    :param store: the inventory group's store, which records the subscriber's progress.
-    :param on_fatal_error: called with an unexpected failure, to stop the replica.
-    """
+    """Delivers events to one subscriber, from its recorded position, until stopped."""
 
     def __init__(
         self,
+        context: JobContext,
         subscriber: FeedSubscriber | MailSubscriber,
-        store: Store,
         orders: OrderFeed,
-        environment: Environment,
-        request_timeout: float,
-        logger: Logger,
-        on_fatal_error: Callable[[Failure], None],
     ) -> None:
         self._subscriber = subscriber
-        self._store = store
+        self._store = context.store
         self._orders = orders
-        self._clock = environment.clock
-        self._random = environment.random
-        self._request_timeout = request_timeout
-        self._logger = logger
-        self._on_fatal_error = on_fatal_error
+        self._clock = context.clock
+        self._random = context.environment.random
+        self._request_timeout = context.timeout
+        self._logger = context.logger
+        self._on_fatal_error = context.on_fatal_error
         self._stopped = False
         self._mails: MailQueue | None = None
         self._batch_events_max = WEBHOOK_BATCH_EVENTS_MAX
         if isinstance(subscriber, MailSubscriber):
             self._batch_events_max = MAIL_BATCH_EVENTS_MAX
-            self._mails = MailQueue(
-                subscriber,
-                store,
-                orders,
-                environment.clock,
-                request_timeout,
-                logger,
-                self._on_failure,
-            )
+            self._mails = MailQueue(context, subscriber, orders, self._on_failure)
         self._task = Deferred.fromCoroutine(self._run())
         self._task.addErrback(self._on_failure)
 

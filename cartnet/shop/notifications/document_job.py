@@ -2,48 +2,42 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
-from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.defer import CancelledError
+from typing_extensions import override
 
 from cartnet.base.errors import ApiError
-from cartnet.base.timeouts import gather, pause, with_timeout
-from cartnet.shop.api.errors import timed_out
+from cartnet.base.timeouts import gather, pause
 from cartnet.shop.api.sender import send
 from cartnet.shop.documents.calls import READ_DOCUMENT
 from cartnet.shop.documents.pdf.extra import can_make_pdfs
 from cartnet.shop.documents.pdf.renderer import PdfFailed
 from cartnet.shop.documents.results import Document
+from cartnet.shop.jobs.base import QUEUE_POLL_SECONDS, QueueJob
 from cartnet.shop.notifications import document_rules
 from cartnet.shop.notifications.calls import READ_RECIPIENT
 from cartnet.shop.notifications.commands import DeferDocumentMail, RemoveDocumentMail
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.sending.mail_retries import after_failure
+from cartnet.shop.orders.shard_ids import ShardIds
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
     from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.store import Store
     from cartnet.shop.documents.pdf.renderer import PdfRenderer
+    from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.notifications.mails.mail_layout import MailMessage
     from cartnet.shop.notifications.tables import DocumentMailRow
-    from cartnet.shop.orders.shard_ids import ShardIds
-    from cartnet.shop.settings.cache import SettingsCache
 
 DOCUMENT_MAILS_AT_ONCE_MAX: Final = 4
 """The most invoices and credit notes that are being mailed at once. At most this many
 are sent twice when the inventory group's leader changes.
 """
 
-_POLL_SECONDS: Final = 2.0
 
 _NUMBER_POLLS_MAX: Final = 5
 """The most times that a shard is asked for a document's number before mailing it.
@@ -52,56 +46,31 @@ The inventory queues the mail as it assigns the number, and the shard stores the
 a little later.
 """
 
-T = TypeVar("T")
 
-
-class DocumentMailJob:
+class DocumentMailJob(QueueJob):
     """Mails queued invoices and credit notes while this process leads the inventory.
 
-    :param store: This process's access to the inventory.
     :param send_mail: Makes one attempt to send a message with an id; None if the shop
         sends no mail.
     :param make_renderer: Creates the child process that makes PDF files. It is called
         each time that this process becomes the leader.
     """
 
+    action = "mail the invoices"
+
     def __init__(
         self,
-        store: Store,
-        shards: ShardIds,
-        settings: SettingsCache,
+        context: JobContext,
         send_mail: Callable[[MailMessage, str], Awaitable[None]] | None,
         make_renderer: Callable[[], PdfRenderer],
-        clock: IReactorTime,
-        request_timeout: float,
-        logger: Logger,
     ) -> None:
-        self._store = store
-        self._shards = shards
-        self._settings = settings
+        super().__init__(context)
+        self._ids = ShardIds(context.shards, context.shard_map)
         self._send_mail = send_mail
         self._make_renderer = make_renderer
-        self._clock = clock
-        self._request_timeout = request_timeout
-        self._logger = logger
-        self._loop: Deferred[None] | None = None
 
-    def on_elected(self) -> None:
-        """Start sending."""
-        self._loop = Deferred.fromCoroutine(self._run())
-        self._loop.addErrback(self._on_failure)
-
-    def _on_failure(self, failure: Failure) -> None:
-        if not failure.check(CancelledError):
-            self._logger.failure("invoices are no longer being mailed", failure)
-
-    def on_step_down(self) -> None:
-        """Abort the mails that are being sent. The next leader sends them again."""
-        loop, self._loop = self._loop, None
-        if loop is not None:
-            loop.cancel()
-
-    async def _run(self) -> None:
+    @override
+    async def run(self) -> None:
         await self._settings.when_loaded()
         renderer = self._make_renderer()
         try:
@@ -114,7 +83,7 @@ class DocumentMailJob:
                     self._attempt_in_turn(mails, renderer)
                     for mails in by_order.values()
                 )
-                await pause(self._clock, 0 if due else _POLL_SECONDS)
+                await pause(self._clock, 0 if due else QUEUE_POLL_SECONDS)
         finally:
             renderer.stop()
 
@@ -123,7 +92,7 @@ class DocumentMailJob:
             return []
         now, limit = self._store.now(), DOCUMENT_MAILS_AT_ONCE_MAX
         try:
-            return await self._in_time(
+            return await self.in_time(
                 self._store.read(lambda tables: document_rules.due(tables, now, limit))
             )
         except ApiError:
@@ -159,12 +128,7 @@ class DocumentMailJob:
             outcome = DeferDocumentMail(
                 mail.order_id, mail.document, why, due_at, failed
             )
-        # Retry until the outcome is recorded. Otherwise the mail could be sent twice.
-        while True:
-            with suppress(ApiError):
-                await self._in_time(self._store.propose(outcome))
-                return
-            await pause(self._clock, _POLL_SECONDS)
+        await self.record(outcome)
 
     async def _try_to_send(
         self, mail: DocumentMailRow, renderer: PdfRenderer
@@ -212,14 +176,11 @@ class DocumentMailJob:
             found = await send(self._call_shard, read)
             if found.date is not None:
                 return found
-            await pause(self._clock, _POLL_SECONDS)
+            await pause(self._clock, QUEUE_POLL_SECONDS)
         raise Undelivered("the document has no number yet")
 
     async def _call_shard(self, call: str, args: dict[str, Any]) -> msgspec.Raw:
         """Make a call to the shard of the order in its argument ``order``."""
         deadline = self._clock.seconds() + self._request_timeout
-        shard = await self._shards.of_order(args["order"], deadline)
+        shard = await self._ids.of_order(args["order"], deadline)
         return await shard.call(call, args, resend=True, deadline=deadline)
-
-    def _in_time(self, request: Deferred[T]) -> Deferred[T]:
-        return with_timeout(self._clock, self._request_timeout, request, timed_out)

@@ -14,14 +14,12 @@ from cartnet.shop.documents.pdf.renderer import PdfRenderer
 from cartnet.shop.notifications.document_job import DocumentMailJob
 from cartnet.shop.notifications.mails.mail_logo import LogoCache
 from cartnet.shop.notifications.notice_job import NoticeJob, Owner
-from cartnet.shop.orders.feed import OrderFeed
-from cartnet.shop.orders.shard_ids import ShardIds
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
     from cartnet.shop.api.leader_tasks import LeaderTask
-    from cartnet.shop.job_context import JobContext
+    from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.notifications.mails.mail_layout import MailMessage
 
     SendMail: TypeAlias = Callable[[MailMessage, str], Awaitable[None]]
@@ -29,42 +27,19 @@ if TYPE_CHECKING:
 
 def make_notification_job(context: JobContext) -> LeaderTask | None:
     """Return the job that delivers order events, or None if nobody subscribes."""
-    configuration, environment = context.configuration, context.environment
-    if not configuration.webhooks and configuration.mail is None:
+    if not context.configuration.webhooks and context.configuration.mail is None:
         return None
-    from cartnet.shop.notifications.delivery import SubscriberDelivery
-    from cartnet.shop.notifications.subscribers import NotificationJob, make_subscribers
+    from cartnet.shop.notifications.subscribers import NotificationJob
 
-    ids = ShardIds(context.shards, context.shard_map)
-    feed = partial(OrderFeed, context.inventory, ids, context.clock, context.timeout)
-    subscribers = make_subscribers(
-        configuration, context.settings, context.reactor, environment, _logos(context)
-    )
-    deliver = partial(
-        SubscriberDelivery,
-        store=context.store,
-        environment=environment,
-        request_timeout=context.timeout,
-        logger=context.logger,
-        on_fatal_error=context.on_fatal_error,
-    )
-    return NotificationJob(subscribers, feed(), feed(with_access_keys=True), deliver)
+    return NotificationJob(context, _logos(context))
 
 
 def make_document_job(context: JobContext) -> DocumentMailJob:
     """Return the job that mails invoices and credit notes."""
     files = context.configuration.fonts, context.configuration.shop.translations
     find_logo = partial(_logos(context).for_document, context.settings)
-    return DocumentMailJob(
-        context.store,
-        ShardIds(context.shards, context.shard_map),
-        context.settings,
-        make_mail_sender(context),
-        partial(PdfRenderer, context.environment, context.logger, *files, find_logo),
-        context.clock,
-        context.timeout,
-        context.logger,
-    )
+    pdfs = partial(PdfRenderer, context.environment, context.logger, *files, find_logo)
+    return DocumentMailJob(context, make_mail_sender(context), pdfs)
 
 
 def make_notice_job(context: JobContext) -> NoticeJob:
@@ -77,9 +52,7 @@ def make_notice_job(context: JobContext) -> NoticeJob:
         from cartnet.shop.notifications.sending.mail import Mailer
 
         owner = Owner(to, Mailer(replace(mail, owner=to), context.reactor, clock).send)
-    return NoticeJob(
-        context.store, context.settings, owner, clock, context.timeout, context.logger
-    )
+    return NoticeJob(context, owner)
 
 
 def make_mail_sender(context: JobContext) -> SendMail | None:

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Final, NamedTuple
 
-from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.defer import CancelledError
+from typing_extensions import override
 
 from cartnet.base.errors import ApiError
-from cartnet.base.timeouts import pause, with_timeout
-from cartnet.shop.api.errors import timed_out
+from cartnet.base.timeouts import pause
+from cartnet.shop.jobs.base import QUEUE_POLL_SECONDS, QueueJob
 from cartnet.shop.machines import owner_notices
 from cartnet.shop.machines.owner_notices import OwnerNoticeRow, RemoveOwnerNotices
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
@@ -20,20 +20,12 @@ from cartnet.shop.notifications.sending.mail_retries import after_failure
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.objects.store import Store
+    from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.notifications.mails.mail_layout import MailMessage
-    from cartnet.shop.settings.cache import SettingsCache
 
 _BATCH_SIZE: Final = 25
-_POLL_SECONDS: Final = 2.0
 _DISCARD_SECONDS: Final = 3600.0
 _DEFERRED_SECONDS: Final = 3600  # Longer than greylisting lasts.
-
-T = TypeVar("T")
 
 
 class Owner(NamedTuple):
@@ -43,7 +35,7 @@ class Owner(NamedTuple):
     send: Callable[[MailMessage, str], Awaitable[None]]
 
 
-class NoticeJob:
+class NoticeJob(QueueJob):
     """Mails each notice at least once, while this process leads the inventory.
 
     Waiting notices of one kind share a mail. No mail limit applies, because a thief
@@ -52,42 +44,18 @@ class NoticeJob:
     :param owner: None if nobody gets mail. The queue is then emptied once an hour.
     """
 
-    def __init__(
-        self,
-        store: Store,
-        settings: SettingsCache,
-        owner: Owner | None,
-        clock: IReactorTime,
-        request_timeout: float,
-        logger: Logger,
-    ) -> None:
-        self._store = store
-        self._settings = settings
+    action = "mail notices to the owner"
+
+    def __init__(self, context: JobContext, owner: Owner | None) -> None:
+        super().__init__(context)
         self._owner = owner
-        self._clock = clock
-        self._request_timeout = request_timeout
-        self._logger = logger
-        self._loop: Deferred[None] | None = None
 
-    def on_elected(self) -> None:
-        """Start sending."""
-        self._loop = Deferred.fromCoroutine(self._run())
-        self._loop.addErrback(self._on_failure)
-
-    def _on_failure(self, failure: Failure) -> None:
-        if not failure.check(CancelledError):
-            self._logger.failure("notices are no longer mailed to the owner", failure)
-
-    def on_step_down(self) -> None:
-        """Abort the mail that is being sent. The next leader sends it again."""
-        loop, self._loop = self._loop, None
-        if loop is not None:
-            loop.cancel()
-
-    async def _run(self) -> None:
+    @override
+    async def run(self) -> None:
         await self._settings.when_loaded()
+        interval = QUEUE_POLL_SECONDS if self._owner else _DISCARD_SECONDS
         while True:
-            await pause(self._clock, _POLL_SECONDS if self._owner else _DISCARD_SECONDS)
+            await pause(self._clock, interval)
             while notices := await self._next_batch():
                 if self._owner is None or not await self._deliver(self._owner, notices):
                     self._logger.warn(
@@ -96,13 +64,14 @@ class NoticeJob:
                         count=len(notices),
                         kind=notices[0].kind,
                     )
-                await self._remove(notices)
+                keys = tuple((each.kind, each.key) for each in notices)
+                await self.record(RemoveOwnerNotices(keys))
 
     async def _next_batch(self) -> list[OwnerNoticeRow]:
         """Return the oldest notice, and some later ones of its kind."""
         read = partial(owner_notices.oldest, limit=_BATCH_SIZE)
         try:
-            notices = await self._in_time(self._store.read(read))
+            notices = await self.in_time(self._store.read(read))
         except ApiError:
             return []
         return [each for each in notices if each.kind == notices[0].kind]
@@ -150,15 +119,3 @@ class NoticeJob:
             self._logger.failure("cannot compose a notice for the owner")
             return MailRejected("the mail cannot be made", permanent=True)
         return None
-
-    async def _remove(self, notices: list[OwnerNoticeRow]) -> None:
-        """Dequeue notices. Retry until that works, so that they are not sent again."""
-        command = RemoveOwnerNotices(tuple((each.kind, each.key) for each in notices))
-        while True:
-            with suppress(ApiError):
-                await self._in_time(self._store.propose(command))
-                return
-            await pause(self._clock, _POLL_SECONDS)
-
-    def _in_time(self, request: Deferred[T]) -> Deferred[T]:
-        return with_timeout(self._clock, self._request_timeout, request, timed_out)

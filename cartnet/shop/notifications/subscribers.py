@@ -3,44 +3,35 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from cartnet.config.notifications import CUSTOMERS, OWNER
+from cartnet.shop.notifications.delivery import FeedSubscriber, SubscriberDelivery
 from cartnet.shop.notifications.mails.mail_texts import (
     customer_mail,
     owner_mail,
 )
 from cartnet.shop.notifications.sending.mail import Mailer, MailSubscriber
 from cartnet.shop.notifications.webhook import WebhookSubscriber
+from cartnet.shop.orders.feed import OrderFeed
+from cartnet.shop.orders.shard_ids import ShardIds
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.shop.notifications.delivery import (
-        FeedSubscriber,
-        SubscriberDelivery,
-    )
+    from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.notifications.mails.mail_logo import LogoCache
-    from cartnet.shop.orders.feed import OrderFeed
-    from cartnet.shop.settings.cache import SettingsCache
 
 
-def make_subscribers(
-    configuration: Configuration,
-    settings: SettingsCache,
-    reactor: Any,
-    environment: Environment,
-    logos: LogoCache,
+def _make_subscribers(
+    context: JobContext, logos: LogoCache
 ) -> list[FeedSubscriber | MailSubscriber]:
+    configuration, settings = context.configuration, context.settings
     subscribers: list[FeedSubscriber | MailSubscriber] = [
-        WebhookSubscriber(webhook, reactor, environment.wall)
+        WebhookSubscriber(webhook, context.reactor, context.environment.wall)
         for webhook in configuration.webhooks
     ]
     mail = configuration.mail
     if mail is not None:
-        mailer = Mailer(mail, reactor, environment.clock, logos)
+        mailer = Mailer(mail, context.reactor, context.clock, logos)
         compose = partial(customer_mail, settings)
         subscribers.append(
             MailSubscriber(
@@ -63,35 +54,23 @@ def make_subscribers(
 class NotificationJob:
     """Delivers order events to subscribers while this replica leads the inventory."""
 
-    def __init__(
-        self,
-        subscribers: list[FeedSubscriber | MailSubscriber],
-        feed: OrderFeed,
-        mail_feed: OrderFeed,
-        start_delivery: Callable[..., SubscriberDelivery],
-    ) -> None:
-        """
-        :param mail_feed: the order feed for mail subscribers. Unlike ``feed``, it
-            includes the orders' private links.
-        :param start_delivery: starts a delivery. It is called as
-            ``start_delivery(subscriber, orders=feed)``.
-        """
-        self._subscribers = subscribers
-        self._feed = feed
-        self._mail_feed = mail_feed
-        self._start_delivery = start_delivery
+    def __init__(self, context: JobContext, logos: LogoCache) -> None:
+        self._context = context
+        self._subscribers = _make_subscribers(context, logos)
+        ids, clock = ShardIds(context.shards, context.shard_map), context.clock
+        make_feed = partial(OrderFeed, context.inventory, ids, clock, context.timeout)
+        self._feed = make_feed()
+        # Only mails may include the orders' private links.
+        self._mail_feed = make_feed(with_access_keys=True)
         self._deliveries: list[SubscriberDelivery] = []
 
     def on_elected(self) -> None:
         """Start delivering order events to each subscriber."""
         assert not self._deliveries, "a leader steps down before it is elected again"
         for subscriber in self._subscribers:
-            feed = (
-                self._mail_feed
-                if isinstance(subscriber, MailSubscriber)
-                else self._feed
-            )
-            self._deliveries.append(self._start_delivery(subscriber, orders=feed))
+            is_mail = isinstance(subscriber, MailSubscriber)
+            feed = self._mail_feed if is_mail else self._feed
+            self._deliveries.append(SubscriberDelivery(self._context, subscriber, feed))
 
     def on_step_down(self) -> None:
         """Stop all deliveries, leaving them to the next leader."""

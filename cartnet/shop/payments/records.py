@@ -63,11 +63,11 @@ class PaymentRecords:
         self._inventory = inventory
         self._ids = ids
         self._clock = clock
-        self.request_timeout = request_timeout
+        self._request_timeout = request_timeout
 
     def deadline(self) -> float:
         """Return the deadline of a call that starts now."""
-        return self._clock.seconds() + self.request_timeout
+        return self._clock.seconds() + self._request_timeout
 
     async def call_shard(self, call: str, args: dict[str, Any]) -> msgspec.Raw:
         """Make a call to the shard of the order in its argument ``order``."""

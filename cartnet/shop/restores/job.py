@@ -8,43 +8,27 @@ from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.shop.jobs.base import ShardJob
 from cartnet.shop.restores import calls, rules
 from cartnet.shop.restores.commands import ReportRecovery
 from cartnet.shop.restores.tables import ReviewRow
-from cartnet.shop.shards.job import ShardJob
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
     from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.store import Store
+    from cartnet.shop.jobs.context import JobContext
 
 
 class ReviewJob(ShardJob):
     """Passes the inventory's review to the shards, and a shard's recovery back.
 
-    :param store: The store of the inventory group, whose leader runs this job.
-    :param on_loss: The functions to call with the start of the lost period, whenever
-        this leader learns of a loss that is under review.
+    It calls the context's ``on_loss`` whenever it learns of a loss under review.
     """
 
-    def __init__(
-        self,
-        store: Store,
-        shards: Mapping[str, Client],
-        clock: IReactorTime,
-        request_timeout: float,
-        logger: Logger,
-        on_loss: Sequence[Callable[[int], None]],
-    ) -> None:
-        super().__init__(
-            "update the restore review", shards, clock, request_timeout, logger
-        )
-        self._on_loss = on_loss
-        self._store = store
+    action = "update the restore review"
+
+    def __init__(self, context: JobContext) -> None:
+        super().__init__(context)
+        self._on_loss = context.on_loss
         self._announced: ReviewRow | None = None
 
     @override

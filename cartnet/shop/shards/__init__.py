@@ -14,7 +14,6 @@ Read in this order::
     follower.py        each process's copy of the map
     clients.py         a client for each shard in that copy
     probe.py           finds out which shards respond
-    job.py             the base of the jobs that poll every shard for work
     release_gate.py    shuts out older processes before a new feature is used
     missing_shards.py  describes shards that the configuration lacks
 """

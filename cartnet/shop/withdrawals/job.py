@@ -10,26 +10,19 @@ from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
+from cartnet.shop.jobs.base import POLL_SECONDS, ShardJob
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.jobs import make_mail_sender
 from cartnet.shop.orders.references import parse_order_number
-from cartnet.shop.shards.job import POLL_SECONDS, ShardJob
 from cartnet.shop.withdrawals import calls
 from cartnet.shop.withdrawals.invoices import find_mentioned
 from cartnet.shop.withdrawals.queries import contract_numbers
 from cartnet.shop.withdrawals.results import Match, Outcome, Task
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
     from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.store import Store
-    from cartnet.shop.job_context import JobContext
+    from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.notifications.jobs import SendMail
-    from cartnet.shop.settings.cache import SettingsCache
 
 IDLE_POLL_SECONDS: Final = 60
 """The interval between polls of each shard while the withdrawal form is turned off."""
@@ -51,16 +44,8 @@ T = TypeVar("T")
 def make_withdrawals_job(context: JobContext) -> WithdrawalsJob:
     """Return the job, with the configured mail server and owner's address."""
     mail = context.configuration.mail
-    return WithdrawalsJob(
-        context.shards,
-        context.settings,
-        make_mail_sender(context),
-        mail.owner if mail else None,
-        context.clock,
-        context.timeout,
-        context.logger,
-        context.store,
-    )
+    owner = mail.owner if mail else None
+    return WithdrawalsJob(context, make_mail_sender(context), owner)
 
 
 class WithdrawalsJob(ShardJob):
@@ -71,27 +56,16 @@ class WithdrawalsJob(ShardJob):
     :param send_mail: A function that takes a mail and its id, and tries once to send
         the mail. It is None if the shop sends no mail.
     :param owner: The address of the shop's owner, if one is configured.
-    :param inventory: The inventory's state, which has the ledger of invoice numbers.
     """
 
+    action = "acknowledge the withdrawals"
+
     def __init__(
-        self,
-        shards: Mapping[str, Client],
-        settings: SettingsCache,
-        send_mail: SendMail | None,
-        owner: str | None,
-        clock: IReactorTime,
-        request_timeout: float,
-        logger: Logger,
-        inventory: Store,
+        self, context: JobContext, send_mail: SendMail | None, owner: str | None
     ) -> None:
-        super().__init__(
-            "acknowledge the withdrawals", shards, clock, request_timeout, logger
-        )
-        self._settings = settings
+        super().__init__(context)
         self._send_mail = send_mail
         self._owner = owner
-        self._inventory = inventory
         self._idle_until: dict[str, float] = {}
         # The attempts under way, by shard, withdrawal and task.
         self._attempts: dict[tuple[str, str, str], Deferred[None]] = {}
@@ -218,7 +192,7 @@ class WithdrawalsJob(ShardJob):
         """Return the orders that the customer's text may name, the likeliest first."""
         contract = task.withdrawal.contract.strip().lower()
         by_invoice = []
-        for row in await self._inventory.read(lambda t: find_mentioned(t, contract)):
+        for row in await self._store.read(lambda t: find_mentioned(t, contract)):
             for match in await self._ask_shards(task, row.order_id):
                 if match.verified or contract == row.number.lower():
                     if parse_order_number(row.number) is None:

@@ -23,9 +23,9 @@ from cartnet.shop.withdrawals.results import WithdrawalReceipt
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from twisted.internet.interfaces import IReactorTime
     from twisted.python.monkey import MonkeyPatcher
 
+    from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.notifications.mails.mail_layout import MailMessage
     from cartnet.verification.simulator.cluster import SimulatedCluster
     from cartnet.verification.workload.findings import Tally
@@ -62,22 +62,14 @@ class SimulatedWithdrawals:
         patches.addPatch(job, "WithdrawalsJob", self._make_job)
         patches.addPatch(job, "RETRY_SECONDS_MAX", job.RETRY_SECONDS_MIN)
 
-    def _make_job(
-        self,
-        shards: Any,
-        settings: Any,
-        _send_mail: None,
-        _owner: None,
-        clock: IReactorTime,
-        *others: Any,
-    ) -> WithdrawalsJob:
+    def _make_job(self, context: JobContext, *_: None) -> WithdrawalsJob:
         async def send(message: MailMessage, _message_id: str) -> None:
             # The process may crash before the mail is accepted, or just afterwards.
-            await pause(clock, self._mail_random.expovariate(10))
+            await pause(context.clock, self._mail_random.expovariate(10))
             self._receive(message)
-            await pause(clock, self._mail_random.expovariate(10))
+            await pause(context.clock, self._mail_random.expovariate(10))
 
-        return WithdrawalsJob(shards, settings, send, OWNER, clock, *others)
+        return WithdrawalsJob(context, send, OWNER)
 
     def _receive(self, message: MailMessage) -> None:
         if message.to == BOUNCING:

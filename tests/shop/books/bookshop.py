@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-from twisted.logger import Logger
-
 from cartnet.shop.books.job import BooksJob
-from tests.shop.market import PASSWORD, TIMEOUT, Market
+from tests.shop.market import PASSWORD, Market
 
 ADDRESS = {
     "name": "Ada Lovelace",
@@ -56,15 +54,7 @@ class Bookshop(Market):
         self.job.on_elected()
 
     def make_job(self):
-        return BooksJob(
-            self.groups["it"].members["it0"],
-            self.clients["it"],
-            self.shards,
-            self.settings,
-            self.clock,
-            TIMEOUT,
-            Logger(observer=self.logged.append),
-        )
+        return BooksJob(self.job_context(self.logged))
 
     def skip(self, seconds):
         """Jump ahead in time, and let the shop catch up."""

@@ -25,7 +25,6 @@ from cartnet.shop.notifications.errors import SubscriberGone, Undelivered
 from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
 from tests.shop.market import TIMEOUT, Market
-from tests.shop.memory import quiet
 
 
 class FakeSubscriber:
@@ -78,20 +77,11 @@ class DeliveryTests(SynchronousTestCase):
     def start_delivery(self) -> SubscriberDelivery:
         """Start a delivery, as a newly elected leader does."""
         market = self.market
-        store = market.groups["it"].members["it0"]
         shards = {name: market.clients[name] for name in ("s1", "s2")}
         ids = ShardIds(shards)
         orders = OrderFeed(market.clients["it"], ids, market.clock, TIMEOUT)
         self.addCleanup(orders.stop)
-        delivery = SubscriberDelivery(
-            self.subscriber,
-            store,
-            orders,
-            market.environment,
-            TIMEOUT,
-            quiet(),
-            market.broken.append,
-        )
+        delivery = SubscriberDelivery(market.job_context(), self.subscriber, orders)
         self.addCleanup(delivery.stop)
         return delivery
 

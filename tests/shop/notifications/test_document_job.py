@@ -17,9 +17,7 @@ from cartnet.shop.notifications.sending.mail_retries import (
     GIVE_UP_SECONDS,
     RETRY_SECONDS_MIN,
 )
-from cartnet.shop.orders.shard_ids import ShardIds
 from tests.shop.books.bookshop import Bookshop
-from tests.shop.market import TIMEOUT
 from tests.web.files.pdf_site import QuickRenderer
 
 pytestmark = pytest.mark.full
@@ -38,16 +36,8 @@ class MailingShop(Bookshop):
         self.mail_job = self.start_mail_job(self.send)
 
     def start_mail_job(self, send):
-        job = DocumentMailJob(
-            self.groups["it"].members["it0"],
-            ShardIds(self.shards),
-            self.settings,
-            send,
-            lambda: self.renderer,
-            self.clock,
-            TIMEOUT,
-            Logger(observer=self.logged.append),
-        )
+        context = self.job_context(self.logged)
+        job = DocumentMailJob(context, send, lambda: self.renderer)
         job.on_elected()
         return job
 

@@ -36,7 +36,6 @@ from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.market import TIMEOUT, Market
-from tests.shop.memory import quiet
 
 ANN, BOB = "ann@example.org", "bob@example.org"
 GREYLISTED = MailRejected("greylisted", permanent=False)
@@ -85,6 +84,7 @@ class MailQueueCase(SynchronousTestCase):
         orders = OrderFeed(market.clients["it"], ids, market.clock, TIMEOUT)
         self.addCleanup(orders.stop)
         delivery = SubscriberDelivery(
+            market.job_context(),
             MailSubscriber(
                 CUSTOMERS,
                 self.write,
@@ -93,12 +93,7 @@ class MailQueueCase(SynchronousTestCase):
                 is_limited=self.is_limited,
                 client_max=self.client_max,
             ),
-            market.groups["it"].members["it0"],
             orders,
-            market.environment,
-            TIMEOUT,
-            quiet(),
-            market.broken.append,
         )
         self.addCleanup(delivery.stop)
         return delivery

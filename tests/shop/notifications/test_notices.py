@@ -21,7 +21,7 @@ from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mails.notice_mail import notice_mail
 from cartnet.shop.notifications.notice_job import NoticeJob, Owner
 from tests.shop import market
-from tests.shop.market import PASSWORD, TIMEOUT, Market
+from tests.shop.market import PASSWORD, Market
 
 
 class Shop(Market):
@@ -33,10 +33,7 @@ class Shop(Market):
         self.store = self.groups["it"].members["it0"]
         self.sent, self.ids, self.replies = [], [], []
         owner = Owner("ann@shop.test", self.send) if has_owner else None
-        logger = Logger(observer=lambda _: None)
-        self.job = NoticeJob(
-            self.store, self.settings, owner, self.clock, TIMEOUT, logger
-        )
+        self.job = NoticeJob(self.job_context(), owner)
         self.job.on_elected()
 
     async def send(self, message, message_id):

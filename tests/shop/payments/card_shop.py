@@ -10,7 +10,6 @@ from unittest import mock
 
 import msgspec
 from twisted.internet.defer import Deferred
-from twisted.logger import Logger
 from twisted.python.failure import Failure
 
 from cartnet.base import versions
@@ -87,8 +86,7 @@ class CardShop(market.Market):
     def new_job(self) -> StripeJob:
         shards = {name: self.clients[name] for name in ("s1", "s2")}
         records = PaymentRecords(self.clients["it"], ShardIds(shards), self.clock, 3)
-        logger = Logger(observer=self.job_log.append)
-        return StripeJob(self.router.stripe, records, shards, self.environment, logger)
+        return StripeJob(self.job_context(self.job_log), self.router.stripe, records)
 
     def stop(self) -> None:
         self.job.on_step_down()

@@ -20,7 +20,7 @@ from cartnet.tools.backup.reconcile import after_recovery, after_shard_recovery
 from cartnet.tools.backup.working_copy import GroupCopy
 from tests.fake_stripe.account import DAY
 from tests.fake_stripe.server import FakeStripe
-from tests.shop.memory import MemoryLog, quiet
+from tests.shop.memory import MemoryLog
 from tests.shop.payments.card_shop import CardShop
 
 HOUR = 3600
@@ -29,9 +29,9 @@ HOUR = 3600
 class RecoveredShop(CardShop):
     def __init__(self, stripe: FakeStripe, version: int = versions.NEWEST) -> None:
         super().__init__(stripe, version)
-        self.review_job = ReviewJob(
-            self.log("it"), self.shards, self.clock, 3, quiet(), [self.job.read_again]
-        )
+        context = self.job_context()
+        context.on_loss.append(self.job.read_again)
+        self.review_job = ReviewJob(context)
         self.review_job.on_elected()
 
     def log(self, group: str) -> MemoryLog:

@@ -3,12 +3,11 @@
 from types import SimpleNamespace
 
 import pytest
-from twisted.logger import Logger
 
 from cartnet.config.notifications import CUSTOMERS
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.withdrawals.job import WithdrawalsJob
-from tests.shop.market import TIMEOUT, Market
+from tests.shop.market import Market
 
 OWNER = "owner@shop.example"
 ADA = "ada@example.com"
@@ -28,11 +27,7 @@ class Shop(Market):
         self.job = self.make_job(self._send)
 
     def make_job(self, send):
-        logger = Logger(observer=self.logged.append)
-        store = self.groups["it"].members["it0"]
-        job = WithdrawalsJob(
-            self.shards, self.settings, send, OWNER, self.clock, TIMEOUT, logger, store
-        )
+        job = WithdrawalsJob(self.job_context(self.logged), send, OWNER)
         job.on_elected()
         return job
 

@@ -5,8 +5,6 @@ import pytest
 from cartnet.config.notifications import CUSTOMERS
 from cartnet.shop.withdrawals.job import WithdrawalsJob
 from tests.shop.books.bookshop import Bookshop
-from tests.shop.market import TIMEOUT
-from tests.shop.memory import quiet
 from tests.shop.withdrawals.conftest import ADA
 
 STRANGER = "eve@example.com"
@@ -16,10 +14,7 @@ STRANGER = "eve@example.com"
 def shop():
     shop = Bookshop(receivers=(CUSTOMERS,))
     shop.change_settings(withdrawal=True)
-    store = shop.groups["it"].members["it0"]
-    job = WithdrawalsJob(
-        shop.shards, shop.settings, None, None, shop.clock, TIMEOUT, quiet(), store
-    )
+    job = WithdrawalsJob(shop.job_context(), None, None)
     job.on_elected()
     yield shop
     job.on_step_down()

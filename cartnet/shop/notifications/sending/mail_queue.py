@@ -41,15 +41,13 @@ from cartnet.shop.orders.results import Order
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine
 
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
     from twisted.python.failure import Failure
 
     from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.call import BoundCall
+    from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.notifications.sending.mail import MailSubscriber
     from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 
@@ -78,26 +76,22 @@ _ORDER: Final = msgspec.json.Decoder(Order | None)
 class MailQueue:
     """Sends the mail for each new event, and retries deferred mails.
 
-    :param store: the inventory group's store.
     :param on_failure: called with any unexpected failure of the background work.
     """
 
     def __init__(
         self,
+        context: JobContext,
         subscriber: MailSubscriber,
-        store: Store,
         orders: OrderFeed,
-        clock: IReactorTime,
-        request_timeout: float,
-        logger: Logger,
         on_failure: Callable[[Failure], None],
     ) -> None:
         self._subscriber = subscriber
-        self._store = store
+        self._store = context.store
         self._orders = orders
-        self._clock = clock
-        self._request_timeout = request_timeout
-        self._logger = logger
+        self._clock = context.clock
+        self._request_timeout = context.timeout
+        self._logger = context.logger
         self._on_failure = on_failure
         self._first_attempts = IterativeSemaphore(CONNECTIONS_MAX)
         self._retries = IterativeSemaphore(CONNECTIONS_MAX)

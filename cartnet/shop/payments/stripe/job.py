@@ -15,21 +15,18 @@ from typing_extensions import override
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.base.timeouts import Backoff, pause
+from cartnet.shop.jobs.base import POLL_SECONDS, ShardJob
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.payments.records import PaymentRecords
 from cartnet.shop.payments.stripe.service import make_stripe_service
 from cartnet.shop.refunds.failures import is_indeterminate
-from cartnet.shop.shards.job import POLL_SECONDS, ShardJob
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Mapping
+    from collections.abc import Awaitable
 
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
     from cartnet.base.stripe_api import Event
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.job_context import JobContext
+    from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.payments.results import StripeTask
     from cartnet.shop.payments.stripe.service import StripeService
 
@@ -57,15 +54,14 @@ _REPLAY_PERIOD_SECONDS: Final = STRIPE_REPLAY_DAYS * 24 * 3600
 
 def make_stripe_job(context: JobContext) -> StripeJob | None:
     """Return the job, or None if the shop does not use Stripe."""
-    environment, logger = context.environment, context.logger
-    if environment.stripe is None:
+    if context.environment.stripe is None:
         return None
     ids = ShardIds(context.shards, context.shard_map)
     records = PaymentRecords(context.inventory, ids, context.clock, context.timeout)
     url = context.configuration.shop.url
-    service = make_stripe_service(environment, records, url, logger)
+    service = make_stripe_service(context.environment, records, url, context.logger)
     assert service is not None, "a shop that uses Stripe has a URL"
-    job = StripeJob(service, records, context.shards, environment, logger)
+    job = StripeJob(context, service, records)
     context.on_loss.append(job.read_again)
     return job
 
@@ -80,19 +76,15 @@ class _Schedule(msgspec.Struct):
 class StripeJob(ShardJob):
     """Runs a shard's background tasks at Stripe, such as sending refunds."""
 
+    action = "list the Stripe tasks"
+
     def __init__(
-        self,
-        service: StripeService,
-        records: PaymentRecords,
-        shards: Mapping[str, Client],
-        environment: Environment,
-        logger: Logger,
+        self, context: JobContext, service: StripeService, records: PaymentRecords
     ) -> None:
-        clock, timeout = environment.clock, records.request_timeout
-        super().__init__("list the Stripe tasks", shards, clock, timeout, logger)
+        super().__init__(context)
         self._service = service
         self._records = records
-        self._environment = environment
+        self._environment = context.environment
         self._schedules: dict[Client, dict[StripeTask, _Schedule]] = {}
         self._lost_since: int | None = None
 

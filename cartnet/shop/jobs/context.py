@@ -28,6 +28,7 @@ class JobContext:
 
     :ivar timeout: The time limit for one request, in seconds.
     :ivar store: This process's access to the inventory.
+    :ivar shards: The clients of the shards, which may come and go while a job runs.
     :ivar shard_map: None if the configured shards are fixed, as on PostgreSQL.
     :ivar on_loss: The functions to call when a restore has lost changes. Each receives
         the start of the lost period.
