@@ -1,0 +1,49 @@
+"""The features' jobs, as the inventory's leader creates and starts them."""
+
+from dataclasses import replace
+
+import pytest
+from twisted.internet.testing import MemoryReactorClock
+
+from cartnet.config.configuration import Configuration
+from cartnet.config.notifications import Mail
+from cartnet.config.shop import ShopConfig
+from cartnet.server.background_jobs import make_leader_jobs
+from cartnet.shop.jobs.base import Job
+from cartnet.shop.notifications.subscribers import NotificationJob
+from tests.shop.market import Market
+from tests.shop.memory import quiet
+
+MAIL = Mail("127.0.0.1", 1, "none", None, None, "shop@shop.test", "ann@shop.test")
+INSIDE = {"BooksJob", "DocumentMailJob", "ReviewJob", "WithdrawalsJob"}
+OUTSIDE = {"NoticeJob", "NotificationJob", "StripeJob"}
+
+
+@pytest.mark.parametrize(
+    ("is_rehearsal", "expected"), [(False, INSIDE | OUTSIDE), (True, INSIDE)]
+)
+def test_only_a_real_shop_starts_the_outside_jobs(monkeypatch, is_rehearsal, expected):
+    started = []
+    for kind in (Job, NotificationJob):
+        monkeypatch.setattr(
+            kind, "on_elected", lambda job: started.append(type(job).__name__)
+        )
+    shop = ShopConfig(url="https://shop.test")
+    market = Market(shop)
+    market.environment.outside.decide(is_rehearsal=is_rehearsal)
+    jobs = make_leader_jobs(
+        Configuration(market.topology, shop=shop, mail=MAIL),
+        market.settings,
+        None,
+        MemoryReactorClock(),
+        replace(market.environment, stripe=object()),
+        market.clients,
+        market.groups["it"].members["it0"],
+        quiet(),
+        market.broken.append,
+        health=None,
+    )
+    jobs.on_elected()
+    jobs.on_step_down()
+    market.stop()
+    assert sorted(started) == sorted(expected)
