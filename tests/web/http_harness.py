@@ -96,8 +96,8 @@ class FakeGroupClient:
         leader = self._memory.leader
         if leader is None:
             raise ApiError("unavailable", f"{name} has no leader at the moment")
-        if isinstance(args, msgspec.Raw):
-            args = msgspec.json.decode(args)
+        if isinstance(args, msgspec.Raw | msgspec.Struct):
+            args = msgspec.json.decode(msgspec.json.encode(args))
         fields = {"session": session, "key": key, "stale": stale}
         response = await self._console.shop.send(leader, call, args, **fields)
         return msgspec.Raw(msgspec.json.encode(response))
