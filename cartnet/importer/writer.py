@@ -20,9 +20,6 @@ if TYPE_CHECKING:
 
     from cartnet.shop.catalogue.results import DescribedItems
 
-SEPARATORS: Final = (",", ";", "\t")
-DECIMALS: Final = (".", ",")
-
 _BYTE_ORDER_MARK: Final = "\ufeff"
 """Spreadsheet programs need a byte order mark to recognise UTF-8."""
 

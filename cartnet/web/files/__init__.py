@@ -4,7 +4,7 @@ Read in this order::
 
     routes.py            the routes that accept or return files
     upload_limits.py     limits the size and number of uploads
-    retry.py             retries a call while a group elects a leader
+    shop_client.py       calls the shop with a request's session, and retries
     downloads.py         sends a long file as fast as the client reads it
     download_audit.py    writes the staff's downloads to the audit log
     catalogue.py         imports and exports the catalogue

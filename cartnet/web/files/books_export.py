@@ -8,38 +8,19 @@ backup was restored go into separate columns.
 from __future__ import annotations
 
 import re
-from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.currencies import format_amount
 from cartnet.base.errors import ApiError
-from cartnet.shop.api.sender import send
 from cartnet.shop.books.calls import GET_TAX_REPORT, LIST_DOCUMENTS
 from cartnet.shop.books.results import LedgerPage, TaxReportRow
-from cartnet.web.files.csv_format import (
-    CSV_TYPE,
-    FORMAT_PARAMETERS,
-    escape_cell,
-    pop_csv_format,
-)
-from cartnet.web.files.downloads import name_with_period, send_download
-from cartnet.web.files.retry import call_with_retry
-from cartnet.web.http.requests import read_query, reject_cross_origin
+from cartnet.web.files.csv_format import escape_cell
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Callable, Iterator, Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
+    from collections.abc import AsyncGenerator, Iterator, Mapping
 
     from cartnet.web.files.csv_format import CsvFormat
-    from cartnet.web.files.retry import Transport
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
-
-    _Chunks = Callable[
-        [Transport, Mapping[str, str], CsvFormat], AsyncGenerator[bytes, None]
-    ]
+    from cartnet.web.files.shop_client import ShopClient
 
 JOURNAL: Final = "/api/v1/documents.csv"
 TAX_REPORT: Final = "/api/v1/tax-report.csv"
@@ -60,71 +41,38 @@ _PLAIN_INTEGER: Final = re.compile(r"[1-9][0-9]{0,10}")
 """A number that spreadsheets show unchanged."""
 
 
-class BooksExport:
-    """Serves the bookkeeping journal and the tax report as CSV files.
+async def generate_journal(
+    shop: ShopClient, period: Mapping[str, str], csv_format: CsvFormat
+) -> AsyncGenerator[bytes, None]:
+    """Yield the bookkeeping journal, holding at most one page of it in memory."""
+    page = await read_ledger(shop, period, DOCUMENTS_PER_EXPORT_PAGE)
+    yield csv_format.encode(_journal_rows(page, csv_format), JOURNAL_COLUMNS)
+    while page.next is not None:
+        page = await read_ledger(shop, period, DOCUMENTS_PER_EXPORT_PAGE, page.next)
+        yield csv_format.encode(_journal_rows(page, csv_format))
 
-    It holds at most one page of the journal in memory.
-    """
 
-    def __init__(
-        self, calls: CallDispatcher, clock: IReactorTime, logger: Logger
-    ) -> None:
-        """:param logger: receives the reason when a download is aborted."""
-        self._calls = calls
-        self._clock = clock
-        self._logger = logger
-
-    async def send_journal(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        return await self._send(request, "documents", self._journal)
-
-    async def send_tax_report(
-        self, request: HttpRequest, _: Mapping[str, str]
-    ) -> bytes:
-        return await self._send(request, "tax-report", self._tax_report)
-
-    async def _send(self, request: HttpRequest, stem: str, generate: _Chunks) -> bytes:
-        reject_cross_origin(request)
-        period = read_query(request, ("since", "until", *FORMAT_PARAMETERS))
-        csv_format = pop_csv_format(period)
-        name = f"{name_with_period(stem, period)}.csv"
-        shop = partial(
-            call_with_retry, self._calls, self._clock, request, awaits_upgrade=False
+async def generate_tax_report(
+    shop: ShopClient, period: Mapping[str, str], csv_format: CsvFormat
+) -> AsyncGenerator[bytes, None]:
+    report = await shop.send(GET_TAX_REPORT(**period), first=True, waits=False)
+    if report.awaits_older_orders:
+        raise ApiError(
+            "unavailable",
+            "Older orders are still being added to the books. Try again later.",
         )
-        chunks = generate(shop, period, csv_format)
-        return await send_download(
-            self._calls, request, name, CSV_TYPE, chunks, self._logger
-        )
-
-    async def _journal(
-        self, shop: Transport, period: Mapping[str, str], csv_format: CsvFormat
-    ) -> AsyncGenerator[bytes, None]:
-        page = await read_ledger(shop, period, DOCUMENTS_PER_EXPORT_PAGE)
-        yield csv_format.encode(_journal_rows(page, csv_format), JOURNAL_COLUMNS)
-        while page.next is not None:
-            page = await read_ledger(shop, period, DOCUMENTS_PER_EXPORT_PAGE, page.next)
-            yield csv_format.encode(_journal_rows(page, csv_format))
-
-    async def _tax_report(
-        self, shop: Transport, period: Mapping[str, str], csv_format: CsvFormat
-    ) -> AsyncGenerator[bytes, None]:
-        report = await send(shop, GET_TAX_REPORT(**period), first=True)
-        if report.awaits_older_orders:
-            raise ApiError(
-                "unavailable",
-                "Older orders are still being added to the books. Try again later.",
-            )
-        rows = [_cells(row, csv_format, is_lost=False) for row in report.rows]
-        rows += [_cells(row, csv_format, is_lost=True) for row in report.lost]
-        yield csv_format.encode(rows, TAX_REPORT_COLUMNS)
+    rows = [_cells(row, csv_format, is_lost=False) for row in report.rows]
+    rows += [_cells(row, csv_format, is_lost=True) for row in report.lost]
+    yield csv_format.encode(rows, TAX_REPORT_COLUMNS)
 
 
 async def read_ledger(
-    shop: Transport, period: Mapping[str, str], limit: int, cursor: str | None = None
+    shop: ShopClient, period: Mapping[str, str], limit: int, cursor: str | None = None
 ) -> LedgerPage:
     """Return a page of a period's invoices and credit notes, oldest first."""
     position = {} if cursor is None else {"before": cursor}
     call = LIST_DOCUMENTS(**period, limit=limit, oldest_first=True, **position)
-    return await send(shop, call, first=cursor is None)
+    return await shop.send(call, first=cursor is None, waits=False)
 
 
 def _journal_rows(page: LedgerPage, csv_format: CsvFormat) -> Iterator[list[str]]:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from contextlib import closing
 from datetime import UTC, datetime
-from functools import partial
 from io import BytesIO
 from typing import IO, TYPE_CHECKING, Any, Final, get_args
 
@@ -20,22 +19,25 @@ from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import STOCK_MAX
-from cartnet.base.timeouts import gather, pause
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import LIST_ITEMS
+from cartnet.web.files.csv_format import (
+    CSV_TYPE,
+    FORMAT_PARAMETERS,
+    pop_csv_format,
+    require_one_of,
+)
 from cartnet.web.files.downloads import ResponseStream
-from cartnet.web.files.retry import call_with_retry
+from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.errors import body_of
 from cartnet.web.http.requests import parse_query, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Mapping
 
     from twisted.internet.interfaces import IReactorTime
-    from twisted.web.server import Request
 
     from cartnet.base.environment import Environment
     from cartnet.importer.fields.context import ImportOptions
@@ -105,7 +107,7 @@ class CatalogueFileHandlers:
         # would see its result.
         status = _ImportStatus(request, clock, needs_client=check)
         with _take_body(request) as file:
-            await require_catalogue_permission(self._calls, clock, request)
+            await require_catalogue_permission(ShopClient(self._calls, clock, request))
             work = self._import(request, file, name, options, status, check, replace)
             if not shows_progress:
                 return respond(request, msgspec.json.encode(await work))
@@ -142,12 +144,13 @@ class CatalogueFileHandlers:
         from cartnet.web.files.plan_runners import PlanHost, needs_child
 
         environment = self._environment
-        shop = StaffShop(self._calls, environment.clock, request)
+        shop = ShopClient(self._calls, environment.clock, request)
         # One child process at a time bounds the memory that imports need.
         lock = self._one_child if needs_child(file) else DeferredLock()
         await lock.acquire()
         try:
-            currency = await shop.currency()
+            info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
+            currency = Currency(info.currency, info.decimals)
             today = datetime.fromtimestamp(environment.wall(), UTC).date()
             with closing(
                 PlanHost(file, options, currency, today, environment.in_thread)
@@ -180,25 +183,25 @@ class CatalogueFileHandlers:
             connection, so that the client cannot mistake a partial file for a complete
             one.
         """
-        from cartnet.importer.writer import DECIMALS, SEPARATORS, CsvExport
+        from cartnet.importer.writer import CsvExport
 
         reject_cross_origin(request)
-        query = read_query(request, ("separator", "decimal", "for_editing"))
+        query = read_query(request, (*FORMAT_PARAMETERS, "for_editing"))
         for_editing = _parse_flag(query, "for_editing")
-        separator = _one_of("separator", query.get("separator", ","), SEPARATORS)
-        decimal = _one_of("decimal", query.get("decimal", "."), DECIMALS)
-        clock = self._environment.clock
-        await require_catalogue_permission(self._calls, clock, request)
-        shop = StaffShop(self._calls, clock, request)
-        decimals = (await shop.currency()).decimals
-        export = CsvExport(decimals, separator, decimal, for_editing=for_editing)
+        chosen = pop_csv_format(query)
+        shop = ShopClient(self._calls, self._environment.clock, request)
+        await require_catalogue_permission(shop)
+        info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
+        export = CsvExport(
+            info.decimals, chosen.separator, chosen.decimal, for_editing=for_editing
+        )
 
         def format_page(response: bytes) -> tuple[bytes, str | None]:
             page = LIST_ITEMS.decode_response(response)
             return export.format(page), page.next
 
         async def next_part(call: BoundCall[object]) -> tuple[bytes, str | None]:
-            response = await send_raw(shop.call, call)
+            response = await shop.send_raw(call)
             part: tuple[bytes, str | None]
             part = await self._environment.in_thread(format_page, response)
             return part
@@ -207,7 +210,7 @@ class CatalogueFileHandlers:
         while after is not None and not data:
             data, after = await next_part(LIST_ITEMS(after=after))
         headers = {
-            "Content-Type": "text/csv; charset=utf-8",
+            "Content-Type": CSV_TYPE,
             "Content-Disposition": 'attachment; filename="catalogue.csv"',
         }
         if after is None:
@@ -265,52 +268,6 @@ class _ImportStatus:
             self._request.write(line + b"\n")
 
 
-class StaffShop:
-    """Calls the shop with the session of a request whose permission has been checked.
-
-    Implements :class:`~cartnet.importer.importer.Shop`.
-    """
-
-    def __init__(
-        self, calls: CallDispatcher, clock: IReactorTime, request: HttpRequest
-    ) -> None:
-        self._calls = calls
-        self._clock = clock
-        self._request = request
-
-    async def call(
-        self, call: str, args: Mapping[str, Any], *, waits: bool = True
-    ) -> bytes:
-        response = await call_with_retry(
-            self._calls,
-            self._clock,
-            self._request,
-            call,
-            args,
-            first=False,
-            awaits_upgrade=waits,
-        )
-        return bytes(response)
-
-    async def call_all(
-        self, calls: Sequence[BoundCall[object]], *, waits: bool = True
-    ) -> list[bytes | ApiError]:
-        async def result(call: BoundCall[object]) -> bytes | ApiError:
-            try:
-                return await send_raw(self.call, call, waits=waits)
-            except ApiError as error:
-                return error
-
-        return await gather(result(call) for call in calls)
-
-    async def pause(self, seconds: float) -> None:
-        await pause(self._clock, seconds)
-
-    async def currency(self) -> Currency:
-        shop = await send(self.call, GET_SHOP().decoded_as(ShopLocale))
-        return Currency(shop.currency, shop.decimals)
-
-
 def _take_body(request: HttpRequest) -> IO[bytes]:
     """Take over a request's body, which Twisted would close with the connection."""
     body: IO[bytes] | None = request.content
@@ -319,9 +276,7 @@ def _take_body(request: HttpRequest) -> IO[bytes]:
     return body
 
 
-async def require_catalogue_permission(
-    calls: CallDispatcher, clock: IReactorTime, request: Request
-) -> None:
+async def require_catalogue_permission(shop: ShopClient) -> None:
     """Check that the request's user may change the catalogue.
 
     The check requests an empty page of the staff's item list, which needs the same
@@ -330,8 +285,7 @@ async def require_catalogue_permission(
     :raises ApiError: ``unauthenticated``, ``forbidden``, or the error from an inventory
         group that does not respond.
     """
-    transport = partial(call_with_retry, calls, clock, request, first=True)
-    await send_raw(transport, LIST_ITEMS(after=_AFTER_ALL_ITEMS))
+    await shop.send_raw(LIST_ITEMS(after=_AFTER_ALL_ITEMS), first=True)
 
 
 def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
@@ -342,10 +296,10 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
     stock = query.get("stock")
     prices: Any = None
     if "prices" in query:
-        prices = _one_of("prices", query["prices"], get_args(PriceReading))
+        prices = require_one_of("prices", query["prices"], get_args(PriceReading))
     weights: Any = None
     if "weights" in query:
-        weights = _one_of("weights", query["weights"], get_args(WeightUnit))
+        weights = require_one_of("weights", query["weights"], get_args(WeightUnit))
     if stock is not None and not (stock.isdecimal() and int(stock[:12]) <= STOCK_MAX):
         raise ApiError(
             "bad_request",
@@ -381,13 +335,4 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
 
 
 def _parse_flag(query: Mapping[str, str], name: str) -> bool:
-    return _one_of(name, query.get(name, "false"), ("true", "false")) == "true"
-
-
-def _one_of(name: str, value: str, choices: tuple[str, ...]) -> str:
-    if value not in choices:
-        expected = " or ".join(quote_value(each) for each in choices)
-        raise ApiError(
-            "bad_request", f"{name} must be {expected}, not {quote_value(value)}"
-        )
-    return value
+    return require_one_of(name, query.get(name, "false"), ("true", "false")) == "true"

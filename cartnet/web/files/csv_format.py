@@ -60,12 +60,13 @@ class CsvFormat:
 def pop_csv_format(query: dict[str, str]) -> CsvFormat:
     """Remove the format's parameters from a query, and return that format."""
     return CsvFormat(
-        _one_of("separator", query.pop("separator", ","), SEPARATORS),
-        _one_of("decimal", query.pop("decimal", "."), DECIMALS),
+        require_one_of("separator", query.pop("separator", ","), SEPARATORS),
+        require_one_of("decimal", query.pop("decimal", "."), DECIMALS),
     )
 
 
-def _one_of(name: str, value: str, choices: tuple[str, ...]) -> str:
+def require_one_of(name: str, value: str, choices: tuple[str, ...]) -> str:
+    """Return a query parameter's value, after checking that it is a valid choice."""
     if value not in choices:
         expected = " or ".join(quote_value(each) for each in choices)
         raise ApiError(

@@ -14,6 +14,7 @@ from cartnet.shop.documents.pdf.extra import require_pdfs
 from cartnet.shop.documents.pdf.renderer import PDF_TYPE, PdfFailed, file_stem
 from cartnet.shop.documents.results import Document
 from cartnet.web.files.download_audit import record_download
+from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import HttpCaller, read_call
 from cartnet.web.http.responses import respond
 from cartnet.web.http.routes import PREFIX, ROUTES
@@ -78,7 +79,8 @@ class PdfDownload:
                 "The PDF file cannot be made. Print the document from its page.",
             ) from None
         name = f"{file_stem(document)}.pdf"
-        record_download(self._calls, request, name, self._logger, is_staff_only=False)
+        shop = ShopClient(self._calls, self._clock, request)
+        record_download(shop, request, name, self._logger, is_staff_only=False)
         headers = {
             "Content-Type": PDF_TYPE,
             "Content-Disposition": f'attachment; filename="{name}"',
@@ -90,7 +92,7 @@ class PdfDownload:
         deadline = self._clock.seconds() + NUMBER_WAIT_SECONDS
         while True:
             response = msgspec.json.encode(await self._calls.call(call, caller))
-            document = msgspec.json.decode(response, type=Document)
+            document = GET_DOCUMENT.decode_response(response)
             if document.date is not None:
                 return document
             if self._clock.seconds() >= deadline:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from datetime import date
-from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING, Final
 from zipfile import ZipFile, ZipInfo
@@ -11,7 +10,6 @@ from zipfile import ZipFile, ZipInfo
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.calls import GET_RIGHTS
 from cartnet.shop.api.field_types import ORDERS_PER_PAGE_MAX
-from cartnet.shop.api.sender import send
 from cartnet.shop.books.calls import GET_DOCUMENT
 from cartnet.shop.books.results import LedgerEntry
 from cartnet.shop.documents.pdf.extra import require_pdfs
@@ -19,7 +17,7 @@ from cartnet.shop.documents.pdf.renderer import PdfFailed, file_stem
 from cartnet.shop.documents.results import Document
 from cartnet.web.files.books_export import read_ledger
 from cartnet.web.files.downloads import name_with_period, send_download
-from cartnet.web.files.retry import call_with_retry
+from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import read_query, reject_cross_origin
 
 if TYPE_CHECKING:
@@ -29,7 +27,6 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.shop.documents.pdf.renderer import PdfRenderer
-    from cartnet.web.files.retry import Transport
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
@@ -67,20 +64,16 @@ class ZipDownload:
     async def send(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         reject_cross_origin(request)
         period = read_query(request, ("since", "until"))
-        shop = partial(
-            call_with_retry, self._calls, self._clock, request, awaits_upgrade=False
-        )
+        shop = ShopClient(self._calls, self._clock, request)
         entries = await self._list(shop, period)
         await self._require_orders_right(shop)
         require_pdfs()
         name = f"{name_with_period('documents', period)}.zip"
         chunks = self._chunks(shop, entries)
-        return await send_download(
-            self._calls, request, name, ZIP_TYPE, chunks, self._logger
-        )
+        return await send_download(shop, request, name, ZIP_TYPE, chunks, self._logger)
 
-    async def _require_orders_right(self, shop: Transport) -> None:
-        caller = await send(shop, GET_RIGHTS(), first=False)
+    async def _require_orders_right(self, shop: ShopClient) -> None:
+        caller = await shop.send(GET_RIGHTS(), waits=False)
         if "orders" not in caller.rights:
             raise ApiError(
                 "forbidden",
@@ -89,7 +82,7 @@ class ZipDownload:
             )
 
     async def _list(
-        self, shop: Transport, period: Mapping[str, str]
+        self, shop: ShopClient, period: Mapping[str, str]
     ) -> list[LedgerEntry]:
         cursor = None
         entries: list[LedgerEntry] = []
@@ -107,7 +100,7 @@ class ZipDownload:
             cursor = page.next
 
     async def _chunks(
-        self, shop: Transport, entries: list[LedgerEntry]
+        self, shop: ShopClient, entries: list[LedgerEntry]
     ) -> AsyncGenerator[bytes, None]:
         missing: list[str] = []
         archive = _ZipStream()
@@ -124,7 +117,7 @@ class ZipDownload:
             yield archive.add("MISSING", ".txt", entries[-1].date, text)
         yield archive.finish()
 
-    async def _read(self, shop: Transport, entry: LedgerEntry) -> Document:
+    async def _read(self, shop: ShopClient, entry: LedgerEntry) -> Document:
         """Return the document of a ledger entry.
 
         :raises PdfFailed: The shard lacks the document, or the document does not have
@@ -132,7 +125,7 @@ class ZipDownload:
         """
         call = GET_DOCUMENT(order=entry.order, document=entry.id)
         try:
-            document = await send(shop, call, first=False)
+            document = await shop.send(call, waits=False)
         except ApiError as error:
             if error.code != "not_found":
                 raise

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from functools import partial
 from typing import TYPE_CHECKING, TypeVar
 
 from twisted.internet.defer import Deferred
@@ -12,23 +11,20 @@ from cartnet.base.logs.audit import AuditRecord
 from cartnet.shop.accounts.calls import GET_RIGHTS
 from cartnet.shop.api.audit import session_id
 from cartnet.shop.api.identity import WHOAMI
-from cartnet.shop.api.sender import send
-from cartnet.shop.assembly.rate_limits import FollowUpCaller
-from cartnet.web.files.retry import call_once
 from cartnet.web.http.requests import HttpCaller, session_of
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.shop.api.call import BoundCall
+    from cartnet.web.files.shop_client import ShopClient
     from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
 
 T = TypeVar("T")
 
 
 def record_download(
-    calls: CallDispatcher,
+    shop: ShopClient,
     request: HttpRequest,
     name: str,
     logger: Logger,
@@ -43,11 +39,10 @@ def record_download(
     token, caller = session_of(request), HttpCaller(request)
     if token is None:
         return
-    shop = partial(call_once, calls, FollowUpCaller(caller), token)
 
     async def ask(call: BoundCall[T]) -> T | None:
         try:
-            return await send(shop, call)
+            return await shop.send_once(call)
         except ApiError:
             return None
 

@@ -3,22 +3,57 @@
 from __future__ import annotations
 
 from contextlib import aclosing
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred
-from twisted.internet.interfaces import IPushProducer
+from twisted.internet.interfaces import IPushProducer, IReactorTime
 from zope.interface import implementer
 
+from cartnet.web.files.csv_format import CSV_TYPE, FORMAT_PARAMETERS, pop_csv_format
 from cartnet.web.files.download_audit import record_download
+from cartnet.web.files.shop_client import ShopClient
+from cartnet.web.http.requests import read_query, reject_cross_origin
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Mapping
+    from collections.abc import AsyncGenerator, Callable, Mapping
 
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
+    from cartnet.web.files.csv_format import CsvFormat
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
+
+
+@dataclass(frozen=True)
+class CsvDownload:
+    """Serves the records of a period as a CSV file.
+
+    :ivar logger: receives the reason when a download is aborted.
+    :ivar stem: the start of the file's name.
+    :ivar generate: yields the file's chunks, given the query's dates and filters.
+    :ivar filters: the query parameters to accept besides the dates and the format.
+    """
+
+    calls: CallDispatcher
+    clock: IReactorTime
+    logger: Logger
+    stem: str
+    generate: Callable[
+        [ShopClient, Mapping[str, str], CsvFormat], AsyncGenerator[bytes, None]
+    ]
+    filters: tuple[str, ...] = ()
+
+    async def send(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+        reject_cross_origin(request)
+        parameters = ("since", "until", *self.filters, *FORMAT_PARAMETERS)
+        query = read_query(request, parameters)
+        csv_format = pop_csv_format(query)
+        name = f"{name_with_period(self.stem, query)}.csv"
+        shop = ShopClient(self.calls, self.clock, request)
+        chunks = self.generate(shop, query, csv_format)
+        return await send_download(shop, request, name, CSV_TYPE, chunks, self.logger)
 
 
 def name_with_period(stem: str, query: Mapping[str, str]) -> str:
@@ -28,7 +63,7 @@ def name_with_period(stem: str, query: Mapping[str, str]) -> str:
 
 
 async def send_download(
-    calls: CallDispatcher,
+    shop: ShopClient,
     request: HttpRequest,
     name: str,
     content_type: str,
@@ -45,7 +80,7 @@ async def send_download(
     """
     async with aclosing(chunks):
         first = await anext(chunks)
-        record_download(calls, request, name, logger)
+        record_download(shop, request, name, logger)
         request.setResponseCode(200)
         request.setHeader("Content-Type", content_type)
         request.setHeader("Content-Disposition", f'attachment; filename="{name}"')

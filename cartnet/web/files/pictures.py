@@ -20,6 +20,7 @@ from cartnet.shop.pictures.names import (
     extension_of,
 )
 from cartnet.web.files.downloads import ResponseStream
+from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.files.upload_limits import require_upload_permission
 from cartnet.web.http.errors import HttpStatusError
 from cartnet.web.http.requests import reject_cross_origin
@@ -70,7 +71,8 @@ class PictureHandlers:
         reject_cross_origin(request)
         assert request.content is not None, "the body has been received"
         data = request.content.read()  # Twisted closes it if the client disconnects.
-        await require_upload_permission(self._calls, self._environment.clock, request)
+        shop = ShopClient(self._calls, self._environment.clock, request)
+        await require_upload_permission(shop)
         if extension_of(data) is None:
             message = "expected a picture: PNG, JPEG, WebP, GIF or AVIF"
             if _HEIC.match(data):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from functools import partial
 from io import BytesIO
 from typing import TYPE_CHECKING, Final, TypeVar
 from urllib.parse import urlsplit
@@ -14,7 +13,6 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_PART_BYTES_MAX
 from cartnet.base.worker_process import TookTooLong, WorkerProcess
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.shop.api.sender import send
 from cartnet.shop.redirects.calls import (
     CHECK_REDIRECT_TARGETS,
     LIST_REDIRECTS,
@@ -27,7 +25,7 @@ from cartnet.shop.redirects.rules import REDIRECTS_MAX, REDIRECTS_PER_CALL_MAX, 
 from cartnet.shop.search.calls import LIST_CATEGORIES
 from cartnet.shop.search.text import CATEGORY_SEPARATOR
 from cartnet.web.files.csv_format import CSV_TYPE, CsvFormat
-from cartnet.web.files.retry import call_with_retry
+from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import header, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
 from cartnet.web.pages.urls import decode_segment
@@ -37,7 +35,6 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.config.shop import ShopConfig
-    from cartnet.shop.api.call import BoundCall
     from cartnet.web.files.redirect_plan import RedirectPlan
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
@@ -64,7 +61,8 @@ class RedirectFileHandlers:
         read_query(request, ())
         assert request.content is not None, "the body has been received"
         data = request.content.read()  # Twisted closes it if the client disconnects.
-        stored = await self._list(request)
+        shop = ShopClient(self._calls, self._environment.clock, request)
+        stored = await self._list(shop)
         hosts = [header(request, "Host") or "", urlsplit(self._config.url or "").netloc]
         plan = await self._plan(data, hosts, stored)
         if len(stored) + plan.report.added > REDIRECTS_MAX:
@@ -72,21 +70,22 @@ class RedirectFileHandlers:
         for number, part in enumerate(_split(plan.changes)):
             redirects = tuple(RedirectArgs(each.source, each.target) for each in part)
             try:
-                await self._send(request, PUT_REDIRECTS(redirects=redirects))
+                await shop.send_raw(PUT_REDIRECTS(redirects=redirects), waits=False)
             except ApiError as error:
                 if not number:
                     raise
                 message = f"only a part of the file was stored ({error.message})"
                 raise ApiError(error.code, f"{message}: upload it again") from None
-        missing = await self._find_missing(request, plan.targets)
+        missing = await self._find_missing(shop, plan.targets)
         return respond(request, msgspec.json.encode(plan.complete_report(missing)))
 
     async def download(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Respond with all redirects, in a CSV file that can be uploaded again."""
         reject_cross_origin(request)
         read_query(request, ())
+        shop = ShopClient(self._calls, self._environment.clock, request)
         # Every cell starts with a slash, so none is taken for a formula.
-        rows = [(each.source, each.target) for each in await self._list(request)]
+        rows = [(each.source, each.target) for each in await self._list(shop)]
         encode = CsvFormat(",", ".").encode
         headers = {
             "Content-Type": CSV_TYPE,
@@ -124,7 +123,7 @@ class RedirectFileHandlers:
             raise ApiError("bad_request", f"the file cannot be used, because {plan}")
         return plan
 
-    async def _find_missing(self, request: HttpRequest, targets: list[str]) -> set[str]:
+    async def _find_missing(self, shop: ShopClient, targets: list[str]) -> set[str]:
         """Return the targets whose product, page or category does not exist."""
         missing: set[str] = set()
         # The redirects are stored, so the upload succeeds even if the inventory cannot
@@ -132,34 +131,27 @@ class RedirectFileHandlers:
         with suppress(ApiError):
             for part in _split(targets):
                 check = CHECK_REDIRECT_TARGETS(targets=tuple(part))
-                missing.update((await self._send(request, check)).missing)
+                missing.update((await shop.send(check, waits=False)).missing)
             if named := {t: path for t in targets if (path := _category_in(t))}:
-                known = await self._list_categories(request)
+                known = await self._list_categories(shop)
                 missing.update(t for t, path in named.items() if path not in known)
         return missing
 
-    async def _list_categories(self, request: HttpRequest) -> set[str]:
-        page = await self._send(request, LIST_CATEGORIES())
+    async def _list_categories(self, shop: ShopClient) -> set[str]:
+        page = await shop.send(LIST_CATEGORIES(), waits=False)
         categories = list(page.categories)
         while page.next is not None:
-            page = await self._send(request, LIST_CATEGORIES(after=page.next))
+            page = await shop.send(LIST_CATEGORIES(after=page.next), waits=False)
             categories += page.categories
         return {each.path for each in categories}
 
-    async def _list(self, request: HttpRequest) -> list[Redirect]:
-        page = await self._send(request, LIST_REDIRECTS(), first=True)
+    async def _list(self, shop: ShopClient) -> list[Redirect]:
+        page = await shop.send(LIST_REDIRECTS(), first=True, waits=False)
         redirects = list(page.redirects)
         while page.next is not None:
-            page = await self._send(request, LIST_REDIRECTS(after=page.next))
+            page = await shop.send(LIST_REDIRECTS(after=page.next), waits=False)
             redirects += page.redirects
         return redirects
-
-    async def _send(
-        self, request: HttpRequest, call: BoundCall[T], *, first: bool = False
-    ) -> T:
-        clock = self._environment.clock
-        transport = partial(call_with_retry, self._calls, clock, request)
-        return await send(transport, call, first=first, awaits_upgrade=False)
 
 
 def _category_in(address: str) -> str:

@@ -14,27 +14,26 @@ from cartnet.importer.fields.columns.column_names import FIELDS
 from cartnet.importer.fields.options import IMPORT_HEADER_ROW_MAX
 from cartnet.importer.plan.report import Report
 from cartnet.importer.rows.encodings import COMMON_ENCODING_NAMES
-from cartnet.importer.writer import DECIMALS, SEPARATORS
 from cartnet.shop.pictures.library import Uploaded
 from cartnet.shop.pictures.names import TYPES
-from cartnet.web.files import books_export, csv_format
+from cartnet.web.files import books_export
 from cartnet.web.files import upload_limits as uploads
+from cartnet.web.files.csv_format import DECIMALS, SEPARATORS
 from cartnet.web.files.redirect_plan import RedirectReport
 from cartnet.web.files.sample import SAMPLE, SampleStatus
 
 _FLAG: Final = {"type": "boolean", "default": False}
 _WORKBOOK: Final = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
 _DAY: Final = {"type": "string", "format": "date"}
+_CSV_FORMAT: Final[dict[str, dict[str, Any]]] = {
+    "separator": {"type": "string", "enum": list(SEPARATORS), "default": ","},
+    "decimal": {"type": "string", "enum": list(DECIMALS), "default": "."},
+}
 
 PERIOD_CSV_QUERY: Final[dict[str, dict[str, Any]]] = {
     "since": {**_DAY, "description": "the first day, in the shop's time zone"},
     "until": {**_DAY, "description": "the last day, inclusive"},
-    "separator": {
-        "type": "string",
-        "enum": list(csv_format.SEPARATORS),
-        "default": ",",
-    },
-    "decimal": {"type": "string", "enum": list(csv_format.DECIMALS), "default": "."},
+    **_CSV_FORMAT,
 }
 """The query parameters of a CSV file that covers a period."""
 
@@ -191,8 +190,7 @@ FILE_ROUTES: Final = (
         "export_catalogue",
         "Export the catalogue as a CSV file that can be imported again",
         query={
-            "separator": {"type": "string", "enum": list(SEPARATORS), "default": ","},
-            "decimal": {"type": "string", "enum": list(DECIMALS), "default": "."},
+            **_CSV_FORMAT,
             "for_editing": {
                 **_FLAG,
                 "description": "add a column by which an import finds the edited cells",

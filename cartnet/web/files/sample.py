@@ -10,13 +10,13 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import use_language
 from cartnet.base.resources import resource
-from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import CHANGE_ITEM, GET_ITEMS, REMOVE_ITEM
 from cartnet.shop.catalogue.results import DescribedItems, Item
 from cartnet.shop.pictures.names import is_intact
-from cartnet.web.files.catalogue import StaffShop, require_catalogue_permission
+from cartnet.web.files.catalogue import require_catalogue_permission
 from cartnet.web.files.sample_items import sample_extras, sample_items
+from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import reject_cross_origin
 from cartnet.web.http.responses import respond
 
@@ -73,7 +73,7 @@ class SampleHandlers:
         from cartnet.importer.writer import CsvExport
 
         shop, taken, samples = await self._look_up(request)
-        info = await send(shop.call, GET_SHOP().decoded_as(ShopLocale))
+        info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
         with use_language(info.language):
             missing = [item for item in sample_items() if item.id not in taken]
             extras = sample_extras(missing)
@@ -97,7 +97,7 @@ class SampleHandlers:
         shop, _taken, samples = await self._look_up(request)
         for item in samples:
             try:
-                await send_raw(shop.call, REMOVE_ITEM(item=item))
+                await shop.send_raw(REMOVE_ITEM(item=item))
             except ApiError as error:
                 if error.code != "not_found":  # A retry finds the item gone.
                     raise
@@ -106,18 +106,17 @@ class SampleHandlers:
 
     async def _look_up(
         self, request: HttpRequest
-    ) -> tuple[StaffShop, set[str], list[str]]:
+    ) -> tuple[ShopClient, set[str], list[str]]:
         """Check the user's permission, and find the sample's ids in the shop.
 
         :return: a client for the shop; the sample's ids that exist in the shop; and
             those among them whose items are still samples, not the owner's.
         """
         reject_cross_origin(request)
-        clock = self._environment.clock
-        await require_catalogue_permission(self._calls, clock, request)
-        shop = StaffShop(self._calls, clock, request)
+        shop = ShopClient(self._calls, self._environment.clock, request)
+        await require_catalogue_permission(shop)
         originals = {item.id: item for item in sample_items()}
-        found = await send(shop.call, GET_ITEMS(ids=tuple(originals), all=True))
+        found = await shop.send(GET_ITEMS(ids=tuple(originals), all=True))
         if found.stale:
             raise ApiError("unavailable", "the inventory has no leader; try again")
         samples = [

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections import Counter
-from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.counters import decrement
@@ -14,10 +13,9 @@ from cartnet.base.limits import (
     UPLOADED_PICTURE_BYTES_MAX,
 )
 from cartnet.replication.cluster.address import is_loopback
-from cartnet.shop.api.sender import send_raw
 from cartnet.shop.settings.calls import GET_SETTINGS
 from cartnet.web.files.catalogue import require_catalogue_permission
-from cartnet.web.files.retry import call_with_retry
+from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import HttpCaller, reject_cross_origin, session_of
 
 if TYPE_CHECKING:
@@ -46,9 +44,7 @@ _BYTES_MAX: Final = {
 }
 
 
-async def require_upload_permission(
-    calls: CallDispatcher, clock: IReactorTime, request: Request
-) -> None:
+async def require_upload_permission(shop: ShopClient) -> None:
     """Check that the user may upload files.
 
     The right to change the catalogue or the settings is enough, as both use pictures.
@@ -56,13 +52,12 @@ async def require_upload_permission(
     :raises ApiError: the errors of :func:`require_catalogue_permission`.
     """
     try:
-        await require_catalogue_permission(calls, clock, request)
+        await require_catalogue_permission(shop)
     except ApiError as refusal:
         if refusal.code != "forbidden":
             raise
-        shop = partial(call_with_retry, calls, clock, request)
         try:
-            await send_raw(shop, GET_SETTINGS(), first=True)
+            await shop.send_raw(GET_SETTINGS(), first=True)
         except ApiError as error:
             raise (refusal if error.code == "forbidden" else error) from None
 
@@ -98,7 +93,7 @@ class UploadLimiter:
         # Register first, because the connection may close while the session is checked.
         ended = request.notifyFinish().addErrback(lambda _: None)
         reject_cross_origin(request)
-        await require_upload_permission(self._calls, self._clock, request)
+        await require_upload_permission(ShopClient(self._calls, self._clock, request))
         address = HttpCaller(request).address
         at_address_limit = (
             self._uploads_by_address[address] >= HTTP_UPLOADS_PER_ADDRESS_MAX

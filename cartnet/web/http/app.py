@@ -26,12 +26,13 @@ from cartnet.replication.rpc.requests import Request
 from cartnet.shop.accounts.calls import LOGOUT
 from cartnet.shop.accounts.results import Session
 from cartnet.shop.api.identity import Whoami
+from cartnet.web.files import books_export
 from cartnet.web.files import upload_limits as uploads
-from cartnet.web.files.books_export import JOURNAL, TAX_REPORT, BooksExport
 from cartnet.web.files.catalogue import CatalogueFileHandlers
 from cartnet.web.files.document_pdf import DOCUMENT_PDF, PdfDownload
 from cartnet.web.files.document_zip import DOCUMENTS_ZIP, ZipDownload
-from cartnet.web.files.order_export import OrderExport
+from cartnet.web.files.downloads import CsvDownload
+from cartnet.web.files.order_export import FILTERS, generate_orders
 from cartnet.web.files.pictures import PictureHandlers
 from cartnet.web.files.redirects import RedirectFileHandlers
 from cartnet.web.files.sample import SAMPLE, SampleHandlers
@@ -152,11 +153,13 @@ class HttpApp:
             self._add_route(
                 route.method, f"{PREFIX}{route.path}", self._make_handler(route)
             )
-        order_export = OrderExport(calls, environment.clock, logger)
-        self._add_route("GET", f"{PREFIX}/orders.csv", order_export.send)
-        books_export = BooksExport(calls, environment.clock, logger)
-        self._add_route("GET", JOURNAL, books_export.send_journal)
-        self._add_route("GET", TAX_REPORT, books_export.send_tax_report)
+        csv_download = partial(CsvDownload, calls, environment.clock, logger)
+        orders = csv_download("orders", generate_orders, FILTERS)
+        self._add_route("GET", f"{PREFIX}/orders.csv", orders.send)
+        journal = csv_download("documents", books_export.generate_journal)
+        self._add_route("GET", books_export.JOURNAL, journal.send)
+        tax_report = csv_download("tax-report", books_export.generate_tax_report)
+        self._add_route("GET", books_export.TAX_REPORT, tax_report.send)
         catalogue = CatalogueFileHandlers(calls, environment)
         self._add_route("POST", uploads.CATALOGUE, catalogue.import_file)
         self._add_route("GET", f"{uploads.CATALOGUE}.csv", catalogue.export_file)

@@ -9,7 +9,7 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
-from cartnet.shop.assembly.shop_info import GET_SHOP
+from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.web.http.cookies import session_from_cookies
 from cartnet.web.http.errors import headers_of
 from cartnet.web.http.requests import HttpCaller, bearer, header
@@ -82,10 +82,6 @@ class Visit:
     def preview_url(self, path: str) -> dict[str, str]:
         """Return ``og:url``, which must be absolute."""
         return {"og:url": self.base_url + path} if self.base_url else {}
-
-
-class _ShopCurrency(msgspec.Struct):
-    decimals: int
 
 
 class Storefront:
@@ -246,9 +242,7 @@ class Storefront:
         headers: dict[str, str] = {}
         try:
             if not visit.knows_decimals:
-                currency = await visit.catalogue.read(
-                    GET_SHOP().decoded_as(_ShopCurrency)
-                )
+                currency = await visit.catalogue.read(GET_SHOP().decoded_as(ShopLocale))
                 visit.shop = msgspec.structs.replace(
                     visit.shop, decimals=currency.decimals
                 )

@@ -360,7 +360,7 @@ class CatalogueFileTests(SynchronousTestCase):
         self.assertRegex(client.transport.value(), rb'"A"[^B]*$')
 
         with patch.object(
-            catalogue, "call_with_retry", side_effect=ApiError("forbidden", "no")
+            catalogue.ShopClient, "send_raw", side_effect=ApiError("forbidden", "no")
         ):
             client.transport.producer.resumeProducing()
         self.assertFalse(client.transport.connected)

@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.importer import importer
-from cartnet.web.files.catalogue import StaffShop
+from cartnet.web.files.shop_client import ShopClient
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
 pytestmark = pytest.mark.full
@@ -58,12 +58,12 @@ class UpgradeTests(SynchronousTestCase):
 
     def test_older_balancer(self) -> None:
         """It knows nothing of the upgrade, and only rejects the fields."""
-        call = StaffShop.call
+        send_raw = ShopClient.send_raw
 
-        async def older_call(shop, name, args, **options):
-            if b'"handle"' in bytes(args.get("items", b"")):
+        async def older_call(shop, call, **options):
+            if b'"handle"' in bytes(call.args.get("items", b"")):
                 raise ApiError("bad_request", 'items.0 has no field "handle"; it takes')
-            return await call(shop, name, args, **options)
+            return await send_raw(shop, call, **options)
 
-        with patch.object(StaffShop, "call", older_call):
+        with patch.object(ShopClient, "send_raw", older_call):
             self.assert_new_fields_are_left_out()

@@ -19,7 +19,7 @@ from cartnet.shop.settings.model import PaymentMethod
 from cartnet.web.files import order_export
 from cartnet.web.files.csv_format import escape_cell
 from cartnet.web.files.order_rows import OrderCsvFormat
-from cartnet.web.files.retry import EXPORT_RETRY_SECONDS
+from cartnet.web.files.shop_client import EXPORT_RETRY_SECONDS
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
 CONTACT = {

@@ -1,0 +1,101 @@
+"""Calls the shop on behalf of the user who uploads or downloads a file."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, TypeVar
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import gather, pause
+from cartnet.replication.rpc.requests import Request
+from cartnet.shop.assembly.rate_limits import FollowUpCaller
+from cartnet.web.http.requests import HttpCaller, session_of
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from twisted.internet.interfaces import IReactorTime
+    from twisted.web.server import Request as HttpRequest
+
+    from cartnet.shop.api.call import BoundCall
+    from cartnet.web.http.requests import CallDispatcher
+
+EXPORT_TIMEOUT_SECONDS: Final = 60.0
+"""An export that has started is aborted if a group has no leader for this long."""
+
+EXPORT_RETRY_SECONDS: Final = 0.5
+"""The delay between an export's retries while a group has no leader."""
+
+_TRANSIENT_CODES: Final = ("unavailable", "overloaded", "timeout")
+"""The error codes to retry. Every call made through this module is idempotent."""
+
+T = TypeVar("T")
+
+
+class ShopClient:
+    """Sends calls with an HTTP request's session, and retries transient errors.
+
+    Implements :class:`~cartnet.importer.importer.Shop`.
+    """
+
+    def __init__(
+        self, calls: CallDispatcher, clock: IReactorTime, request: HttpRequest
+    ) -> None:
+        self._calls = calls
+        self._clock = clock
+        self._caller = HttpCaller(request)
+        self._session = session_of(request)
+
+    async def send(
+        self, call: BoundCall[T], *, first: bool = False, waits: bool = True
+    ) -> T:
+        """Send a call as :meth:`send_raw` does, and decode its response."""
+        return call.decode_response(await self.send_raw(call, first=first, waits=waits))
+
+    async def send_raw(
+        self, call: BoundCall[object], *, first: bool = False, waits: bool = True
+    ) -> bytes:
+        """Send a call, and return its encoded response.
+
+        :param first: must be true until this HTTP request has made a call as staff.
+            Only such a call counts against the rate limit.
+        :param waits: whether to retry while the shop is being upgraded.
+        :raises ApiError: the error is permanent, or persists after
+            ``EXPORT_TIMEOUT_SECONDS``.
+        """
+        deadline = self._clock.seconds() + EXPORT_TIMEOUT_SECONDS
+        while True:
+            try:
+                return await self._attempt(call, first)
+            except ApiError as error:
+                is_late = self._clock.seconds() > deadline
+                if error.code not in _TRANSIENT_CODES or is_late:
+                    raise
+                if error.details.get("upgrading") and not waits:
+                    raise
+            await self.pause(EXPORT_RETRY_SECONDS)
+
+    async def send_once(self, call: BoundCall[T], *, first: bool = False) -> T:
+        """Send a call without retrying it, and return its decoded response."""
+        return call.decode_response(await self._attempt(call, first))
+
+    async def call_all(
+        self, calls: Sequence[BoundCall[object]], *, waits: bool = True
+    ) -> list[bytes | ApiError]:
+        async def result(call: BoundCall[object]) -> bytes | ApiError:
+            try:
+                return await self.send_raw(call, waits=waits)
+            except ApiError as error:
+                return error
+
+        return await gather(result(call) for call in calls)
+
+    async def pause(self, seconds: float) -> None:
+        await pause(self._clock, seconds)
+
+    async def _attempt(self, call: BoundCall[object], first: bool) -> bytes:
+        args = msgspec.Raw(msgspec.json.encode(call.args))
+        request = Request(id=0, call=call.name, args=args, session=self._session)
+        caller = self._caller if first else FollowUpCaller(self._caller)
+        return msgspec.json.encode(await self._calls.call(request, caller))
