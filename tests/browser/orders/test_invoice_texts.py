@@ -1,7 +1,7 @@
 """A document has the same texts in the browser as in its PDF file.
 
 The exception is a separate shipping address. A PDF file has it in its country's layout,
-with an English country name in capitals. The browser has one layout for all countries.
+with an English country name in capitals. The browser knows only the commonest layouts.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ import pytest
 from msgspec.structs import replace
 
 from cartnet.base.i18n import use_language
+from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.documents.pdf.content import content_of
 from cartnet.shop.documents.results import LEGACY_SERIES, Buyer, Document, RateTotal
 from cartnet.shop.settings.model import PaymentMethod
@@ -27,6 +28,12 @@ LATE = 1_798_759_800
 """Half past eleven on New Year's Eve in UTC, which is the next year in Berlin."""
 
 UNTAXED_LINES = tuple(replace(line, tax_rate=None) for line in INVOICE.lines)
+
+
+def shipped_to(country: str, **place: str) -> Buyer:
+    address = PostalAddress(name="Ada", line1="1 Main St", country=country, **place)
+    return Buyer("Ada", delivery_address=address)
+
 
 VARIATIONS: dict[str, dict[str, Any]] = {
     "paid": {"paid_at": LATE, "supplied_at": LATE},
@@ -44,6 +51,10 @@ VARIATIONS: dict[str, dict[str, Any]] = {
     "VAT ID twice": {"seller": replace(SELLER, tax_number=SELLER.vat_id)},
     "email only": {"buyer": Buyer(email="ada@example.com")},
     "name in the address": {"buyer": Buyer("Ada", address="Firma\nAda\nBerlin")},
+    "US": {"buyer": shipped_to("US", city="Austin", region="TX", postcode="78701")},
+    "CA": {"buyer": shipped_to("CA", city="Ottawa", region="ON", postcode="K1A 0B1")},
+    "AU": {"buyer": shipped_to("AU", city="Sydney", region="NSW", postcode="2000")},
+    "GB": {"buyer": shipped_to("GB", city="Leeds", postcode="LS1 1UR")},
     "net prices": {"prices_include_tax": False},
     "untaxed": {"lines": UNTAXED_LINES, "taxes": (RateTotal(None, 7391, 0),)},
     "tax without rates": {"lines": UNTAXED_LINES, "taxes": (RateTotal(None, 91, 9),)},

@@ -163,7 +163,14 @@ function parties({ seller, buyer = {} }, facts) {
 }
 
 function linesOf({ name, company, line1, line2, postcode, city, region, country }) {
-  const place = [postcode, city, region].filter(Boolean).join(" ");
+  // Addresses in these countries always have the fields that their layout uses.
+  const places = {
+    AU: `${city} ${region} ${postcode}`,
+    CA: `${city} ${region} ${postcode}`,
+    GB: `${city}\n${postcode}`,
+    US: `${city}, ${region} ${postcode}`,
+  };
+  const place = places[country] ?? [postcode, city, region].filter(Boolean).join(" ");
   return [name, company, line1, line2, place, countryName(country)].filter(Boolean).join("\n");
 }
 
