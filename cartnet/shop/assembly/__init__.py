@@ -12,5 +12,6 @@ Read in this order::
     router.py              routes every public call at a balancer
     rate_limits.py         the configured limits on calls per minute
     shop_info.py           the call get_shop
+    shop_info_routes.py    serves get_shop
     witnesses.py           asks the other groups whether a group once had data
 """

@@ -20,7 +20,7 @@ from cartnet.shop.accounts.totp.routes import TotpRoutes
 from cartnet.shop.addresses import calls as addresses_calls
 from cartnet.shop.addresses.routes import AddressRoutes
 from cartnet.shop.api import calls as api_calls
-from cartnet.shop.assembly import shop_info
+from cartnet.shop.assembly import shop_info, shop_info_routes
 from cartnet.shop.assembly.feature import Feature
 from cartnet.shop.assembly.witnesses import WitnessHandlers
 from cartnet.shop.books import calls as books_calls
@@ -334,7 +334,7 @@ FEATURES: Final = (
     Feature(
         "shopping",
         (shop_info.GET_SHOP,),
-        in_router=lambda r: shop_info.ShopInfoRoutes(
+        in_router=lambda r: shop_info_routes.ShopInfoRoutes(
             r.routes, r.settings, r.currency, mail=r.mail, stripe=r.stripe is not None
         ),
     ),

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from functools import partial
-from typing import TYPE_CHECKING, Any, Final, get_type_hints
+from typing import Any, Final, get_type_hints
 
 import msgspec
 from msgspec.structs import asdict
@@ -16,12 +15,6 @@ from cartnet.shop.pricing.sale import payment_seconds
 from cartnet.shop.pricing.tax import home_of
 from cartnet.shop.settings.model import Public, Settings
 from cartnet.shop.settings.upgrade import NEWER_SETTINGS
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.shop_currency import ShopCurrency
 
 _PUBLIC: Final = tuple(marked_fields(Settings, Public))
 
@@ -163,6 +156,7 @@ class ShopLocale(msgspec.Struct, frozen=True):
     currency: str | None
     decimals: int
     language: str
+    timezone: str
 
 
 GET_SHOP: Final = Call(
@@ -175,29 +169,3 @@ GET_SHOP: Final = Call(
     http="GET /shop",
     group="router",
 )
-
-
-class ShopInfoRoutes:
-    """Serves ``get_shop`` from this process's copy of the settings."""
-
-    def __init__(
-        self,
-        routes: Routes,
-        cache: SettingsCache,
-        currency: ShopCurrency,
-        *,
-        mail: bool,
-        stripe: bool,
-    ) -> None:
-        self._cache = cache
-        self._currency = currency
-        self._describe = partial(shop_info, mail=mail, stripe=stripe)
-        routes.add(GET_SHOP, self._get)
-
-    async def _get(self, context: RequestContext) -> Any:
-        settings = await self._cache.get()
-        if not settings.version:
-            settings = await self._currency.add_decimals(
-                self._cache.from_file, context.deadline
-            )
-        return self._describe(settings)

@@ -31,15 +31,11 @@ _DATE_PARAMETERS: Final = ("since", "until")
 _DATE: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}")
 
 
-class _ShopFormats(ShopLocale, frozen=True):
-    timezone: str
-
-
 async def generate_orders(
     shop: ShopClient, query: Mapping[str, str], chosen: CsvFormat
 ) -> AsyncGenerator[bytes, None]:
     """Yield orders as CSV, holding at most one page of them in memory."""
-    info = await shop.send_once(GET_SHOP().decoded_as(_ShopFormats), first=True)
+    info = await shop.send_once(GET_SHOP().decoded_as(ShopLocale), first=True)
     csv_format = OrderCsvFormat(
         chosen.separator,
         chosen.decimal,

@@ -1,0 +1,40 @@
+"""The route of ``get_shop``."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from cartnet.shop.assembly.shop_info import GET_SHOP, shop_info
+
+if TYPE_CHECKING:
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.routing.routes import Routes
+    from cartnet.shop.settings.cache import SettingsCache
+    from cartnet.shop.settings.shop_currency import ShopCurrency
+
+
+class ShopInfoRoutes:
+    """Serves ``get_shop`` from this process's copy of the settings."""
+
+    def __init__(
+        self,
+        routes: Routes,
+        cache: SettingsCache,
+        currency: ShopCurrency,
+        *,
+        mail: bool,
+        stripe: bool,
+    ) -> None:
+        self._cache = cache
+        self._currency = currency
+        self._describe = partial(shop_info, mail=mail, stripe=stripe)
+        routes.add(GET_SHOP, self._get)
+
+    async def _get(self, context: RequestContext) -> Any:
+        settings = await self._cache.get()
+        if not settings.version:
+            settings = await self._currency.add_decimals(
+                self._cache.from_file, context.deadline
+            )
+        return self._describe(settings)
