@@ -81,6 +81,10 @@ class RunTests(SynchronousTestCase):
         """A shopper pays again, for an order whose deadline is now days away."""
         assert_clean(905302, 0.25)
 
+    def test_shard_that_sign_ups_avoid(self) -> None:
+        """s2 elects a leader just after a sign-up has found it silent."""
+        assert_clean(43, 0.25)
+
     def test_upgrades(self) -> None:
         """Every guarantee holds during an upgrade from each older release."""
         for release in RELEASES:

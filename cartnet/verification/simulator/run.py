@@ -19,6 +19,7 @@ from cartnet.base.limits import (
 )
 from cartnet.shop.api.leader_tasks import CLOCK_SKEW_CHECK_SECONDS
 from cartnet.shop.payments.stripe.job import STRIPE_RETRY_SECONDS_MAX
+from cartnet.shop.shards.probe import SILENT_SECONDS
 from cartnet.verification.simulator.checks import catalogue, convergence
 from cartnet.verification.simulator.checks.cluster_checks import ClusterChecks
 from cartnet.verification.simulator.checks.resources import find_leak
@@ -317,9 +318,7 @@ class Simulation:
                 "L6 all shards open", OPENING_SECONDS_MAX, self.shard_changes.unfinished
             )
         self.workload.probe([group.name for group in self.cluster.topology.shards])
-        self._wait_until(
-            "L1 all groups accept writes", SERVING_SECONDS_MAX, self.workload.unproven
-        )
+        self._wait_for_writes()
         if self.nemesis.member_changes is not None:
             self._wait_until(
                 "R9 L1 learners are promoted and removals are known everywhere",
@@ -446,6 +445,21 @@ class Simulation:
             )
             # A new leader may have appended entries.
             self._wait_until(equal, CONVERGENCE_SECONDS_MAX, self._unsettled)
+
+    def _wait_for_writes(self) -> None:
+        """Wait until every group has accepted a write from the prober.
+
+        It reaches a shard through sign-ups, which avoid one that was recently silent.
+        So it gets that much more time, if sign-ups work and the groups have leaders.
+        """
+        goal, cluster = "L1 all groups accept writes", self.cluster
+        try:
+            self._wait_until(goal, SERVING_SECONDS_MAX, self.workload.unproven)
+        except LivenessTimeout:
+            unproven = self.workload.prober.unproven
+            if "lb" in unproven or not all(map(cluster.leader, unproven)):
+                raise
+            self._wait_until(f"{goal} later", SILENT_SECONDS, self.workload.unproven)
 
     def _wait_until(
         self,
