@@ -29,10 +29,9 @@ def test_docstring_lists_each_module_and_subpackage(package):
 
 
 def test_no_folder_has_more_than_thirty_source_files():
+    # In a wheel, web_console is inside the package.
+    paths = {*TOP.rglob("*"), *resource("web_console").rglob("*")}
     counts = Counter(
-        path.parent
-        for top in (TOP, resource("web_console"))
-        for path in top.rglob("*")
-        if path.suffix in {".py", ".js", ".css", ".html"}
+        path.parent for path in paths if path.suffix in {".py", ".js", ".css", ".html"}
     )
     assert {folder: count for folder, count in counts.items() if count > 30} == {}
