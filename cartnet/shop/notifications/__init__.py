@@ -26,6 +26,6 @@ Read in this order::
     document_job.py     mails invoices and credit notes
     notice_job.py       mails the owner about changed access, payments and restores
     jobs.py             creates the background jobs from the configuration
-    mails/              what the mails say, and how they look
+    mails/              the texts and layout of mails
     sending/            submits mails to the mail server, and retries them
 """

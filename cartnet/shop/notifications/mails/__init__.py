@@ -1,4 +1,4 @@
-"""What the shop's mails say, and how they look.
+"""The texts and layout of the shop's mails.
 
 Read in this order::
 
