@@ -12,7 +12,7 @@ from twisted.internet.task import LoopingCall
 from cartnet.base.errors import ApiError
 from cartnet.web.feeds.build import Feed
 from cartnet.web.feeds.google import DECLARATION
-from cartnet.web.files.downloads import ResponseStream, require_right
+from cartnet.web.files.downloads import ResponseStream
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import reject_cross_origin
 from cartnet.web.http.responses import respond
@@ -69,7 +69,7 @@ class FeedHandlers:
     async def report(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Build the feed again, and return its report."""
         reject_cross_origin(request)
-        await require_right(ShopClient(self._calls, self._clock, request), "catalogue")
+        await ShopClient(self._calls, self._clock, request).require_right("catalogue")
         # Join a pass that is under way, so that reloading the page queues no more.
         if not self._lock.locked:
             self._built_at = -math.inf

@@ -10,8 +10,6 @@ from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import IPushProducer, IReactorTime
 from zope.interface import implementer
 
-from cartnet.base.errors import ApiError
-from cartnet.shop.accounts.calls import GET_RIGHTS
 from cartnet.web.files.csv_format import CSV_TYPE, FORMAT_PARAMETERS, pop_csv_format
 from cartnet.web.files.download_audit import record_download
 from cartnet.web.files.shop_client import ShopClient
@@ -58,12 +56,6 @@ class CsvDownload:
         shop = ShopClient(self.calls, self.clock, request)
         chunks = self.generate(shop, query, csv_format)
         return await send_download(shop, request, name, CSV_TYPE, chunks, self.logger)
-
-
-async def require_right(shop: ShopClient, right: str) -> None:
-    """Check a right that none of the calls behind a file demands."""
-    if right not in (await shop.send_once(GET_RIGHTS(), first=True)).rights:
-        raise ApiError("forbidden", f"This needs the permission {right}.")
 
 
 def name_with_period(stem: str, query: Mapping[str, str]) -> str:

@@ -13,7 +13,6 @@ from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.orders.calls import FIND_ORDERS
 from cartnet.shop.sessions.users import is_guest
 from cartnet.web.files.csv_format import escape_cell
-from cartnet.web.files.downloads import require_right
 from cartnet.web.files.order_export import ORDERS_PER_EXPORT_PAGE, search_arguments
 
 if TYPE_CHECKING:
@@ -78,7 +77,7 @@ class TotalsFile(NamedTuple):
         self, shop: ShopClient, query: Mapping[str, str], csv: CsvFormat
     ) -> AsyncGenerator[bytes, None]:
         if self.right:
-            await require_right(shop, self.right)
+            await shop.require_right(self.right)
         info = await shop.send_once(GET_SHOP().decoded_as(ShopLocale), first=True)
         zone, default = ZoneInfo(info.timezone), Currency(info.currency, info.decimals)
         search = search_arguments(query, zone)

@@ -54,7 +54,7 @@ async def generate_shipments(
     inventory: Client, shop: ShopClient, query: Mapping[str, str], csv_format: CsvFormat
 ) -> AsyncGenerator[bytes, None]:
     """Yield a row for each order that needs a parcel, one page of orders at a time."""
-    await shipment_orders.require_orders_permission(shop)
+    await shop.require_right("orders")
     info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
     currency = Currency(info.currency, info.decimals)
     width = None if parse_flag(query, "collect") else -1

@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import INTEGER_MAX
-from cartnet.shop.accounts.calls import GET_RIGHTS
 from cartnet.shop.orders.calls import FIND_ORDERS, GET_ORDER
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.orders.statuses import status_of
@@ -18,13 +17,6 @@ if TYPE_CHECKING:
     from cartnet.web.files.shop_client import ShopClient
 
 _NUMBERS_PER_SEARCH: Final = 100
-
-
-async def require_orders_permission(shop: ShopClient) -> None:
-    """Check that the user has the right ``orders``."""
-    rights = (await shop.send(GET_RIGHTS(), first=True)).rights
-    if "orders" not in rights:
-        raise ApiError("forbidden", "Shipments need the permission for orders.")
 
 
 async def search(shop: ShopClient, **filters: Any) -> AsyncIterator[Sequence[Order]]:

@@ -52,7 +52,7 @@ class ShipmentUpload:
         assert request.content is not None, "the body has been received"
         data = request.content.read()  # Twisted closes it if the client disconnects.
         shop = ShopClient(self.calls, self.environment.clock, request)
-        await shipment_orders.require_orders_permission(shop)
+        await shop.require_right("orders")
         chosen = [query.get(name, "") for name in COLUMN_PARAMETERS]
         report = await read_upload(self.environment, read_parcels, data, *chosen)
         if not (report.order_column and report.tracking_column):

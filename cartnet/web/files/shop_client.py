@@ -9,6 +9,7 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.replication.rpc.requests import Request
+from cartnet.shop.accounts.calls import GET_RIGHTS
 from cartnet.shop.assembly.rate_limits import FollowUpCaller
 from cartnet.web.http.requests import HttpCaller, session_of
 
@@ -104,3 +105,11 @@ class ShopClient:
         request = Request(id=0, call=call.name, args=args, session=self._session)
         caller = self._caller if first else FollowUpCaller(self._caller)
         return msgspec.json.encode(await self._calls.call(request, caller))
+
+    async def require_right(self, right: str) -> None:
+        """Check a right before any of the calls behind a file is made.
+
+        :raises ApiError: ``forbidden`` if the user lacks it.
+        """
+        if right not in (await self.send(GET_RIGHTS(), first=True)).rights:
+            raise ApiError("forbidden", f"This needs the permission {right}.")

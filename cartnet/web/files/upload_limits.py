@@ -15,7 +15,6 @@ from cartnet.base.limits import (
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.shop.settings.calls import GET_SETTINGS
 from cartnet.web.files.catalogue import require_catalogue_permission
-from cartnet.web.files.shipment_orders import require_orders_permission
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import HttpCaller, reject_cross_origin, session_of
 
@@ -122,7 +121,7 @@ class UploadLimiter:
         reject_cross_origin(request)
         shop = ShopClient(self._calls, self._clock, request)
         if path == SHIPMENTS.encode():
-            await require_orders_permission(shop)
+            await shop.require_right("orders")
         elif self._authenticate_app and path.startswith(b"/wp-json/"):
             await self._authenticate_app(request)
         else:
