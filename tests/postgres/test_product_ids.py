@@ -1,4 +1,4 @@
-"""The product index on PostgreSQL, and through copies and a restore."""
+"""Product ids work on PostgreSQL, and survive ``cartnet copy`` and a restore."""
 
 from __future__ import annotations
 

@@ -19,7 +19,7 @@ from tests.shop.memory import quiet
 MAIL = Mail("127.0.0.1", 1, "none", None, None, "shop@shop.test", "ann@shop.test")
 INSIDE = {
     "BooksJob",
-    "DiscardJob",
+    "TaxCleanupJob",
     "ProductIndexJob",
     "SalesJob",
     "DocumentMailJob",

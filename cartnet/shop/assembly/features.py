@@ -123,7 +123,7 @@ from cartnet.shop.shards.handlers import ShardMapHandlers
 from cartnet.shop.tax_table import calls as tax_table_calls
 from cartnet.shop.tax_table import machine as tax_table_machine
 from cartnet.shop.tax_table.handlers import TaxTableHandlers
-from cartnet.shop.tax_table.job import DiscardJob
+from cartnet.shop.tax_table.job import TaxCleanupJob
 from cartnet.shop.webhooks import calls as webhooks_calls
 from cartnet.shop.webhooks import machine as webhooks_machine
 from cartnet.shop.webhooks.handlers import serve_webhooks
@@ -228,7 +228,7 @@ FEATURES: Final = (
         tax_table_calls.CALLS,
         inventory=tax_table_machine.INVENTORY,
         in_inventory=lambda i: TaxTableHandlers(i.dispatcher),
-        jobs=[DiscardJob],
+        jobs=[TaxCleanupJob],
     ),
     Feature(
         "settings",

@@ -167,7 +167,7 @@ def _lowest(periods: Iterable[Period]) -> int | None:
 
 
 def start_recording(tables: Tables) -> SalesRow:
-    """Return the row of the sales, after creating it if this is its first use."""
+    """Return the ``SalesRow``. The first call creates it, and so dates the history."""
     row = tables.get(SalesRow, CURRENT_SALES)
     if row is None:
         now = sale_prices.command_time(tables)

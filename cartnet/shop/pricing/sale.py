@@ -204,7 +204,7 @@ def _needed_field(tables: Tables, prices: Prices, postcode: str | None) -> str |
 
 
 def _table_has_regions(tables: Tables, rates: LocalRates) -> bool:
-    """Return whether the tax table applies to a place, and depends on its region."""
+    """Return whether an address is taxed, and the table's rates need its region."""
     table = tax_table.current(tables) if rates.is_listed else None
     return table is not None and table.has_regions(rates.country)
 

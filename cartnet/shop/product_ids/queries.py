@@ -36,7 +36,7 @@ _TYPES: Final = {
 
 
 def find_ids(tables: Tables, skus: Sequence[str]) -> dict[str, ProductIds]:
-    """Return the ids of the items that have some. An unknown item's ids are 0."""
+    """Return ids by SKU. Unindexed items are left out, and unknown ones get 0."""
     tables.load(ItemRow, skus)
     tables.load(ProductIdRow, [("item", sku) for sku in skus])
     found = {}

@@ -19,7 +19,7 @@ _POLL_SECONDS: Final = 30.0
 _STEP_SECONDS: Final = 0.1
 
 
-class DiscardJob(QueueJob):
+class TaxCleanupJob(QueueJob):
     """Deletes replaced and abandoned batches, in steps that leave time for orders."""
 
     action = "delete unused tax rates"

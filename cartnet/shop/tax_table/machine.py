@@ -1,4 +1,4 @@
-"""The tax table's part of the inventory's state machine."""
+"""Registers the tax table's rows and commands with the inventory's state machine."""
 
 from __future__ import annotations
 

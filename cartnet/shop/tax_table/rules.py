@@ -1,4 +1,4 @@
-"""Stages, switches and deletes batches of tax rates in the inventory's tables."""
+"""Stores an upload's rates in parts, activates them, and deletes replaced rates."""
 
 from __future__ import annotations
 
@@ -88,7 +88,7 @@ def switch(tables: Tables, now: int, batch: str, rates: int) -> CommandRejected 
 
 
 def remove(tables: Tables) -> None:
-    """Stop using the tax table, and leave its rates to be deleted."""
+    """Take the tax table out of use. A background job deletes its rows later."""
     if table := current(tables):
         tables.remove(table)
         tables.put(TaxBatchRow(table.batch, 0))

@@ -139,6 +139,7 @@ class FeedHandlers:
                 except ApiError as error:  # An outage, or an older inventory.
                     self._logger.info("no product feed: {why}", why=error.message)
                 except Exception:
+                    # Whatever the cause, anonymous requests must not each start a pass.
                     self._logger.failure("cannot write the product feed")
                 self._built_at = self._clock.seconds()
             if self._feed is None:

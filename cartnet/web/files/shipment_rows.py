@@ -140,9 +140,8 @@ def _read_sheet(sheet: Sheet, chosen: tuple[str, ...]) -> ShipmentReport | None:
             report.rows.append(Parcel(number, order, tracking, reason=_check(tracking)))
         if len(report.rows) > SHIPMENT_ROWS_MAX:
             raise UnreadableFile(f"it has more than {SHIPMENT_ROWS_MAX} rows: split it")
-    for (
-        parcel
-    ) in report.rows:  # A label's purchase and its refund can be separate rows.
+    # A label's purchase and its refund can be separate rows.
+    for parcel in report.rows:
         if parcel.tracking in voided and not parcel.reason:
             parcel.reason = "The file marks this label as voided or refunded."
     return report

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 
 _READ_CHARACTERS_MAX: Final = 4000  # html.unescape fails on longer runs of digits.
 
+_NUMBER_LENGTHS: Final = range(8, 36)
 _TAG_OR_CONTROL: Final = re.compile(r"</?[A-Za-z][^<>]*>|[\x00-\x1f\x7f-\x9f]")
 _KEYWORDS: Final = re.compile(r"tracking number", re.IGNORECASE)
 _URL_OR_DATE: Final = re.compile(r"https?://\S+|(?<![\w-])\d{4}-\d\d-\d\d(?![\d-])")
@@ -35,7 +36,7 @@ def tracking_numbers(text: str) -> list[str]:
     """Return the first likely token after each mention of a tracking number."""
     numbers = []
     for part in _KEYWORDS.split(_URL_OR_DATE.sub(" ", text))[1:]:
-        tokens = [each for each in _TOKEN.findall(part) if 8 <= len(each) <= 35]
+        tokens = [each for each in _TOKEN.findall(part) if len(each) in _NUMBER_LENGTHS]
         numbers += [each for each in tokens if any(map(str.isdigit, each))][:1]
     return numbers
 

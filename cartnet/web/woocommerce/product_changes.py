@@ -14,7 +14,7 @@ from cartnet.web.woocommerce.product_body import SALE_DATES
 from cartnet.web.woocommerce.wire import WooError, invalid, to_flag
 
 NEW_PRODUCT: Final = {"type": "simple", "tax_status": "taxable", "backorders": "no"}
-"""The values that a product has before it is created."""
+"""The fields that every new product has, and that an app cannot set differently."""
 
 _READ_ONLY: Final = (
     *(*NEW_PRODUCT, *SALE_DATES, "sku", "tax_class"),

@@ -6,7 +6,7 @@ import pytest
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.books import reports
-from cartnet.shop.tax_table.job import DiscardJob
+from cartnet.shop.tax_table.job import TaxCleanupJob
 from cartnet.shop.tax_table.rules import TAX_BATCH_IDLE_SECONDS
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.tax_table.ohio import COLUMBUS, SETTINGS
@@ -61,7 +61,7 @@ def test_places_add_up_to_the_report(shop, monkeypatch):
 
 
 def test_job_deletes_replaced_and_abandoned_batches(shop):
-    job, store = DiscardJob(context := shop.job_context(shop.logged)), context.store
+    job, store = TaxCleanupJob(context := shop.job_context(shop.logged)), context.store
     job.on_elected()
     for batch in "bc":
         shop.staff("stage_tax_rates", batch=batch, rates=RATES)

@@ -83,7 +83,7 @@ class Shop:
         return order
 
     def buy_and_refund(self) -> dict[str, Any]:
-        """Place an order, pay for it and refund one pack, which is 11.90."""
+        """Place and pay an order, and then refund one unit of tea (11.90)."""
         order = self.buy("bank_transfer")
         named = {"order": order["id"]}
         self.call("confirm_payment", named | {"amount": 2856, "reference": order["id"]})

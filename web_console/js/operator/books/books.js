@@ -13,6 +13,7 @@ import { PeriodPicker, periodIn } from "./books_period.js";
 import { journalTable, reportTable } from "./books_tables.js";
 
 // The report for a year of a large shop takes longer than other calls.
+const SHORT_REPORT_ROWS_MAX = 50;
 const REPORT_TIMEOUT_MS = 120_000;
 
 /** The Books view. */
@@ -76,7 +77,7 @@ export class Books {
       return;
     }
     const { rows, lost } = report;
-    const isLong = rows.length > 50; // A report by place can have thousands of rows.
+    const isLong = rows.length > SHORT_REPORT_ROWS_MAX; // It would bury the downloads.
     setChildren(
       this.body,
       lossNotices(report),

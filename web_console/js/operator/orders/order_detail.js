@@ -5,7 +5,7 @@ import { copyButton } from "../../lib/clipboard.js";
 import { h, KeyedList, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, formatPercent, isolateText, plural } from "../../lib/format.js";
 import { labelledValues, paymentMethodName, totalParts } from "../../lib/invoice.js";
-import { trackingLink } from "../../lib/tracking.js";
+import { trackingLink } from "../../lib/tracking_links.js";
 import { customerUrl } from "../accounts/customers.js";
 import { errorNotice } from "../error_notice.js";
 import { icon } from "../icons.js";

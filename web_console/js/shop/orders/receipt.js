@@ -4,7 +4,7 @@ import { h } from "../../lib/dom.js";
 import { formatDateTime, formatInteger, formatMoney } from "../../lib/format.js";
 import { gettext, pgettext } from "../../lib/i18n.js";
 import { customerLines, labelledValues, paymentMethodName } from "../../lib/invoice.js";
-import { trackingLink } from "../../lib/tracking.js";
+import { trackingLink } from "../../lib/tracking_links.js";
 import { totalRows } from "../cart/totals.js";
 import { statusBadge } from "./order_labels.js";
 
