@@ -168,8 +168,9 @@ def outdated_search(cluster: SimulatedCluster, client: GroupClient) -> str | Non
     The test searches for items in stock, sorted by price. The index does both the
     filtering and the sorting, so the result shows whether it is current.
     """
-    variants = defaultdict(list)
-    for each in shown_items(_cursor(cluster)):
+    items, variants = shown_items(_cursor(cluster)), defaultdict(list)
+    has_groups = any(each.get("group") for each in items)
+    for each in items:
         if each["stock"]:
             variants[product(each)].append((each["price"], each["id"]))
     expected = sorted(min(each) for each in variants.values())
@@ -183,8 +184,11 @@ def outdated_search(cluster: SimulatedCluster, client: GroupClient) -> str | Non
             return f"{name}: {error}"
         page = msgspec.json.decode(raw)
         found = [(each["price"], each["id"]) for each in page["items"]]
-        # Products with the same price may come in any order.
-        is_sorted = [price for price, _ in found] == [price for price, _ in expected]
+        # Among equal prices, a group's position does not follow its variants' ids.
+        is_sorted = all(
+            one == other or (has_groups and one[0] == other[0])
+            for one, other in zip(found, expected, strict=False)
+        )
         if not is_sorted or sorted(found) != expected or page["total"] != len(expected):
             return f"{name} finds {page['total']} items, {found}, not {expected}"
     return None
