@@ -235,7 +235,7 @@ class MainTests(SynchronousTestCase):
             "1 new",
             "read as CSV with semicolons, UTF-8: id (Nr), name (Titel), price (Preis)",
             "columns left out: Farbe",
-            "left out row 2: it is a total",
+            "rows left out: 2: it is a total",
             "The file gives no stock for these new items, so they start with 0: B",
             "  to change this, import the file with --stock N",
         ]

@@ -131,12 +131,11 @@ def format_report(report: Report) -> Iterator[str]:
         yield printable(f"columns left out: {', '.join(report.columns_left_out)}")
     left_out = sorted(report.rows_left_out, key=_sheet_and_reason)
     for (sheet, reason), remarks in groupby(left_out, key=_sheet_and_reason):
-        numbers = [str(each.row) for each in remarks]
-        rows = f"{'rows' if numbers[1:] else 'row'} {', '.join(numbers)}"
+        rows = ", ".join(str(each.row) for each in remarks)
         of_sheet = sheet and f" of sheet {quoted(sheet)}"
-        yield f"left out {rows}{of_sheet}: {reason}"
+        yield f"rows left out: {rows}{of_sheet}: {reason}"
     if report.rows_left_out_count > len(left_out):
-        yield f"left out {report.rows_left_out_count} rows in all"
+        yield f"rows left out: {report.rows_left_out_count} in all"
     # The warnings come last, so that they are still on the screen after a long report.
     for notice in sorted(report.notices, key=lambda each: each.warning):
         yield from format_notice(notice)
