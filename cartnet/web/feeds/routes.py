@@ -10,11 +10,12 @@ from twisted.internet.defer import DeferredLock
 from twisted.internet.task import LoopingCall
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.cluster.address import client_network
 from cartnet.web.feeds.build import Feed
 from cartnet.web.feeds.google import DECLARATION
 from cartnet.web.files.downloads import ResponseStream
 from cartnet.web.files.shop_client import ShopClient
-from cartnet.web.http.requests import reject_cross_origin
+from cartnet.web.http.requests import HttpCaller, reject_cross_origin
 from cartnet.web.http.responses import respond
 
 if TYPE_CHECKING:
@@ -38,6 +39,9 @@ FEED_RETRY_SECONDS: Final = 30
 
 FEED_DOWNLOADS_MAX: Final = 64
 """The most downloads of the product feed that a web server runs at once."""
+
+FEED_CLIENT_DOWNLOADS_MAX: Final = 8
+"""The most concurrent downloads of the product feed by one IPv4 address or IPv6 /64."""
 
 FEED_DOWNLOAD_SECONDS_MAX: Final = 1800
 """The longest download of the product feed. It keeps a temporary file open."""
@@ -64,7 +68,7 @@ class FeedHandlers:
         self._lock = DeferredLock()
         self._feed: Feed | None = None
         self._built_at = -math.inf
-        self._downloads = 0
+        self._clients: list[str] = []  # One entry for each running download.
 
     async def report(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Build the feed again, and return its report."""
@@ -77,11 +81,15 @@ class FeedHandlers:
 
     async def download(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Send the whole feed or fail, because Google drops the items that it lacks."""
-        if self._downloads >= FEED_DOWNLOADS_MAX:
+        client = client_network(HttpCaller(request).address)
+        if (
+            len(self._clients) >= FEED_DOWNLOADS_MAX
+            or self._clients.count(client) >= FEED_CLIENT_DOWNLOADS_MAX
+        ):
             raise ApiError("overloaded", "The feed is busy. Try again later.")
         stream, abort = ResponseStream(request), request.channel.forceAbortClient
         timeout = self._clock.callLater(FEED_DOWNLOAD_SECONDS_MAX, abort)
-        self._downloads += 1
+        self._clients.append(client)
         try:
             feed, offset = await self._wait_for_feed(request, stream), 0
             has_body = request.method != b"HEAD"
@@ -93,7 +101,7 @@ class FeedHandlers:
                 raise
             abort()
         finally:
-            self._downloads -= 1
+            self._clients.remove(client)
             stream.close()
             if timeout.active():
                 timeout.cancel()

@@ -39,8 +39,8 @@ class FeedTests(PagesTestCase):
     config = ShopConfig(name="Lumen & Co", currency="EUR", url=URL)
     caches_pages = True
 
-    def start(self):
-        wire = self.console.connect()
+    def start(self, address="127.0.0.1"):
+        wire = self.console.connect(address)
         wire.send("GET", "/feeds/google.xml")
         self.console.clock.advance(0)
         return wire
@@ -209,6 +209,16 @@ class FeedTests(PagesTestCase):
         self.console.clock.advance(routes.FEED_SECONDS)
         self.start()
         scans.pop().callback(None)
+
+    def test_one_client_cannot_take_every_download(self):
+        self.put("lamp")
+        scans = self.hold_scans()
+        for host in range(routes.FEED_DOWNLOADS_MAX):
+            last = self.start(f"2001:db8::{host}")
+        other = self.start("192.0.2.1")
+        scans.pop().callback(None)
+        wires = last, other, self.start("2001:db8::1")
+        self.assertEqual([receive(wire).status for wire in wires], [503, 200, 200])
 
     def test_head_does_not_read_the_file(self):
         offsets = []
