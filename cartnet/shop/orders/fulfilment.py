@@ -18,6 +18,7 @@ from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import deadlines
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.events import history, record, tracking_numbers
+from cartnet.shop.orders.references import normalise_tracking
 from cartnet.shop.orders.statuses import status_of
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
 from cartnet.shop.payments.sessions import CLEARING, grace_seconds, is_clearing
@@ -26,6 +27,8 @@ from cartnet.shop.refunds import shipping_hold
 from cartnet.shop.refunds.history import CANCELLATION
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.commands import (
         CancelOrder,
@@ -137,8 +140,9 @@ def ship(
     if status_of(orders.to_response(tables, order)) == "on-hold":
         return ON_HOLD
     events = history(tables, order)
-    is_new = command.tracking not in (None, *tracking_numbers(events))
-    was_removed = is_new and any(each.tracking == command.tracking for each in events)
+    is_known = _names_parcel(command, tracking_numbers(events))
+    is_new = command.tracking is not None and not is_known
+    was_removed = is_new and _names_parcel(command, [each.tracking for each in events])
     if was_removed and order.delivery == "shipped":
         return TRACKING_REMOVED  # A repeat must not undo a correction, and mail again.
     ships = command.complete and order.delivery != "shipped"
@@ -154,6 +158,11 @@ def ship(
     kind, is_added = "shipped" if ships else "tracked", is_new and bool(order.tracking)
     record(tables, now, changed, kind, command.by, another_parcel=is_added)
     return None
+
+
+def _names_parcel(command: ShipOrder, numbers: Iterable[str | None]) -> bool:
+    known = map(normalise_tracking, filter(None, numbers))
+    return normalise_tracking(command.tracking or "") in known
 
 
 def extend_payment(

@@ -1,4 +1,4 @@
-"""Reads an order's number from the text by which a customer or a bank refers to it."""
+"""Reads order numbers and tracking numbers as people and other programs write them."""
 
 from __future__ import annotations
 
@@ -42,3 +42,9 @@ def _references(number: str) -> list[str]:
 def _simplify(text: str) -> str:
     """Remove case, accents, spaces and punctuation, all of which banks may change."""
     return "".join(filter(str.isalnum, normalise(text)))
+
+
+def normalise_tracking(number: str) -> str:
+    """Return a tracking number in a form that ignores spaces and ASCII letter case."""
+    # Replicas compare these, and str.upper depends on Python's version of Unicode.
+    return number.replace(" ", "").encode().upper().decode()

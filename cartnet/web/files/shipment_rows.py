@@ -39,18 +39,16 @@ _TITLES: Final = (
 _TRACKING: Final = re.compile(r"(?=.*[0-9])(\w[\w ./-]*|https?://[!-~]+)", re.ASCII)
 _ROUNDED: Final = re.compile(r"(?i)\d([.,]\d+E\+?|E\+)\d+|[1-9]\d{14}0{5,}")
 
-# A label is void if a status column says so, or if a column such as "Voided" says yes.
+# Voided labels and return labels are skipped. A status column marks them, or a column
+# such as "Voided" says yes.
 _STATUS_TITLE: Final = re.compile(r"(?i)status|type")
-_VOID: Final = re.compile(
-    r"(?i)(?!(no[nt]?|nicht)\b)(.*[ _])?(void|refund|cancel|storn)"
+_SKIPPED_STATUS: Final = re.compile(
+    r"(?i)(?!(no[nt]?|nicht)\b)(.*[ _])?"
+    r"(void|refund|cancel|storn|return([ _]label)?$)"
 )
-_VOID_TITLES: Final = (
-    "void",
-    "voided",
-    "refunded",
-    "cancelled",
-    "canceled",
-    "storniert",
+_FLAG_TITLES: Final = (
+    *("void", "voided", "refunded", "cancelled", "canceled", "storniert"),
+    *("isreturn", "isreturnlabel"),
 )
 _YES: Final = ("yes", "y", "true", "1", "x", "ja")
 
@@ -129,21 +127,21 @@ def _read_sheet(sheet: Sheet, chosen: tuple[str, ...]) -> ShipmentReport | None:
     # Without titles, the first row is a parcel too.
     start = 0 if _has_digit(titles[positions[1]]) else head.index(titles) + 1
     statuses = [at for at, title in enumerate(titles) if _STATUS_TITLE.search(title)]
-    flags = [at for at, title in enumerate(titles) if _simplify(title) in _VOID_TITLES]
-    voided = set()
+    flags = [at for at, title in enumerate(titles) if _simplify(title) in _FLAG_TITLES]
+    skipped = set()
     for number, row in islice(sheet.rows(), start, None):
         order, tracking = _texts(row, positions)
         is_flagged = any(text.lower() in _YES for text in _texts(row, flags))
-        if is_flagged or any(map(_VOID.match, _texts(row, statuses))):
-            voided.add(tracking)
+        if is_flagged or any(map(_SKIPPED_STATUS.match, _texts(row, statuses))):
+            skipped.add(tracking)
         if _has_digit(order + tracking):
             report.rows.append(Parcel(number, order, tracking, reason=_check(tracking)))
         if len(report.rows) > SHIPMENT_ROWS_MAX:
             raise UnreadableFile(f"it has more than {SHIPMENT_ROWS_MAX} rows: split it")
     # A label's purchase and its refund can be separate rows.
     for parcel in report.rows:
-        if parcel.tracking in voided and not parcel.reason:
-            parcel.reason = "The file marks this label as voided or refunded."
+        if parcel.tracking in skipped and not parcel.reason:
+            parcel.reason = "The file marks this label as voided, refunded or a return."
     return report
 
 

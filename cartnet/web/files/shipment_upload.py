@@ -11,6 +11,7 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.shop.orders.calls import SHIP_ORDER
+from cartnet.shop.orders.references import normalise_tracking
 from cartnet.web.files import shipment_orders
 from cartnet.web.files.csv_format import parse_flag
 from cartnet.web.files.shop_client import ShopClient
@@ -86,24 +87,20 @@ def _plan(order: Order | None, parcels: list[Parcel]) -> list[Parcel]:
     # An order that was reopened for a replacement must not ship with its old label.
     has_left = is_shipped or any(c.what == "shipped" for c in order.changes or ())
     numbers = (order.tracking or "", *order.tracking_numbers) if has_left else ()
-    known = set(map(_normalise, numbers))
+    known = set(map(normalise_tracking, numbers))
     due = []
     for parcel in parcels:
         parcel.order_id = order.id
         parcel.customer = order.contact.name if order.contact else None
-        if _normalise(parcel.tracking) in known and not parcel.reason:
+        if normalise_tracking(parcel.tracking) in known and not parcel.reason:
             parcel.outcome = "unchanged"
         elif reason := parcel.reason or shipment_orders.reason_not_to_ship(order):
             parcel.reason = reason
         else:
             parcel.outcome = "add" if is_shipped else "ship"
-            known.add(_normalise(parcel.tracking))
+            known.add(normalise_tracking(parcel.tracking))
             due.append(parcel)
     return due
-
-
-def _normalise(tracking: str) -> str:
-    return tracking.replace(" ", "").upper()
 
 
 async def _ship(shop: ShopClient, order: Order, parcels: list[Parcel]) -> None:

@@ -33,6 +33,13 @@ def test_parcels_are_added_once_and_the_order_ships_once(shop):
     assert order["tracking_numbers"] == ["A", "B", "C"]
 
 
+def test_number_that_staff_typed_differently_is_not_another_parcel(shop):
+    own = shop.pay(shop.buy())["id"]
+    marked = shop.staff("mark_order", order=own, delivery="shipped", tracking="1z 99")
+    order = shop.staff("ship_order", order=own, tracking="1Z99")
+    assert order["changes"] == marked["changes"]
+
+
 def test_repeat_does_not_bring_back_a_corrected_number(shop):
     own = shop.pay(shop.buy())["id"]
     shop.staff("ship_order", order=own, tracking="A")

@@ -90,9 +90,12 @@ def test_damaged_number_is_skipped(cell):
         ("parcel_status", "Cancellation requested", ""),
         ("Sendungsstatus", "Storniert", "Nicht storniert"),
         ("Voided", "TRUE", "FALSE"),
+        ("is_return", "true", "false"),
+        ("Label Type", "Return label", "Outbound"),
+        ("Type", "Return", "Certified Mail with Return Receipt"),
     ],
 )
-def test_voided_label_is_skipped_in_every_row(title, void, valid):
+def test_voided_or_return_label_is_skipped_in_every_row(title, void, valid):
     rows = f"1,A1,,{valid}\n1,A1,,{void}\n1,A2,Void Ltd,{valid}\n2,B1"
     report = read(f"Order,Tracking,Name,{title}\n{rows}")
     assert [bool(row.reason) for row in report.rows] == [True, True, False, False]
