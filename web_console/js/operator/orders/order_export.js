@@ -57,9 +57,10 @@ export function exportOrders(shop, filter) {
     Object.entries(FILTERS).map(([name, [label]]) => [name, label]),
     filter === "to-pack" ? "all" : filter,
   );
-  const rows = selectField("export-rows", "file", "Rows", Object.entries(FILES), "orders");
+  const hint = "Products sold and Buyers count only paid orders.";
+  const rows = selectField("export-rows", "file", "Rows", Object.entries(FILES), "orders", hint);
   rows.input.onchange = () => {
-    filterField.element.hidden = rows.read() !== "orders"; // The other files add up paid orders.
+    filterField.element.hidden = rows.read() !== "orders";
   };
   openFormDialog({
     title: "Export orders",
