@@ -120,7 +120,8 @@ async def _load(
     after = None
     while True:
         call = SCAN_ITEMS(after=after).decoded_as(DisplayItems)
-        deadline = clock.seconds() + EXPORT_TIMEOUT_SECONDS
+        # Only a pass that has begun waits out an outage. Until then, clients get a 503.
+        deadline = None if after is None else clock.seconds() + EXPORT_TIMEOUT_SECONDS
         page = await send(inventory.call, call, resend=True, deadline=deadline)
         rows = [
             (item.group, google.to_id(item.id).lower(), msgspec.json.encode(item))
