@@ -81,7 +81,7 @@ def _(replace: Replace) -> None:
 
 @mutant("M307", "the tax report leaves out credit notes")
 def _(replace: Replace) -> None:
-    def by_rate(rows: Any) -> Any:
-        return original(row for row in rows if row.kind == "invoice")
+    def add_up(rows: Any, by_place: bool) -> Any:
+        return original([row for row in rows if row.kind == "invoice"], by_place)
 
-    original = replace(reports, "_by_rate", by_rate)
+    original = replace(reports, "_sum", add_up)

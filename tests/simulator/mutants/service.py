@@ -53,9 +53,11 @@ def _(replace: Replace) -> None:
 
 @mutant("M42", "a checkout is rejected if the inventory's reply is lost")
 def _(replace: Replace) -> None:
-    async def allocate(self: Any, command: Any) -> Any:
+    async def allocate(self: Any, command: Any, postcode: Any) -> Any:
         args = msgspec.to_builtins(command)
         del args["do"]
+        if postcode:
+            args["postcode"] = postcode
         try:
             answer = await self._inventory.call("take", args, resend=False)
         except ApiError:
@@ -208,9 +210,9 @@ def _(replace: Replace) -> None:
 
 @mutant("M68", "a coordinator drops the expected total")
 def _(replace: Replace) -> None:
-    async def allocate(self: Any, command: Any) -> Any:
+    async def allocate(self: Any, command: Any, postcode: Any) -> Any:
         return await original(
-            self, msgspec.structs.replace(command, expected_total=None)
+            self, msgspec.structs.replace(command, expected_total=None), postcode
         )
 
     original = replace(Coordinator, "_allocate", allocate)
