@@ -21,13 +21,13 @@ SHOPPING = "^/api/v1/(account|cart|checkout|orders|session)"
 CONFIGURATION = """
 # These calls have rules that their schemas do not express: they encode an e-mail
 # address, look up a country, decode a cursor or a host:port, compare one argument with
-# another, or read a table from a file.
+# another, or parse JSON text or a file.
 [[operations]]
 include-operation-id = [
     "create_account", "change_account", "checkout", "quote", "put_sale",
     "refund_order", "put_discount", "change_settings", "find_items", "create_shard",
     "send_test_mail", "mark_order", "import_redirects", "confirm_refund",
-    "import_tax_table", "import_shipments", "export_shipments",
+    "import_tax_table", "import_shipments", "export_shipments", "annotate_order",
 ]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 

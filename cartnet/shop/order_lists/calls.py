@@ -59,7 +59,7 @@ PAGE_ORDERS: Final = Call(
     "Count the matching orders, and list a page of their numbers. `statuses` are"
     " WooCommerce's",
     NumberedPage,
-    http="POST /orders/page",
+    http="POST /order-pages",
     right="orders",
     group="router",
 )
