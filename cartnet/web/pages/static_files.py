@@ -14,7 +14,7 @@ from functools import cache
 from hashlib import sha256
 from html import escape
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from cartnet.base.environment import OutsideAccess
 from cartnet.base.translations import (
@@ -27,20 +27,34 @@ from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.pages.accent_styles import accent_styles
 from cartnet.web.pages.script_constants import constants_module
 
+if TYPE_CHECKING:
+    from cartnet.web.pages.theme import Theme
+
 STATIC: Final = "/static/"
 """The URL prefix of assets in the pages' source."""
 
+_COMPRESSED_TYPES: Final = {
+    ".avif": "image/avif",
+    ".gif": "image/gif",
+    ".jpeg": "image/jpeg",
+    ".jpg": "image/jpeg",
+    ".png": "image/png",
+    ".webp": "image/webp",
+    ".woff": "font/woff",
+    ".woff2": "font/woff2",
+}
 TYPES: Final = {
+    **_COMPRESSED_TYPES,
     ".css": "text/css; charset=utf-8",
     ".html": "text/html; charset=utf-8",
     ".ico": "image/vnd.microsoft.icon",
     ".js": "text/javascript; charset=utf-8",
     ".json": "application/json",
-    ".png": "image/png",
+    ".otf": "font/otf",
     ".svg": "image/svg+xml; charset=utf-8",
+    ".ttf": "font/ttf",
     ".txt": "text/plain; charset=utf-8",
     ".webmanifest": "application/manifest+json",
-    ".woff2": "font/woff2",
     ".xml": "application/xml; charset=utf-8",
 }
 
@@ -80,9 +94,11 @@ class StaticFile:
     def build(
         cls, name: str, body: bytes, cache_control: str, compression: int = 9
     ) -> StaticFile:
-        zipped = gzip.compress(body, compression, mtime=0)
+        suffix = Path(name).suffix.lower()
+        is_compressed = suffix in _COMPRESSED_TYPES
+        zipped = body if is_compressed else gzip.compress(body, compression, mtime=0)
         headers = {
-            "Content-Type": TYPES.get(Path(name).suffix, "application/octet-stream"),
+            "Content-Type": TYPES.get(suffix, "application/octet-stream"),
             "Cache-Control": cache_control,
             "Vary": "Accept-Encoding",
         }
@@ -112,6 +128,7 @@ class StaticFiles:
     :ivar templates: the folder that holds the templates, which are never served.
     :ivar version: the hash of all assets.
     :ivar outside: says whether the pages need a rehearsal's banner.
+    :ivar theme: the shop's theme, whose files are assets with a version of their own.
     """
 
     def __init__(
@@ -119,9 +136,15 @@ class StaticFiles:
         folder: Path,
         settings: SettingsCache | None = None,
         outside: OutsideAccess | None = None,
+        theme: Theme | None = None,
     ) -> None:
         """:param settings: supplies the shop's name and currency for the pages."""
         self.outside = outside or OutsideAccess()
+        self.theme = theme
+        self._theme_assets = {
+            name: StaticFile.build(name, body, _CACHE_FOREVER)
+            for name, body in (theme.files if theme else {}).items()
+        }
         self.templates = folder / "templates"
         found = {
             path.relative_to(folder).as_posix(): path.read_bytes()
@@ -172,6 +195,8 @@ class StaticFiles:
 
     def asset(self, version: str, name: str) -> StaticFile | None:
         """Return an asset such as ``css/base.css``, if ``version`` is current."""
+        if self.theme and version == self.theme.version:
+            return self._theme_assets.get(name)
         if version != self.version:
             return None
         if accent := _ACCENT.fullmatch(name):

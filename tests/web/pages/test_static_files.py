@@ -10,6 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.resources import resource
 from cartnet.web.pages.static_files import StaticFiles
+from cartnet.web.pages.theme import Theme
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
 
@@ -28,6 +29,20 @@ class PagesTests(SynchronousTestCase):
 
         self.assertEqual(len(set(versions)), 3)
         self.assertEqual(StaticFiles(folder).version, versions[-1])
+
+    def test_theme(self) -> None:
+        """A theme's files have their own version, and cannot replace ours."""
+        folder = asset_folder(Path(self.mktemp()))
+        theme = Theme("7", {"static/Logo.PNG": bytes(999)}, {})
+        files = StaticFiles(folder, theme=theme)
+
+        logo = files.asset("7", "static/Logo.PNG")
+        assert logo is not None
+        self.assertEqual(logo.headers["Content-Type"], "image/png")
+        self.assertIsNone(logo.zipped)
+        self.assertIsNone(files.asset("7", "js/a.js"))
+        self.assertIsNone(files.asset(files.version, "static/Logo.PNG"))
+        self.assertEqual(files.version, StaticFiles(folder).version)
 
     def test_own_pages(self) -> None:
         """Every asset that the shipped pages refer to exists."""
