@@ -47,6 +47,7 @@ from cartnet.web.monitoring.report import (
 )
 from cartnet.web.pages.catalogue import PageCaching
 from cartnet.web.pages.lease import PageLease
+from cartnet.web.pages.theme import Theme
 from cartnet.web.websocket.server import WebSocketServer
 from cartnet.web.woocommerce.api import WooCommerceApi
 from cartnet.web.woocommerce.approval import AppApproval
@@ -258,6 +259,7 @@ class ConsoleHarness:
         caches_pages: bool = False,
         is_demo: bool = False,
         origins: tuple[str, ...] = (),
+        theme: Theme | None = None,
     ) -> None:
         self.crowded = False
         self.shop = ShopFixture(OPERATOR_PASSWORD).open()
@@ -342,6 +344,7 @@ class ConsoleHarness:
             origins=origins,
             apps=apps,
             inventory=cast("Any", self.inventory),
+            theme=theme,
         )
         self.refresh_catalogue()
 

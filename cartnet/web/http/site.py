@@ -52,6 +52,7 @@ if TYPE_CHECKING:
     from cartnet.web.monitoring.health_routes import ReportSource
     from cartnet.web.monitoring.metrics import ConsoleMetrics
     from cartnet.web.pages.catalogue import PageCaching
+    from cartnet.web.pages.theme import Theme
     from cartnet.web.woocommerce.api import WooCommerceApi
 
 HTTP_CONNECTIONS_MAX: Final = 10_000
@@ -185,6 +186,7 @@ class ConsoleSite(WrappingFactory):
         origins: tuple[str, ...] = (),
         apps: WooCommerceApi | None = None,
         inventory: Client | None = None,
+        theme: Theme | None = None,
     ) -> None:
         """:param sockets: the resource that serves ``/ws``.
         :param reporter: the source of cluster reports.
@@ -201,6 +203,7 @@ class ConsoleSite(WrappingFactory):
         :param origins: the other sites whose pages may call the API.
         :param apps: serves WooCommerce's API. Without it, those routes are absent.
         :param inventory: supplies the product feed. Without it, there is no feed.
+        :param theme: restyles the storefront.
         """
         self._proxies = proxies = proxies or TrustedProxies()
         self._clock = environment.clock
@@ -210,7 +213,7 @@ class ConsoleSite(WrappingFactory):
         self._api = HttpApp(
             calls,
             self.monitors,
-            StaticFiles(folder, settings, environment.outside),
+            StaticFiles(folder, settings, environment.outside, theme=theme),
             environment,
             logger,
             settings,
