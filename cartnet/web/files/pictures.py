@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+from hashlib import sha256
 from io import BytesIO
 from typing import TYPE_CHECKING, BinaryIO, Final, cast
 
@@ -23,8 +24,10 @@ from cartnet.web.files.downloads import ResponseStream
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.files.upload_limits import require_upload_permission
 from cartnet.web.http.errors import HttpStatusError
+from cartnet.web.http.file_cache import FileCache, respond_with_file
 from cartnet.web.http.requests import reject_cross_origin
 from cartnet.web.http.responses import respond
+from cartnet.web.pages.static_files import StaticFile
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -45,7 +48,9 @@ large ones get ``overloaded``.
 """
 
 WRITE_BYTES: Final = 128 * 1024
-"""A picture is sent in pieces of this size, as fast as the client reads them."""
+"""A picture is sent in pieces of this size, as fast as the client reads them. One
+that fits in a single piece is cached in memory.
+"""
 
 _HEIC: Final = re.compile(rb".{4}ftyp(hei[cxms]|hev[cxms]|mif1|msf1)", re.DOTALL)
 _WIDTHS: Final = {str(width).encode(): width for width in THUMBNAIL_WIDTHS}
@@ -58,11 +63,16 @@ class PictureHandlers:
     """
 
     def __init__(
-        self, calls: CallDispatcher, environment: Environment, library: PictureLibrary
+        self,
+        calls: CallDispatcher,
+        environment: Environment,
+        library: PictureLibrary,
+        cache: FileCache,
     ) -> None:
         self._calls = calls
         self._environment = environment
         self._library = library
+        self._cache = cache
         self._bytes_in_memory = 0
         self.download_count = 0
 
@@ -112,16 +122,18 @@ class PictureHandlers:
             headers = {
                 # A thumbnail's format may differ from the picture's.
                 "Content-Type": TYPES[extension_of(first) or found[1]],
-                "Content-Length": str(size),
                 # The name is a content hash, so the content never changes.
                 "Cache-Control": "public, max-age=31536000, immutable",
             }
             if size <= WRITE_BYTES:
-                return respond(request, file.read(), headers=headers)
+                body = file.read()
+                picture = StaticFile(body, None, headers, sha256(body).hexdigest()[:32])
+                self._cache.add(request, picture)
+                return respond_with_file(request, picture)
             held = size if isinstance(file, BytesIO) else 0
             if self._bytes_in_memory + held > UNCACHED_DOWNLOAD_BYTES_MAX:
                 raise _overloaded()
-            respond(request, b"", headers=headers)
+            respond(request, b"", headers=headers | {"Content-Length": str(size)})
             self._bytes_in_memory += held
             try:
                 await self._stream(request, file)

@@ -10,6 +10,7 @@ Read in this order::
     openapi.py    the OpenAPI document
     requests.py   turns an HTTP request into a call
     responses.py  the headers of every response
+    file_cache.py  serves assets and small pictures from memory
     errors.py     turns errors into HTTP responses
     cookies.py    session cookies and origin checks
     origins.py    lets listed sites call the API

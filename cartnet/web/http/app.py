@@ -44,6 +44,7 @@ from cartnet.web.files.tax_table import TaxTableUpload
 from cartnet.web.http.connection_info import CONNECTION, describe_connection
 from cartnet.web.http.cookies import Cookie, cookie_name, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of
+from cartnet.web.http.file_cache import FileCache, respond_with_file
 from cartnet.web.http.request_queue import RequestKind, RequestQueue
 from cartnet.web.http.requests import (
     CallDispatcher,
@@ -153,6 +154,7 @@ class HttpApp:
         self._queue = RequestQueue(environment.clock)
         self._calls = calls
         self._pages = pages
+        self._files = FileCache(environment.clock)
         self._settings = settings
         self._clock = environment.clock
         self._logger = logger
@@ -191,7 +193,8 @@ class HttpApp:
         self._add_route("POST", uploads.SHIPMENTS, shipments.upload)
         self._pictures: PictureHandlers | None = None
         if pictures is not None:
-            self._pictures = handlers = PictureHandlers(calls, environment, pictures)
+            handlers = PictureHandlers(calls, environment, pictures, self._files)
+            self._pictures = handlers
             self._add_route("POST", uploads.PICTURES, handlers.upload)
             self._add_route("GET", "/pictures/{name}", handlers.download)
             sample = SampleHandlers(calls, environment, catalogue, pictures)
@@ -211,7 +214,6 @@ class HttpApp:
             calls, Templates(pages, is_demo), settings, environment.clock, caching
         )
         self._storefront = storefront
-        self.send_cached = storefront.send_cached
         sitemap = Sitemap(calls, settings.config, environment.clock)
         for path, handle in (
             ("/", storefront.home),
@@ -242,6 +244,10 @@ class HttpApp:
         self._add_route("GET", CONNECTION, partial(describe_connection, server))
         app.handle_errors(HTTPException)(self._no_route)
         self._klein_resource: IResource = app.resource()
+
+    def send_cached(self, request: HttpRequest) -> bool:
+        """Respond with a cached file or page, or return False if there is none."""
+        return self._files.send_cached(request) or self._storefront.send_cached(request)
 
     def resource_for(self, request: HttpRequest) -> IResource:
         """Return the resource that serves a request."""
@@ -542,7 +548,9 @@ class HttpApp:
         self, request: HttpRequest, path_params: Mapping[str, str]
     ) -> bytes:
         name = unquote(path_params["name"])
-        return self._file(request, self._pages.asset(path_params["version"], name))
+        if file := self._pages.asset(path_params["version"], name):
+            self._files.add(request, file)
+        return self._file(request, file)
 
     async def _favicon(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         if logo := self._settings.current.logo:
@@ -556,11 +564,7 @@ class HttpApp:
     def _file(self, request: HttpRequest, file: StaticFile | None) -> bytes:
         if file is None:
             raise ApiError("not_found", "there is no such page or file in this release")
-        status, headers, body = file.render(
-            header(request, "Accept-Encoding") or "",
-            header(request, "If-None-Match") or "",
-        )
-        return respond(request, body, status, headers)
+        return respond_with_file(request, file)
 
 
 def _timeout_error() -> ApiError:

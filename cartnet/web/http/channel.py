@@ -90,7 +90,7 @@ class SiteServices(Protocol):
         """Wait until the upload may be read, or raise ``ApiError`` to reject it."""
 
     def send_cached(self, request: HttpRequest) -> bool:
-        """Respond with a current cached page, or return False if there is none."""
+        """Respond with a cached file or page, or return False if there is none."""
 
     def new_id(self) -> str:
         """Generate a request id."""
