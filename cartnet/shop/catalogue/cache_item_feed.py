@@ -66,7 +66,7 @@ class _ItemSubscription(FeedSubscription):
     ) -> None:
         super().__init__(feed, sink)
         self.hidden = hidden
-        self.interest = Interest(ids, self._on_change)
+        self.interest = Interest(ids, self._on_change, postpone=self._postpone)
         self.unsent = dict.fromkeys(ids)
         self.removed: set[str] = set()
         self.revision: int | None = None
@@ -76,6 +76,10 @@ class _ItemSubscription(FeedSubscription):
     def _on_change(self, ids: Sequence[str]) -> None:
         self.unsent.update(dict.fromkeys(ids))
         self.wake()
+
+    def _postpone(self, item: str) -> None:
+        """Leave a change for the next event, or the feed's next tick at the latest."""
+        self.unsent[item] = None
 
 
 class ItemFeed(Feed[_ItemSubscription]):
@@ -140,7 +144,10 @@ class ItemFeed(Feed[_ItemSubscription]):
 
     @override
     def _keep_alive(self) -> None:
-        """Send an empty event if the feed is idle, or its ``stale`` flag changed."""
+        """Send the postponed changes.
+
+        Send an empty event if the feed is idle, or its ``stale`` flag changed.
+        """
         oldest = self._clock.seconds() - QUIET_SECONDS_MAX
         for subscription in self.subscriptions:
             if subscription.unsent or subscription.revision is None:

@@ -35,6 +35,11 @@ are combined into the next request.
 
 FETCH_RETRY_SECONDS: Final = 0.25
 
+IMMEDIATE_WATCHERS_MAX: Final = 50
+"""If more clients of one balancer or web server watch an item, its stock changes are
+merged, and sent twice a second.
+"""
+
 
 class Interest:
     """A set of item ids whose values an :class:`ItemTracker` keeps up to date.
@@ -42,6 +47,8 @@ class Interest:
     :ivar on_change: Called with the ids whose value has changed. It is also called,
         possibly with no ids, when a possibly outdated value turns out to be current.
     :ivar ignore_stock: Whether to skip changes that affect only the stock.
+    :ivar postpone: Called with an id, instead of ``on_change``, if only the item's
+        stock has changed and the item has many watchers.
     """
 
     def __init__(
@@ -50,10 +57,12 @@ class Interest:
         on_change: Callable[[Sequence[str]], None],
         *,
         ignore_stock: bool = False,
+        postpone: Callable[[str], None] | None = None,
     ) -> None:
         self.ids = tuple(dict.fromkeys(ids))
         self.on_change = on_change
         self.ignore_stock = ignore_stock
+        self.postpone = postpone
 
 
 class ItemTracker:
@@ -169,8 +178,16 @@ class ItemTracker:
             self.values[item] = new
             differs = is_first or new != old
             only_stock = differs and not was_missing and _same_but_for_stock(old, new)
-            for interest in self._interests[item]:
-                if differs and not (only_stock and interest.ignore_stock):
+            affected = [
+                interest
+                for interest in self._interests[item]
+                if not (only_stock and interest.ignore_stock)
+            ]
+            can_wait = only_stock and len(affected) > IMMEDIATE_WATCHERS_MAX
+            for interest in affected:
+                if can_wait and interest.postpone:
+                    interest.postpone(item)
+                elif differs:
                     notices.setdefault(interest, []).append(item)
                 elif was_missing:
                     notices.setdefault(interest, [])

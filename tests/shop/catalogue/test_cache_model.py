@@ -16,6 +16,7 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.catalogue import cache_tracker
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.cache_item_feed import ItemFeed, ItemsEvent
 from cartnet.shop.catalogue.cache_tracker import FETCHES_IN_FLIGHT_MAX, ItemTracker
@@ -257,9 +258,13 @@ class Run:
     [range(60), pytest.param(range(60, 600), marks=pytest.mark.full)],
     ids=["few", "many"],
 )
-def test_no_value_is_older_than_its_revision(seeds: range) -> None:
+def test_no_value_is_older_than_its_revision(
+    seeds: range, monkeypatch: pytest.MonkeyPatch
+) -> None:
     loads: Counter[str] = Counter()
     for seed in seeds:
+        # A run has up to 3 watchers, so this merges all, some or no stock changes.
+        monkeypatch.setattr(cache_tracker, "IMMEDIATE_WATCHERS_MAX", seed % 4)
         run = Run(seed)
         try:
             for _ in range(200):
