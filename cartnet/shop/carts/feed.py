@@ -29,9 +29,9 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.shop.carts.results import Cart
 
-FEED_SHARE_OF_TIME: Final = 0.2
+FEED_SHARE_OF_TIME: Final = 0.05
 """The largest fraction of time that the cart feed spends polling for changes. A slow
-poll is therefore followed by a longer pause.
+poll is therefore followed by a longer pause, of at most a second.
 """
 
 

@@ -1,13 +1,15 @@
 from __future__ import annotations
 
+from functools import partial
 from random import Random
 from typing import Any
-from unittest.mock import Mock
+from unittest.mock import Mock, patch
 
 import msgspec
 from hypothesis import given
 from hypothesis import strategies as st
 from twisted.internet.defer import Deferred
+from twisted.internet.task import deferLater
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
@@ -332,6 +334,24 @@ class CartFeedTests(ShardTestCase):
 
         self.assertLessEqual(self.reads() - before, 3)
         self.assertEqual(watcher.carts[-1], (100, {"A": 100}, None))
+
+    def test_slow_polls_take_a_twentieth_of_the_time(self) -> None:
+        """The pause is at most a second, though, because new watches wait for it."""
+        clock, log = self.shop.clock, self.shop.shard.members[FOLLOWER]
+        watcher, subscription = self.watch(FOLLOWER)
+        read = log.read
+        for duration, pause in ((0.02, 0.4), (0.5, 1)):
+            self.settle()
+            with patch.object(log, "read", partial(deferLater, clock, duration, read)):
+                subscription.wake()
+            clock.advance(duration)
+            before = len(watcher.carts)
+            self.ok("add_to_cart", {"item": "A", "quantity": 1}, session=self.session)
+
+            clock.advance(pause - 0.01)
+            self.assertEqual(len(watcher.carts), before)
+            clock.advance(0.02)
+            self.assertEqual(len(watcher.carts), before + 1)
 
     @examples(25)
     @given(seed=st.integers(0, 2**32))
