@@ -245,6 +245,7 @@ class Configuration:
     :ivar origins: the other sites whose pages may call the API with bearer tokens.
     :ivar private_webhooks: whether the webhooks and callbacks that are registered
         through the API may have private addresses.
+    :ivar theme: the folder of the storefront's theme.
     :ivar pictures: the folder in which earlier releases kept item pictures.
     :ivar picture_cache_mib: the size of the console's picture cache on disk.
     :ivar tls: the TLS settings, or None if TLS is off. The three ``tls_`` fields keep
@@ -295,6 +296,7 @@ class Configuration:
     proxies: Annotated[tuple[str, ...], _PROXIES.at("console")] = ()
     origins: Annotated[tuple[str, ...], _ORIGINS.at("console")] = ()
     private_webhooks: Annotated[bool, _NEWER_FLAG.at("console")] = False
+    theme: Annotated[Path | None, PATH.at("console")] = None
     pictures: Annotated[Path | None, PATH.at("console")] = None
     picture_cache_mib: Annotated[int, integer(64, 1024**2).at("console")] = 1024
 

@@ -29,6 +29,7 @@ from cartnet.web.monitoring.stock_levels import StockLevels
 from cartnet.web.monitoring.timeline import Timeline
 from cartnet.web.pages.catalogue import PageCaching
 from cartnet.web.pages.lease import PageLease
+from cartnet.web.pages.theme import load_theme
 from cartnet.web.websocket.live_carts import LiveCarts
 from cartnet.web.websocket.server import WebSocketServer
 from cartnet.web.woocommerce.api import WooCommerceApi
@@ -68,8 +69,9 @@ class Console:
     ) -> None:
         """:param endpoint: the Twisted server endpoint string to listen on.
         :param clients: a client for each group. The console stops them when it stops.
-        :raises StartError: the history files cannot be opened.
+        :raises StartError: the theme is broken, or the history files cannot be opened.
         """
+        theme = load_theme(configuration.theme) if configuration.theme else None
         topology = configuration.topology
         timeout = configuration.timing.request_timeout
         self._endpoint = endpoint
@@ -174,6 +176,7 @@ class Console:
             origins=configuration.origins,
             apps=self._apps,
             inventory=inventory,
+            theme=theme,
         )
         self._port: IListeningPort | None = None
 

@@ -100,6 +100,8 @@ class Templates:
         environment.globals |= {**CONSTANTS, "static": f"{STATIC}{files.version}"}
         environment.globals["is_demo"] = is_demo
         environment.globals["outside"] = files.outside
+        environment.globals["theme"] = files.theme
+        environment.globals["slots"] = files.theme.slots if files.theme else {}
         environment.filters |= {
             "content_text": content_text,
             "integer": i18n.format_number,
