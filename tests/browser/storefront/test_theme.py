@@ -22,8 +22,6 @@ from tests.browser.browsers import (
 from tests.browser.scenes import MAIN, add_sample_items
 from tests.system.clusters import ProcessCluster, temporary_cluster
 
-pytestmark = pytest.mark.full
-
 ROOT = Path(__file__).parents[3]
 EXAMPLE = ROOT / "examples" / "theme"
 
