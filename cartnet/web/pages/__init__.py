@@ -4,6 +4,8 @@ Read in this order::
 
     accent_styles.py     the style sheet for the shop's accent colour
     script_constants.py  the limits and lists that the scripts import
+    theme_markup.py      checks a theme's CSS and HTML
+    theme.py             loads a theme's folder
     static_files.py      assets and static pages, kept in memory
     urls.py              the addresses of pages and pictures
     lru.py               a cache that is limited in bytes

@@ -17,7 +17,7 @@ const STATE_LABELS = {
 };
 
 export function footer({ socket, settings }, container) {
-  const seller = container.querySelector("address");
+  const seller = container.querySelector(".footer-inner address");
   const text = container.querySelector(".footer-text");
   const pages = container.querySelector(".footer-pages");
   const withdraw = container.querySelector(".footer-withdraw");
