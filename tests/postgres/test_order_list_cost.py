@@ -1,0 +1,99 @@
+"""Apart from its count, a list's first page costs little more in a larger shop.
+
+The cost is counted in steps on SQLite, and in buffers on PostgreSQL.
+"""
+
+from __future__ import annotations
+
+import json
+from functools import partial
+from types import SimpleNamespace
+
+from cartnet.shop.order_lists.calls import OrderKeysArgs
+from cartnet.shop.order_lists.queries import list_keys
+from cartnet.shop.pricing.results import Choice
+from tests.benchmark.order_list import LISTS
+from tests.postgres import test_terms_and_refunds as terms
+from tests.shop.books.bookshop import Bookshop
+
+COPIES = (range(1, 10_000), range(10_000, 100_000))
+NUMBERED = ("log_index", "number", "placed_at", "order_index", "at")
+
+
+def copy_order(cursor, copies):
+    """Add copies of the first order and its first event, a second apart."""
+    changed = {name: f"{name} + 10 + n" for name in NUMBERED}
+    changed["order_id"] = "order_id || n"
+    for table in ("orders", "order_events"):
+        first = f"SELECT * FROM {table} ORDER BY number LIMIT 1"
+        names = [column[0] for column in cursor.execute(first).description]
+        values = ", ".join(changed.get(name, f'"{name}"') for name in names)
+        cursor.execute(
+            f"WITH RECURSIVE copies (n) AS (SELECT {copies[0]} UNION ALL"
+            f" SELECT n + 1 FROM copies WHERE n < {copies[-1]})"
+            f" INSERT INTO {table} SELECT {values} FROM ({first}) AS first, copies"
+        )
+
+
+def measure(cost_of, tables):
+    """Return the cost of each list's query for sort keys."""
+    costs = []
+
+    def execute(sql, values):
+        if not sql.startswith("SELECT COUNT"):
+            costs.append(cost_of(tables.cursor, sql, values))
+        tables.cursor.execute(sql, values)
+
+    cursor = SimpleNamespace(execute=execute, fetchall=tables.cursor.fetchall)
+    for _, args in LISTS.values():
+        page = list_keys(
+            SimpleNamespace(cursor=cursor), OrderKeysArgs(count=100, **args)
+        )
+        assert len(page.keys) == 100
+    return costs
+
+
+def assert_at_most_doubled(small, large):
+    for name, before, after in zip(LISTS, small, large, strict=True):
+        assert 0 < after <= 2 * before, name
+
+
+def count_steps(cursor, sql, values):
+    steps = []
+    cursor.connection.set_progress_handler(lambda: steps.append(None), 10)
+    cursor.execute(sql, values).fetchall()
+    cursor.connection.set_progress_handler(None, 0)
+    return len(steps)
+
+
+def count_buffers(cursor, sql, values):
+    cursor.execute(f"EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) {sql}", values)
+    plan = json.loads(cursor.fetchall()[0][0])[0]["Plan"]
+    return plan["Shared Hit Blocks"] + plan["Shared Read Blocks"]
+
+
+def test_on_sqlite():
+    shop = Bookshop()
+    shop.pay(shop.buy())
+
+    def grow(copies, tables):
+        copy_order(tables.cursor, copies)
+        return measure(count_steps, tables)
+
+    costs = [shop.groups["s1"].query(partial(grow, copies)) for copies in COPIES]
+    shop.stop()
+    assert_at_most_doubled(*costs)
+
+
+class OrderListCostTests(terms.TwoProcessTestCase):
+    async def test_on_postgresql(self):
+        await self.open()
+        await self.inventory.propose(terms.save(terms.GERMAN_SHOP))
+        await terms.check_out((await self.shoppers(1))[0], Choice("DE"))
+        cursor, costs = self.connect(autocommit=True).cursor(), []
+        cursor.execute("SET search_path = s1; UPDATE orders SET status = NULL")
+        for copies in COPIES:
+            copy_order(cursor, copies)
+            cursor.execute("ANALYZE")
+            costs.append(await self.shard.read(partial(measure, count_buffers)))
+        assert_at_most_doubled(*costs)
