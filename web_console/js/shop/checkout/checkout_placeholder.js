@@ -58,7 +58,7 @@ function emptyCart() {
   );
 }
 
-function skeleton() {
+export function skeleton() {
   return h(
     "div",
     { class: "card-pad stack skeleton", role: "status", "aria-label": gettext("Loading the cart") },

@@ -26,6 +26,8 @@ export function findRegion(regions, text) {
 
 /** Loads data on first use. A method returns undefined until listeners are told of its data. */
 export class Countries extends Store {
+  /** Whether any request has failed. */
+  hasFailed = false;
   #responses = new Map();
 
   codes() {
@@ -47,6 +49,7 @@ export class Countries extends Store {
     try {
       this.#responses.set(path, await api("GET", path));
     } catch {
+      this.hasFailed = true;
       await sleep(RETRY_MS);
       this.#responses.delete(path); // The next use tries again.
     }

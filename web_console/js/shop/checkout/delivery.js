@@ -77,20 +77,22 @@ export function deliverySection(settings, draft, countries) {
     /**
      * Update the section.
      *
-     * @param quotes the quotes; without one, the section is hidden
+     * @param quotes the quotes; if the shop gives none, the section is hidden
      * @param asksForAddress whether the shop requires an address whatever the order
      */
     draw(quotes, asksForAddress) {
       quote = quotes.quote;
       isTaxedByPostcode ||= quote?.needs === "address.postcode";
-      const isShipped = quote?.requires_shipping ?? false;
+      // Most orders are shipped. Assume so, and the first quote already includes the delivery.
+      const assumesShipping = quote === null && !quotes.isUnsupported && !countries.hasFailed;
+      const isShipped = quote?.requires_shipping ?? assumesShipping;
       const deliveries = settings.shipping_methods.filter((method) => !method.pickup);
       const hasPickups = deliveries.length < settings.shipping_methods.length;
       hasMethods = isShipped && settings.shipping_methods.length > 0;
       isPickup =
         hasMethods && hasPickups && (deliveries.length === 0 || draft.get("delivery") === "pickup");
       hasAddress =
-        quote !== null &&
+        (quote !== null || assumesShipping) &&
         !isPickup &&
         (hasMethods || asksForAddress || settings.tax_rates.length > 0);
 
@@ -106,7 +108,7 @@ export function deliverySection(settings, draft, countries) {
     },
     /** Update the list of shipping methods. Until a new quote arrives, it shows the last one's. */
     drawMethods({ isCurrent, declined }) {
-      if (!hasMethods) return;
+      if (!hasMethods || quote === null) return;
       const options = quote.shipping_options
         .filter((option) => Boolean(option.pickup) === isPickup)
         .map(({ id, name, price, instructions }) => ({
@@ -126,7 +128,7 @@ export function deliverySection(settings, draft, countries) {
       isMethodMissing &&= chosen === null;
     },
     get hasAddress() {
-      return hasAddress;
+      return hasAddress && quote !== null;
     },
     get isReady() {
       return (!hasAddress || address.isReady) && billing.isReady;

@@ -9,7 +9,7 @@ import { unpaidOrderNotice } from "../orders/unpaid_order_notice.js";
 import { navigate, urlFor } from "../router.js";
 import { Agreement } from "./agreement.js";
 import { checkoutForm } from "./checkout_form.js";
-import { checkoutPlaceholder } from "./checkout_placeholder.js";
+import { checkoutPlaceholder, skeleton } from "./checkout_placeholder.js";
 import { expiredCheckoutNotice, refusalNotice, refusalText } from "./checkout_status.js";
 import { orderReview } from "./order_review.js";
 import { Quotes } from "./quotes.js";
@@ -31,12 +31,14 @@ export function checkoutView(shop) {
     }),
   );
   const notices = h("div", { class: "stack-l checkout-notices" });
+  const summary = h("div", { class: "checkout-summary stack-l" }, notices, review.element);
+  const loading = h("div", { class: "card" }, skeleton());
   const element = h(
     "div",
     { class: "narrow-view checkout" },
     h("div", { class: "page-head" }, heading(gettext("Checkout")), loginHint),
     form.element,
-    h("div", { class: "checkout-summary stack-l" }, notices, review.element),
+    summary,
   );
   const drawNotices = redrawer(notices);
   let agreementUser = session.user;
@@ -62,9 +64,14 @@ export function checkoutView(shop) {
     if (placeholder === null) differences = drawOffer();
     else quotes.expire();
     const hasQuote = quotes.quote !== null || quotes.isUnsupported;
+    // The form needs a quote. Show the summary no earlier, or the form would push it down.
+    const isLoading = placeholder === null && !hasQuote && quotes.error === null && cart.settled;
+    summary.hidden = isLoading;
+    if (!isLoading) loading.remove();
+    else if (!loading.isConnected) element.append(loading);
     review.element.hidden = placeholder !== null;
     form.element.hidden = placeholder !== null || !hasQuote || form.isEmpty;
-    loginHint.hidden = placeholder !== null || !session.isGuest;
+    loginHint.hidden = placeholder !== null || isLoading || !session.isGuest;
     showNotices(placeholder, differences.length > 0);
   }
 
