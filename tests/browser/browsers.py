@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import itertools
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
 from http.client import HTTPConnection, HTTPException
 from typing import Any, Literal
 
 from axe_playwright_python.base import AXE_SCRIPT
-from playwright.sync_api import Browser, BrowserContext, Page, expect
+from playwright.sync_api import Browser, BrowserContext, Page, Route, expect
 
 from cartnet.web.pages.lease import STAFF_WRITES
 from tests.system.clusters import ProcessCluster
@@ -165,6 +165,16 @@ def log_in(page: Page, user: str, password: str = PASSWORD) -> None:
     credentials = {"username": user, "password": password}
     response = page.context.request.post("/api/v1/session", data=credentials)
     assert response.ok, response.text()
+
+
+def route_settings(page: Page, respond: Callable[[Route], object]) -> None:
+    """Take the settings from ``respond`` and not from the page, from its next load."""
+    page.add_init_script(
+        """document.addEventListener("readystatechange", () => {
+          document.getElementById("shop-settings")?.remove();
+        });"""
+    )
+    page.route("**/api/v1/shop", respond)
 
 
 def violations(page: Page) -> list[Any]:

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 from playwright.sync_api import Page, Route, WebSocketRoute, expect
 
-from tests.browser.browsers import ShopHelper, log_in
+from tests.browser.browsers import ShopHelper, log_in, route_settings
 
 Scene = Callable[[Page, ShopHelper], None]
 """A function that takes a blank page to the state to be checked or photographed."""
@@ -160,7 +160,7 @@ def _newest_order(page: Page, shop: ShopHelper) -> None:
 
 def _missing_contact(page: Page, shop: ShopHelper) -> None:
     """Submit an empty form in a shop that requires contact details."""
-    page.route("**/api/v1/shop", lambda route: route.fulfill(json=SHOP_SETTINGS))
+    route_settings(page, lambda route: route.fulfill(json=SHOP_SETTINGS))
     page.reload()
     page.locator("#contact").wait_for()
     page.locator("#confirm:not([aria-disabled])").click()
@@ -176,9 +176,7 @@ def _newest_order_with(ready: str, order: Mapping[str, Any], **settings: Any) ->
         route.fulfill(json={**placed, "pay_by": pay_by, "contact": ROBIN, **order})
 
     def then(page: Page, shop: ShopHelper) -> None:
-        page.route(
-            "**/api/v1/shop", lambda route: route.fulfill(json=SHOP_SETTINGS | settings)
-        )
+        route_settings(page, lambda route: route.fulfill(json=SHOP_SETTINGS | settings))
         page.route("**/api/v1/orders/*", respond)
         page.reload()
         page.locator(".order-row").first.click()
@@ -229,7 +227,7 @@ def _guest_checkout(page: Page, shop: ShopHelper) -> None:
 
 def _forgot_password(page: Page, shop: ShopHelper) -> None:
     """Open the forgotten-password page of a shop that sends email."""
-    page.route("**/api/v1/shop", lambda route: route.fulfill(json={"mail": True}))
+    route_settings(page, lambda route: route.fulfill(json={"mail": True}))
     page.goto("/#/forgot")
     page.get_by_text("We will send a reset link").wait_for()
 

@@ -8,7 +8,13 @@ from urllib.parse import quote
 
 from playwright.sync_api import Locator, expect
 
-from tests.browser.browsers import PASSWORD, Browsers, ShopHelper, violations
+from tests.browser.browsers import (
+    PASSWORD,
+    Browsers,
+    ShopHelper,
+    route_settings,
+    violations,
+)
 from tests.browser.operator_page import dialog, open_page, row, stock_input
 
 THOUSANDS = ("1.000", "1,000", "1'000", "1\u202f000", " １０００ ", "١٠٠٠", "1000,00")
@@ -184,7 +190,7 @@ def test_usernames(browsers: Browsers, shop: ShopHelper) -> None:
     browsers.allow_error("status of 40[01]")
     user = shop.create_account("ann")
     page = browsers.page()
-    page.route("**/api/v1/shop", lambda route: route.fulfill(json={"mail": True}))
+    route_settings(page, lambda route: route.fulfill(json={"mail": True}))
     page.goto("/#/forgot")
     enter(page.get_by_label("Username"), "Ann Smith")
     expect(page.locator(".summary")).to_contain_text("username")

@@ -9,7 +9,9 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
+from cartnet.replication.rpc.requests import Request
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
+from cartnet.shop.catalogue.page_revision import PageCaller
 from cartnet.web.http.cookies import session_from_cookies
 from cartnet.web.http.errors import headers_of
 from cartnet.web.http.requests import HttpCaller, bearer, header
@@ -51,6 +53,9 @@ if TYPE_CHECKING:
 PAGE_RETRY_AFTER_SECONDS: Final = 30
 """The ``Retry-After`` of a shop page or sitemap during an outage."""
 
+PAGE_SETTINGS_BYTES_MAX: Final = 8 * 1024
+"""Pages include the public settings up to this size. Browsers fetch larger ones."""
+
 
 @dataclass
 class Visit:
@@ -61,6 +66,8 @@ class Visit:
         decimals, and not just a default.
     :ivar generation: the page cache's generation (a period in which the data on pages
         does not change) that the page belongs to; None if the cache has no lease.
+    :ivar settings_json: the public settings for the page's script, or "" if the script
+        must fetch them.
     """
 
     catalogue: CatalogueReader
@@ -69,6 +76,7 @@ class Visit:
     base_url: str
     knows_decimals: bool
     generation: Generation | None = None
+    settings_json: str = ""
 
     def preview(self, kind: str, title: str, description: str) -> dict[str, str]:
         """Return the Open Graph properties that all pages' link previews have."""
@@ -108,6 +116,7 @@ class Storefront:
         self._clock = clock
         self._caching = caching
         self._recent = RecentResults(clock)
+        self._encoded_settings: tuple[Settings | None, str] = None, ""
         self._rendered: SegmentedLru[RenderedPage] = SegmentedLru(
             RENDERED_PAGES_BYTES_MAX
         )
@@ -247,6 +256,7 @@ class Storefront:
                     visit.shop, decimals=currency.decimals
                 )
                 visit.knows_decimals = True
+            visit.settings_json = await self._encode_settings()
             page = await (
                 or_redirect(build(visit), request, visit.catalogue)
                 if missing
@@ -272,11 +282,28 @@ class Storefront:
             file = self._render(page, visit, is_stale=status == 200)
         return _respond_with_page(request, file, status, headers)
 
+    async def _encode_settings(self) -> str:
+        """Return the response of ``get_shop``, escaped for a ``<script>`` element.
+
+        Once the decimals are known, this process answers the call from its memory.
+        """
+        if self._settings.is_loading:
+            return ""
+        shop = self._settings.current
+        if self._encoded_settings[0] is not shop:
+            request = Request(id=0, call=GET_SHOP.name)
+            response = await self._calls.call(request, PageCaller())
+            body = msgspec.json.encode(response).replace(b"<", rb"\u003c")
+            fits = len(body) <= PAGE_SETTINGS_BYTES_MAX
+            self._encoded_settings = shop, body.decode() if fits else ""
+        return self._encoded_settings[1]
+
     def _render_cached(
         self, address: bytes, route: str, page: Page, visit: Visit
     ) -> StaticFile:
         catalogue, generation = visit.catalogue, visit.generation
-        inputs = PageInputs.of(visit.shop, catalogue.responses)
+        responses = [*catalogue.responses, visit.settings_json.encode()]
+        inputs = PageInputs.of(visit.shop, responses)
         rendered = self._rendered.get(address)
         if rendered is None or rendered.inputs != inputs:
             file = self._render(page, visit, is_stale=False)
@@ -296,6 +323,7 @@ class Storefront:
             visit.shop,
             base_url=visit.base_url,
             knows_decimals=visit.knows_decimals,
+            settings_json=visit.settings_json,
             is_stale=is_stale,
         )
         return StaticFile.rendered(body)

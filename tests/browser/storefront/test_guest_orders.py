@@ -13,6 +13,7 @@ from tests.browser.browsers import (
     ShopHelper,
     log_in,
     open_browsers,
+    route_settings,
     violations,
 )
 from tests.browser.operator_page import dialog, open_page
@@ -142,7 +143,7 @@ def test_page_works_until_the_decimals_are_known(browsers, shop):
           delete document.documentElement.dataset.decimals;
         });"""
     )
-    page.route("**/api/v1/shop", lambda route: route.fulfill(status=503))
+    route_settings(page, lambda route: route.fulfill(status=503))
     shop.operator.call("put_item", {"item": "D", "name": "D", "price": 250, "stock": 9})
     page.goto("/")
     card = page.locator('.item[data-item="D"]')

@@ -7,7 +7,13 @@ import re
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 
-from tests.browser.browsers import PASSWORD, Browsers, ShopHelper, log_in
+from tests.browser.browsers import (
+    PASSWORD,
+    Browsers,
+    ShopHelper,
+    log_in,
+    route_settings,
+)
 
 
 def item(page: Page, name: str) -> Locator:
@@ -207,7 +213,7 @@ def test_items_are_added_after_login(browsers: Browsers, shop: ShopHelper) -> No
     def disable_guests(route: Route) -> None:
         route.fulfill(json={**route.fetch().json(), "guests": False})
 
-    page.route("**/api/v1/shop", disable_guests)
+    route_settings(page, disable_guests)
     page.goto("/")
 
     for _ in range(2):

@@ -7,7 +7,14 @@ from pathlib import Path
 
 from playwright.sync_api import Page, expect
 
-from tests.browser.browsers import PASSWORD, Browsers, ShopHelper, log_in, violations
+from tests.browser.browsers import (
+    PASSWORD,
+    Browsers,
+    ShopHelper,
+    log_in,
+    route_settings,
+    violations,
+)
 from tests.browser.keyboard import keyboard_problems
 from tests.browser.storefront.test_shop import item, line, quantity
 
@@ -31,7 +38,7 @@ def test_guest_checkout(browsers: Browsers, shop: ShopHelper) -> None:
     page = browsers.page(width=360)
     settings = page.request.get("/api/v1/shop").json()
     settings |= {"pages": [{"name": "Terms", "url": "/terms"}], "accept": "Terms"}
-    page.route("**/api/v1/shop", lambda route: route.fulfill(json=settings))
+    route_settings(page, lambda route: route.fulfill(json=settings))
     page.goto("/")
     item(page, lamp).get_by_role("button", name="Add").click()
     expect(item(page, lamp)).to_contain_text("1 in cart")
@@ -127,7 +134,7 @@ def test_password_reset(browsers: Browsers, shop: ShopHelper) -> None:
     page.get_by_role("link", name="Forgot your password?").click()
     expect(page.locator("#view")).to_contain_text("This shop does not send email")
     expect(page.get_by_role("button", name="Send reset link")).to_be_hidden()
-    page.route("**/api/v1/shop", lambda route: route.fulfill(json={"mail": True}))
+    route_settings(page, lambda route: route.fulfill(json={"mail": True}))
     page.reload()
     reset_url = "**/api/v1/password-reset"
     page.route(reset_url, lambda route: route.fulfill(status=204), times=2)

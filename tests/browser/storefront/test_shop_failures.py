@@ -7,7 +7,14 @@ import re
 
 from playwright.sync_api import APIResponse, Route, WebSocketRoute, expect
 
-from tests.browser.browsers import PASSWORD, Browsers, ShopHelper, log_in, violations
+from tests.browser.browsers import (
+    PASSWORD,
+    Browsers,
+    ShopHelper,
+    log_in,
+    route_settings,
+    violations,
+)
 from tests.browser.storefront.test_shop import item, line, quantity
 
 ADDITIONS = "**/api/v1/cart/items"
@@ -625,7 +632,7 @@ def test_new_settings_reach_open_pages(browsers: Browsers, shop: ShopHelper) -> 
         route.fulfill(json={**route.fetch().json(), **overrides})
 
     page.route_web_socket("**/ws", serve)
-    page.route("**/api/v1/shop", respond)
+    route_settings(page, respond)
     page.goto("/")
     expect(page.locator("#brand")).to_have_text("Lamps")
     expect(page.locator("#connection")).to_have_text("Live")

@@ -16,6 +16,7 @@ from tests.browser.browsers import (
     ShopHelper,
     log_in,
     open_browsers,
+    route_settings,
     violations,
 )
 from tests.browser.shops import BERLIN, EMAIL, fill_address
@@ -419,7 +420,7 @@ def test_payment_instructions(browsers: Browsers, shop: ShopHelper) -> None:
         terms = route.fetch().json()
         route.fulfill(json={**terms, "payment_url": None, "payment_text": text})
 
-    page.route("**/api/v1/shop", override)
+    route_settings(page, override)
     page.goto(f"/#/orders/{placed['id']}")
 
     instructions = page.locator("#payment-text")

@@ -1,8 +1,13 @@
-"""The settings ``public_stock`` and ``home_category``."""
+"""The settings in a page's script, and ``public_stock`` and ``home_category``."""
 
 from __future__ import annotations
 
-from tests.web.pages.documents import crawl
+import json
+from typing import Any
+
+from cartnet.shop.settings.cache import SETTINGS_WAIT_SECONDS
+from cartnet.web.pages import storefront
+from tests.web.pages.documents import Document, crawl
 from tests.web.pages.shop_fixture import ORIGIN, PagesTestCase
 
 
@@ -15,6 +20,34 @@ class SettingsTests(PagesTestCase):
             Authorization=f"Bearer {self.console.operator()}",
         )
         self.assertEqual(response.status, 200, response.body)
+
+    def embedded(self, url: str) -> list[Any]:
+        page = Document(self.console.request("GET", url).body)
+        return [json.loads(each) for each in page.texts("script[@id='shop-settings']")]
+
+    def test_pages_include_the_public_settings(self) -> None:
+        """The keys keep their order, because the script compares settings as text."""
+        self.assertEqual(self.embedded("/"), [self.console.api("GET", "/shop").json])
+
+        self.change(name="</script><!--<script> \\< &amp; Zoë")
+
+        expected = json.dumps([self.console.api("GET", "/shop").json])
+        for url in ("/", "/items/missing"):
+            self.assertEqual(json.dumps(self.embedded(url)), expected)
+
+    def test_large_settings_are_left_out(self) -> None:
+        self.patch(storefront, "PAGE_SETTINGS_BYTES_MAX", 100)
+        self.assertEqual(self.embedded("/"), [])
+
+    def test_settings_are_left_out_until_they_are_known(self) -> None:
+        settings = self.console.settings
+        self.console.clock.advance(SETTINGS_WAIT_SECONDS)
+        settings.is_loading = True
+        self.assertEqual(self.embedded("/"), [])
+
+        settings.is_loading = False
+
+        self.assertEqual(len(self.embedded("/")), 1)
 
     def test_private_stock(self) -> None:
         """No byte of any page depends on how many units there are."""

@@ -102,19 +102,6 @@ export async function api(
  */
 export async function logIn(username, password, code) {
   const { user } = await api("POST", "/session", { body: { username, password, code } });
-  return checkCookie(user);
-}
-
-/**
- * Start a guest session, and resolve to the guest's generated username.
- * @throws ApiError
- */
-export async function logInAsGuest() {
-  const { user } = await api("POST", "/session/guest", { body: {}, key: newIdempotencyKey() });
-  return checkCookie(user);
-}
-
-async function checkCookie(user) {
   let sessionUser;
   try {
     sessionUser = (await api("GET", "/session")).user;
@@ -122,7 +109,12 @@ async function checkCookie(user) {
     return user; // Only the cookie check failed. The login itself succeeded.
   }
   if (sessionUser !== null) return user;
-  throw new ApiError(
+  throw cookiesBlockedError();
+}
+
+/** Return the error for a browser that has not kept the session cookie. */
+export function cookiesBlockedError() {
+  return new ApiError(
     "bad_request",
     "Your browser is blocking cookies for this site. Allow them and try again.",
     { details: { reason: "cookies_blocked" } },

@@ -95,9 +95,17 @@ export class Socket extends EventTarget {
    * @param onEnd called with an ApiError if the watch is rejected permanently (not logged in, or
    *   forbidden); the next `reopen()` restarts it
    * @param ignoreState if true, this watch does not affect the socket's `state`
+   * @param session the token of a session that is newer than the open connection; it is sent once
+   *   and not kept, because later connections have the cookie
    * @returns a function that stops the watch
    */
-  watch(call, getArgs, onEvent, onEnd = () => {}, { ignoreState = false } = {}) {
+  watch(
+    call,
+    getArgs,
+    onEvent,
+    onEnd = () => {},
+    { ignoreState = false, session = undefined } = {},
+  ) {
     const watch = {
       call,
       getArgs,
@@ -105,6 +113,7 @@ export class Socket extends EventTarget {
       onEnd,
       ignoreState,
       id: null,
+      usesToken: false,
       eventCount: 0,
       stale: false,
       unavailable: false,
@@ -112,7 +121,7 @@ export class Socket extends EventTarget {
       failures: 0,
     };
     this.watches.add(watch);
-    if (this.open) this.start(watch);
+    if (this.open) this.start(watch, session);
     return () => {
       this.watches.delete(watch);
       clearTimeout(watch.timer);
@@ -276,18 +285,21 @@ export class Socket extends EventTarget {
     this.webSocket.send(JSON.stringify(message));
   }
 
-  start(watch) {
+  start(watch, session = undefined) {
     if (watch.id !== null) this.running.delete(watch.id);
     watch.id = this.nextId++;
     watch.eventCount = 0;
+    watch.usesToken = session !== undefined;
     this.running.set(watch.id, watch);
-    this.send({ id: watch.id, call: watch.call, args: watch.getArgs() });
+    this.send({ id: watch.id, call: watch.call, args: watch.getArgs(), session });
   }
 
   receive({ id, ok, error, event }) {
     const watch = this.running.get(id);
     if (watch !== undefined) {
-      if (error) {
+      if (error && watch.usesToken) {
+        this.onDisconnect(); // Only a new connection, with the cookie, can restart this watch.
+      } else if (error) {
         this.onWatchError(watch, error);
       } else if (event) {
         watch.eventCount += 1;

@@ -1,7 +1,7 @@
 // The entry point of the shop page. It creates the stores, routes to the views, and draws the
 // navigation.
 
-import { api, onOutcome } from "../lib/api.js";
+import { api, cookiesBlockedError, onOutcome } from "../lib/api.js";
 import { h, oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { recoverLostFocus } from "../lib/focus.js";
 import { formatInteger, formatMoney, isolateText } from "../lib/format.js";
@@ -72,10 +72,15 @@ async function add(item, quantity, name) {
   if (!session.user && session.expired === null && (await settings.ready).guests) {
     try {
       await session.startGuestSession();
+      const isAdded = await cart.add(item, quantity);
+      // The server refuses a new session only if the browser has not sent its cookie.
+      if (!isAdded && !session.user) throw cookiesBlockedError();
+      return isAdded;
     } catch (error) {
       // These codes mean that guests are disabled, or unsupported during an upgrade. Ask for a
       // login instead.
-      if (!["forbidden", "bad_request"].includes(error.code)) {
+      const needsLogin = ["forbidden", "bad_request"].includes(error.code);
+      if (!needsLogin || error.details.reason === "cookies_blocked") {
         const failure = gettext("%(name)s could not be added to your cart.");
         toast(`${interpolate(failure, { name: isolateText(name) })} ${errorText(error)}`);
         return false;
@@ -237,7 +242,9 @@ async function show(isBack = false, before = null) {
   }
   enter(next, next.page ? pageRoute(next.page) : viewName(path));
   if (before === null) return;
-  if (next.page?.settings !== settings.settings_version) settings.refresh();
+  const hasOtherSettings = next.page && next.page.settings !== settings.settings_version;
+  // The checkout must show the current terms and fields.
+  if (hasOtherSettings || viewName(path) === "checkout") settings.refresh();
   if (viewName(path) !== "order") unpaidOrder.refresh(); // An order's page reports its order.
   const { y = 0, focused } = (isBack && positions.get(location.href)) || {};
   scrollTo(0, y);

@@ -1,4 +1,4 @@
-// The shop's public settings, from GET /shop.
+// The shop's public settings, from the page and later from GET /shop.
 
 import { api } from "../lib/api.js";
 import { setAttribute } from "../lib/dom.js";
@@ -10,6 +10,13 @@ const REFRESH_MS = 60_000;
 /** Return whether pages may show how many units are left. This is known before `ready`. */
 export function isStockPublic() {
   return !("privateStock" in document.documentElement.dataset);
+}
+
+/** Return the settings that the server has put in the page, or null if they must be fetched. */
+function settingsInPage() {
+  // A page from the browser's history can be of any age.
+  if (performance.getEntriesByType("navigation")[0]?.type === "back_forward") return null;
+  return JSON.parse(document.getElementById("shop-settings")?.textContent ?? "null");
 }
 
 /**
@@ -46,7 +53,7 @@ export class ShopSettings extends Store {
   mail = null;
   stripe = null;
 
-  /** Whether the first request has ended. */
+  /** Whether the settings are known, or the first request for them has failed. */
   loaded = false;
 
   /** A number that changes whenever the settings do. */
@@ -60,7 +67,7 @@ export class ShopSettings extends Store {
 
   constructor(socket) {
     super();
-    this.ready = this.#load();
+    this.ready = this.#load(settingsInPage());
     let wasDisconnected = false;
     socket.addEventListener("state", () => {
       if (["reconnecting", "offline"].includes(socket.state)) wasDisconnected = true;
@@ -91,11 +98,12 @@ export class ShopSettings extends Store {
     return this.payment_url === null ? null : this.payment_url + encodeURIComponent(order.id);
   }
 
-  async #load() {
+  async #load(known = null) {
     this.#isLoading = true;
     for (;;) {
       try {
-        this.#apply(await api("GET", "/shop"));
+        // Known settings are awaited too, so that the page can subscribe before they apply.
+        this.#apply(await (known ?? api("GET", "/shop")));
         break;
       } catch (error) {
         if (!error.isTransient) break;

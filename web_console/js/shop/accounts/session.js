@@ -1,7 +1,7 @@
 // The login session, which is shared with the browser's other tabs.
 
 import { OPERATOR } from "../../../generated/constants.js";
-import { ApiError, api, logIn, logInAsGuest } from "../../lib/api.js";
+import { ApiError, api, logIn, newIdempotencyKey } from "../../lib/api.js";
 import { onStorageChange, readStored, writeStored } from "../../lib/storage.js";
 import { Store, sleep } from "../../lib/store.js";
 
@@ -17,12 +17,14 @@ const FALLBACK_DELAY_MS = 1500;
  *   name.
  * - `externalChange` is `[previous user, new user or null]` after a login or logout in another tab.
  * - `expired` is the user whose session expired while the page was open, or null.
+ * - `guestToken` is a new guest's session token, but only while listeners are told of that guest.
  */
 export class Session extends Store {
   user = undefined;
   expired = null;
   unavailable = false;
   externalChange = null;
+  guestToken = undefined;
   /** Resolves once the user is known, or the server has failed to say who it is. */
   ready = new Promise((resolve) => {
     this.subscribe(resolve);
@@ -120,9 +122,12 @@ export class Session extends Store {
   }
 
   async #logInAsGuest() {
-    const user = await withRetry(logInAsGuest); // An unused session is harmless.
+    const start = () => api("POST", "/session/guest", { body: {}, key: newIdempotencyKey() });
+    const { user, session } = await withRetry(start); // An unused session is harmless.
     this.#generation += 1;
+    this.guestToken = session;
     this.#setUser({ user });
+    this.guestToken = undefined;
     writeStored("session", Date.now());
   }
 

@@ -339,7 +339,8 @@ export class Cart extends Store {
     const user = this.session.user ?? null;
     if (user === this.#user) return;
     // A socket is bound to the session at its handshake, so reconnect whenever the user changes.
-    const reconnect = this.#user !== undefined;
+    // A new guest's watch carries the token instead, which saves a connection.
+    const reconnect = this.#user !== undefined && !(this.session.guestToken && this.socket.open);
     // Keep showing the cart of an expired session until its user logs in again.
     const keepLines = this.session.expired !== null || user === this.#owner;
     this.#stop();
@@ -362,6 +363,7 @@ export class Cart extends Store {
         if (event.items) this.applyServerCart(event);
       },
       (error) => this.#onError(error),
+      { session: this.session.guestToken },
     );
     this.#pollUntilLoaded(user);
   }
