@@ -125,6 +125,37 @@ def test_opening_moving_and_restoring(internet, owner):
     assert shop.all_orders(new) == orders
 
 
+def test_using_more_cores(internet):
+    (rules,) = blocks("Using more cores", "caddyfile")
+    (commands,) = blocks("Using more cores")
+    units = re.findall(r"cartnet-console@\d+", commands)
+    server = new_server(internet)
+    server.run(guide("Installing") + guide("Opening the shop"))
+    caddyfile = server.path("/etc/cartnet/Caddyfile")
+    caddyfile.write_text(re.sub("reverse_proxy .*", rules, caddyfile.read_text()))
+
+    def pids():
+        eventually(
+            lambda: all("serving" in server.journal(unit) for unit in units),
+            "the web servers are serving",
+            pause=0.5,
+        )
+        return {server.unit_property(unit, "MainPID") for unit in units}
+
+    server.run(commands)
+    before = pids()
+    picture = shop.add_lamp(internet, server)
+    assert "reaches this shop" in server.attempt(f"{shop.CARTNET} doctor")[1]
+
+    server.run(guide("Upgrading"))
+    assert pids().isdisjoint(before)
+    kill_and_wait_for_restart(server, units[0])
+    assert internet.get(server, picture) == shop.PICTURE
+
+    server.run("systemctl stop cartnet")
+    assert {server.unit_property(unit, "MainPID") for unit in units} == {"0"}
+
+
 def test_upgrading_and_going_back(internet):
     server = new_server(internet)
     released.extract(released.LATEST, server.path("/root/old"))
