@@ -25,6 +25,7 @@ from cartnet.base.translations import (
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.pages.accent_styles import accent_styles
+from cartnet.web.pages.bundles import bundles
 from cartnet.web.pages.script_constants import constants_module
 
 if TYPE_CHECKING:
@@ -156,6 +157,7 @@ class StaticFiles:
             and path.suffix not in (".po", ".pot")
         }
         found["generated/constants.js"] = constants_module()
+        found |= bundles(found)
         pages = [name for name in found if name.endswith(".html")]
         assets = [name for name in found if name not in pages]
         digest = sha256()
@@ -165,9 +167,9 @@ class StaticFiles:
             digest.update(sha256(path.name.encode() + path.read_bytes()).digest())
         self._catalogue = cache(_catalogue_module)
         self.version = digest.hexdigest()[:16]
-        self._assets = {
-            name: StaticFile.build(name, found[name], _CACHE_FOREVER) for name in assets
-        }
+        self._assets = {name: found[name] for name in assets}
+        # Shoppers need only a few of the assets, so each is compressed on first use.
+        self._build_once = cache(StaticFile.build)
         versioned_prefix = f"{STATIC}{self.version}/".encode()
         self._sources = {
             name: found[name].replace(STATIC.encode(), versioned_prefix)
@@ -206,7 +208,9 @@ class StaticFiles:
             # A request can name any language tag. Use the closest translation, so that
             # only a few modules are ever built.
             return self._catalogue(closest_translation(language[1]))
-        return self._assets.get(name)
+        if name not in self._assets:
+            return None
+        return self._build_once(name, self._assets[name], _CACHE_FOREVER)
 
 
 def _catalogue_module(tag: str) -> StaticFile:

@@ -300,7 +300,7 @@ def test_checkout_that_failed_to_load_can_be_reloaded(
 ) -> None:
     page = open_review(browsers, shop, shop.create_account(), {"A": 1})
     browsers.allow_error("net::ERR_FAILED")
-    page.route("**/view_checkout.js", lambda route: route.abort(), times=1)
+    page.route("**/bundle_lazy.js", lambda route: route.abort(), times=1)
     page.reload()
 
     page.get_by_role("button", name="Reload").click()

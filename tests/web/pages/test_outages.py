@@ -54,7 +54,7 @@ class OutageTests(PagesTestCase):
             self.assertEqual(response.headers["retry-after"], "30")
             self.assertEqual(response.headers["cache-control"], "no-store")
         home = Document(self.console.request("GET", "/").body)
-        self.assertIn("/js/shop/main.js", home.values("script", "src")[-1])
+        self.assertIn("/js/shop/bundle.js", home.values("script", "src")[-1])
         self.assertNotIn("robots", home.meta)
 
     def test_silent_inventory(self) -> None:

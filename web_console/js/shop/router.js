@@ -33,7 +33,8 @@ export function urlFor(path, query = {}) {
 /** Return the shareable URL of an item. */
 export function itemUrl(id) {
   // A browser would resolve the ids "." and "..", so the server expects a space after them.
-  return `/items/${encodeURIComponent(id.replace(/^\.\.?$/, "$& "))}`;
+  const segment = id.replace(/^\.\.?$/, "$& ");
+  return `/items/${encodeURIComponent(segment)}`;
 }
 
 /** Navigate to `url`. With `replace`, the current history entry is replaced. */

@@ -224,10 +224,8 @@ function downloadSection({ user }) {
       const account = await api("GET", "/account");
       const orders = [];
       for (let next = ""; next !== null; ) {
-        const page = await api(
-          "GET",
-          `/orders?limit=${PAGE_SIZE}${next && `&before=${encodeURIComponent(next)}`}`,
-        );
+        const before = next && `&before=${encodeURIComponent(next)}`;
+        const page = await api("GET", `/orders?limit=${PAGE_SIZE}${before}`);
         orders.push(...page.orders);
         next = page.next;
       }

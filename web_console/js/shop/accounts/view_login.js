@@ -139,8 +139,9 @@ export function loginView(shop, isRegistration) {
     element,
     title: isRegistration ? gettext("Create an account") : gettext("Log in"),
     enter() {
-      const query = currentRoute().query.get("next");
-      switchLink.href = `/#/${isRegistration ? "login" : "register"}${query ? `?next=${encodeURIComponent(query)}` : ""}`;
+      const next = currentRoute().query.get("next");
+      const query = next ? `?next=${encodeURIComponent(next)}` : "";
+      switchLink.href = `/#/${isRegistration ? "login" : "register"}${query}`;
       form.prefill?.();
       redirectIfLoggedIn();
     },

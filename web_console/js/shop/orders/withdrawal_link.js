@@ -8,6 +8,7 @@ import { linkButton } from "../components.js";
 export function withdrawalLink({ id, status, access_key: key }) {
   if (status === "pending" || status === "cancelled") return null;
   // The key is in the hash, so that it reaches no server's log.
-  const url = `/withdraw#${new URLSearchParams({ order: id, ...(key && { key }) })}`;
+  const query = new URLSearchParams({ order: id, ...(key && { key }) });
+  const url = `/withdraw#${query}`;
   return h("div", { class: "order-past" }, linkButton(url, gettext("Withdraw from contract here")));
 }
