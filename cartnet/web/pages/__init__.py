@@ -6,6 +6,7 @@ Read in this order::
     script_constants.py  the limits and lists that the scripts import
     theme_markup.py      checks a theme's CSS and HTML
     theme.py             loads a theme's folder
+    bundles.py           joins the storefront's scripts and style sheets
     static_files.py      assets and static pages, kept in memory
     urls.py              the addresses of pages and pictures
     lru.py               a cache that is limited in bytes

@@ -545,7 +545,7 @@ def test_item_added_before_the_scripts_have_loaded(
     log_in(page, user)
     scripts: list[Route] = []
     sessions: list[Route] = []
-    page.route("**/js/shop/main.js", lambda route: scripts.append(route))
+    page.route("**/js/shop/bundle.js", lambda route: scripts.append(route))
     page.route("**/api/v1/session", lambda route: sessions.append(route), times=1)
     page.goto("/items/A", wait_until="commit")
     quantity(page.locator("article")).fill("3")
@@ -585,8 +585,8 @@ def test_view_that_loads_after_it_was_left_stays_inactive(
     page = browsers.page()
     log_in(page, shop.create_account())
     held: list[Route] = []
-    page.route("**/view_order.js", lambda route: held.append(route))
-    with page.expect_request("**/view_order.js"):
+    page.route("**/bundle_lazy.js", lambda route: held.append(route))
+    with page.expect_request("**/bundle_lazy.js"):
         page.goto("/#/orders/1-1", wait_until="commit")
     expect(page.locator("#account-link")).to_have_text("Account")
     page.route(f"{browsers.url}/", lambda route: held.append(route), times=1)

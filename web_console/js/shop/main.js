@@ -469,4 +469,4 @@ wideScreen.addEventListener("change", drawSoon);
 recoverLostFocus();
 startRouter(show);
 session.load();
-show();
+show().then(() => dispatchEvent(new Event("shopstarted")), reportError); // See early.js.
