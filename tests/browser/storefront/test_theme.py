@@ -19,6 +19,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
+from tests.browser.operator_page import log_in_operator
 from tests.browser.scenes import MAIN, add_sample_items
 from tests.system.clusters import ProcessCluster, temporary_cluster
 
@@ -104,6 +105,9 @@ def test_documented_variables_take_effect(browsers: Browsers, shop: ShopHelper) 
     styles = (EXAMPLE / "theme.css").read_text()
     assert {*re.findall(r"--[\w-]+", styles)} == {*unused}
 
+    log_in_operator(staff := browsers.page(), shop)
+    uploaded = staff.request.post("/api/v1/pictures", data=staff.screenshot()).json()
+    shop.put_item("CARD", "A blank card", picture=uploaded["picture"])
     MAIN["shop"](page := browsers.page(), shop)
     page.locator("#cart .button.primary:visible").hover()
     unused = page.evaluate(UNUSED_VARIABLES, [*unused, "--unknown"])
