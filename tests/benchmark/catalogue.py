@@ -13,7 +13,7 @@ import itertools
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
 from dataclasses import replace
@@ -63,14 +63,18 @@ def category(random: Random) -> str:
     return " > ".join(WORDS[random.randrange(12)].title() for _ in range(2))
 
 
-def write_catalogue(path: Path, count: int) -> None:
+def write_catalogue(path: Path, count: int, pictures: Sequence[str] = ()) -> None:
+    """Write a price list. Its items take turns to use the pictures, if any."""
     random = Random(count)
+    columns = ["id", "name", "price", "stock", "category", "description"]
     with path.open("w", newline="") as file:
         rows = csv.writer(file)
-        rows.writerow(["id", "name", "price", "stock", "category", "description"])
+        rows.writerow([*columns, "picture"] if pictures else columns)
         for number in range(count):
             name, price = words(random, 4).title(), f"{random.uniform(1, 500):.2f}"
-            details = category(random), words(random, 15)
+            details = [category(random), words(random, 15)]
+            if pictures:
+                details.append(pictures[number % len(pictures)])
             rows.writerow([f"i{number}", name, price, 1_000_000, *details])
 
 

@@ -43,13 +43,16 @@ def initial_settings(cluster: ProcessCluster) -> str:
 
 
 @contextmanager
-def configured(groups: Mapping[str, int], **options: Any) -> Iterator[ProcessCluster]:
+def configured(
+    groups: Mapping[str, int], source: Path = HERE, **options: Any
+) -> Iterator[ProcessCluster]:
     """Yield a new cluster with a public shop's settings, which is not yet started."""
-    precompile(HERE)
+    precompile(source)
     with (
         TemporaryDirectory() as folder,
         checked_cluster(ProcessCluster(Path(folder), groups, **options)) as cluster,
     ):
+        cluster.environment = {"PYTHONPATH": str(source)}
         cluster.configure(extra=initial_settings(cluster))
         yield cluster
 
@@ -66,9 +69,9 @@ def wait_until_ready(cluster: ProcessCluster) -> None:
 
 
 @contextmanager
-def one_server() -> Iterator[ProcessCluster]:
+def one_server(source: Path = HERE) -> Iterator[ProcessCluster]:
     """Run the layout of ``cartnet init``: one process, and one replica per group."""
-    with configured(ONE_SERVER) as cluster:
+    with configured(ONE_SERVER, source) as cluster:
         cluster.start("all", "--role", "all")
         wait_until_ready(cluster)
         yield cluster

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import platform
+import resource
 import time
 from collections.abc import Collection
 from pathlib import Path
@@ -19,6 +20,12 @@ def describe_machine() -> str:
         f"{platform.platform()}, Python {platform.python_version()},"
         f" {len(os.sched_getaffinity(0))} cores, load {os.getloadavg()[0]:.1f}"
     )
+
+
+def raise_file_limit() -> None:
+    """Let this process and its children open as many sockets as the system allows."""
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
 
 
 def processor_seconds(pid: int) -> float:

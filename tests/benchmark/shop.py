@@ -57,6 +57,17 @@ def source_tree(name: str) -> Path:
     return Path(name).resolve()
 
 
+def add_against_option(parser: argparse.ArgumentParser) -> None:
+    """Add ``--against``, whose value is the name and the folder of another version."""
+    parser.add_argument(
+        "--against",
+        type=lambda name: (name, source_tree(name)),
+        default=released.LATEST,
+        metavar="SOURCE",
+        help="release %(default)s (the default), or the checkout in a folder",
+    )
+
+
 def requests(work: Work, sizes: Sizes, client: int = 0) -> Requests:
     """Yield one client's requests. Each write has its own idempotency key."""
     stem, numbers = os.urandom(6).hex(), itertools.count()

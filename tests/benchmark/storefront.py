@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import csv
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from tests.benchmark.catalogue import is_searchable, write_catalogue
@@ -24,10 +25,12 @@ class Storefront:
     searches: list[str]
 
 
-def import_catalogue(cluster: ProcessCluster, count: int) -> Storefront:
+def import_catalogue(
+    cluster: ProcessCluster, count: int, pictures: Sequence[str] = ()
+) -> Storefront:
     """Replace the catalogue by ``count`` items, and wait until they can be searched."""
     path = cluster.folder / "catalogue.csv"
-    write_catalogue(path, count)
+    write_catalogue(path, count, pictures)
     done = cluster.tool("import-catalog", path.name, "--replace")
     assert not done.returncode, done.stderr
     with cluster.operator() as operator:

@@ -30,12 +30,23 @@ def run_benchmark(name: str, options: str) -> str:
     ["one-server", "replicas", pytest.param("postgresql", marks=needs_postgresql)],
 )
 def test_sale_sells_exactly_its_units(layout):
-    sizes = "--items 50 --regulars 2 --rush 40 --units 10"
+    sizes = "--items 5 --regulars 2 --rush 40 --units 10"
     times = "--warm-up 0 --seconds 1 --rush-seconds 1"
     output = run_benchmark("sale", f"--layout {layout} {sizes} {times}")
     assert "Exactly 10 units were sold." in output
     assert ("killed the process" in output) == (layout == "replicas")
     assert "bad_request" not in output
+    assert "shown: file" not in output
+
+
+def test_comparison_measures_both_versions():
+    sizes = "--repeats 1 --items 1 --guests 2 --rush 4 --units 2 --watchers 3"
+    output = run_benchmark(
+        "sale.compare", f"{sizes} --only first-page visit rush stock"
+    )
+    assert "| requests besides pictures | 7 | 61 |" in output
+    assert output.count("| ms of processor") == 4
+    assert "| messages |" in output
 
 
 def test_targets_measures_every_row():

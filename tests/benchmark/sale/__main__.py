@@ -2,15 +2,17 @@
 
 Regular guests browse, search, fill carts and buy in a shop with tax and shipping, at
 twenty pages to an order. They never pause, so the first phase finds the capacity.
-In the second phase, a rush of further guests wants one unit each of the same item. On
-replicas, the process of the inventory's leader is killed when half the units are sold.
-Every page has been viewed once before, as in a shop that has been running for a while.
-The exit status is 1 unless the shop has sold exactly the units that it had.
+In the second phase, further guests open the page of one item, and wait there. In the
+third, they rush to buy one unit each. On replicas, the process of the inventory's
+leader is killed when half the units are sold. Every page has been viewed once before,
+as in a shop that has been running for a while. The exit status is 1 unless the shop has
+sold exactly the units that it had.
 
-Guests make the calls of the storefront's scripts. Like browsers, they each hold a
-WebSocket, on which they watch their cart and the items on the screen, unless you pass
---no-websockets. They load no scripts, styles or pictures. Their requests arrive as from
-the proxy of a public shop, with an address for each visit, so all rate limits apply.
+Each guest is new, and fetches what Chromium fetches on a phone: pages, scripts, styles,
+pictures and API calls. A page's time is that of its HTML. Guests each hold a WebSocket,
+on which they watch their cart and the items on the screen, unless you pass
+--no-websockets. Their requests arrive as from the proxy of a public shop, with an
+address for each visit, so all rate limits apply.
 """
 
 from __future__ import annotations
@@ -19,13 +21,12 @@ import argparse
 import asyncio
 import gc
 import os
-import resource
 import shutil
 import signal
 import subprocess
 import sys
 from collections.abc import Iterator
-from contextlib import ExitStack, closing, contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from time import perf_counter
 from typing import Final
 
@@ -33,42 +34,14 @@ from tests.benchmark import processes
 from tests.benchmark.figures import Figure, Table
 from tests.benchmark.layouts import LAYOUTS
 from tests.benchmark.sale.browser import Site
-from tests.benchmark.sale.connections import Proxy
-from tests.benchmark.sale.guests import (
-    SALE_ITEM,
-    view_every_page,
-    visit_repeatedly,
-    visit_sale,
-)
+from tests.benchmark.sale.guests import Rush, view_every_page, visit_repeatedly
+from tests.benchmark.sale.shop import count_units, prepare
 from tests.benchmark.shop import pids
-from tests.benchmark.storefront import Storefront, import_catalogue
+from tests.benchmark.storefront import Storefront
 from tests.postgres import server
 from tests.system.clusters import ProcessCluster
 
 RUSH_SECONDS_MAX: Final = 300
-SETTINGS: Final = {
-    "name": "Buchladen Lindner",
-    "address": "Lindenstraße 5\n10969 Berlin",
-    "country": "DE",
-    "currency": "EUR",
-    "ask": ["email"],
-    "tax_rates": [{"country": "DE", "class": "standard", "rate": "19"}],
-    "shipping_methods": [
-        {"id": "de", "name": "Parcel", "countries": ["DE"], "price": 590}
-    ],
-    "payment_methods": [{"id": "bank_transfer", "instructions": "IBAN DE89 3704"}],
-}
-
-
-def prepare(cluster: ProcessCluster, options: argparse.Namespace) -> Storefront:
-    with cluster.operator() as operator:
-        version = operator.call("get_settings")["version"]
-        operator.call("change_settings", {"expected_version": version, **SETTINGS})
-        storefront = import_catalogue(cluster, options.items)
-        item = {"item": SALE_ITEM, "name": "Signed edition", "price": 4900}
-        operator.call("put_item", {**item, "stock": options.units})
-    processes.wait_until_calm(pids(cluster))
-    return storefront
 
 
 class Sale:
@@ -82,7 +55,7 @@ class Sale:
     ) -> None:
         self.orders: list[str] = []
         self._cluster, self._options, self._layout = cluster, options, layout
-        self._site = Site(Proxy(cluster.console_port), options.websockets)
+        self._site = Site(cluster.console_port, has_websockets=options.websockets)
         self._halfway = asyncio.Event()
 
     async def run(self, storefront: Storefront, table: Table) -> None:
@@ -97,8 +70,12 @@ class Sale:
                 await asyncio.sleep(options.warm_up)
                 with self._phase("before the rush", table):
                     await asyncio.sleep(options.seconds)
-                with self._phase("during the rush", table):
-                    await asyncio.wait_for(self._rush(), RUSH_SECONDS_MAX)
+                rush = Rush(site, options.rush)
+                with profiling(self._cluster, options.profile):
+                    with self._phase("while the guests arrive", table):
+                        await asyncio.wait_for(rush.arrive(), RUSH_SECONDS_MAX)
+                    with self._phase("during the rush", table):
+                        await asyncio.wait_for(self._sell(rush), RUSH_SECONDS_MAX)
                 for regular in regulars:
                     regular.cancel()
 
@@ -122,16 +99,10 @@ class Sale:
         )
         table.add(title, self._layout, [*costs, *tally.figures()])
 
-    async def _rush(self) -> None:
-        count, seconds = self._options.rush, self._options.rush_seconds
+    async def _sell(self, rush: Rush) -> None:
         is_replicated = self._layout == "replicas"
         killing = asyncio.create_task(self._kill_leader()) if is_replicated else None
-        await asyncio.gather(
-            *(
-                visit_sale(self._site, seconds * number / count, self._on_order)
-                for number in range(count)
-            )
-        )
+        await rush.buy(self._options.rush_seconds, self._on_order)
         if killing is not None and self._halfway.is_set():
             await killing
 
@@ -151,28 +122,12 @@ class Sale:
         print(f"  killed the process of {leader} at {len(self.orders)} units sold")
 
 
-def count_units(cluster: ProcessCluster) -> tuple[list[str], int]:
-    """Return the order id of each unit that the shop has sold, and the stock left."""
-    with cluster.operator() as operator:
-        search = {"text": SALE_ITEM, "limit": 1000}
-        pages = [operator.call("find_orders", search)]
-        while before := pages[-1]["next"]:
-            pages.append(operator.call("find_orders", {**search, "before": before}))
-        [item] = operator.call("get_items", {"ids": [SALE_ITEM]})["items"]
-    sold = [
-        order["id"]
-        for page in pages
-        for order in page["orders"]
-        for line in order["lines"]
-        if line["item"] == SALE_ITEM
-        for _ in range(line["quantity"])
-    ]
-    return sold, item["stock"]
-
-
 @contextmanager
-def profiling(cluster: ProcessCluster, path: str) -> Iterator[None]:
-    """Sample the process of the web server, and write its collapsed stacks."""
+def profiling(cluster: ProcessCluster, path: str | None) -> Iterator[None]:
+    """Sample the web server, and write its collapsed stacks to ``path``, if any."""
+    if path is None:
+        yield
+        return
     pid = (cluster.processes.get("console") or cluster.processes["all"]).pid
     command = ["py-spy", "record", "--nonblocking", "--gil", "--format=raw"]
     with subprocess.Popen([*command, f"--output={path}", f"--pid={pid}"]) as spy:
@@ -185,13 +140,10 @@ def profiling(cluster: ProcessCluster, path: str) -> Iterator[None]:
 def measure(layout: str, options: argparse.Namespace, table: Table) -> bool:
     """Run the sale on one layout, and return whether it sold the right units."""
     with LAYOUTS[layout]() as cluster:
-        storefront = prepare(cluster, options)
+        storefront = prepare(cluster, options.items, options.units)
         sale = Sale(cluster, options, layout)
         gc.freeze()
-        with ExitStack() as stack:
-            if options.profile:
-                stack.enter_context(profiling(cluster, options.profile))
-            asyncio.run(sale.run(storefront, table))
+        asyncio.run(sale.run(storefront, table))
         sold, stock = count_units(cluster)
     figures = (
         Figure("units in the shop's orders", len(sold)),
@@ -217,12 +169,12 @@ def parse() -> argparse.Namespace:
         ("--warm-up", 3.0, "seconds before the first phase"),
         ("--seconds", 15.0, "the length of the first phase"),
         ("--rush", 2_000, "the number of guests in the rush"),
-        ("--rush-seconds", 5.0, "the time within which they arrive"),
+        ("--rush-seconds", 5.0, "the time within which they start to buy"),
         ("--units", 100, "the stock of the item that they want"),
     ):
         option(name, type=type(default), default=default, help=f"{meaning} ({default})")
     option("--websockets", action=argparse.BooleanOptionalAction, default=True)
-    option("--profile", metavar="FILE", help="sample the web server with py-spy")
+    option("--profile", metavar="FILE", help="sample arrival and rush with py-spy")
     options = parser.parse_args()
     if min(options.items, options.seconds, options.units) <= 0:
         parser.error("--items, --seconds and --units must be more than 0")
@@ -237,8 +189,7 @@ def parse() -> argparse.Namespace:
 
 def main() -> None:
     options = parse()
-    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    processes.raise_file_limit()
     print(processes.describe_machine(), flush=True)
     table = Table(options.layout)
     wrong = [each for each in options.layout if not measure(each, options, table)]

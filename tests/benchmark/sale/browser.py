@@ -1,30 +1,26 @@
-"""Makes the requests and retries of the scripts in ``web_console/js/shop``.
+"""Makes the requests and retries of a phone's browser and the storefront's scripts.
 
-It does not load scripts, styles or pictures. It also leaves out the stale reads to
-which the scripts fall back when a response or a watch is several seconds late.
+``tests/browser/test_sale_requests.py`` compares them with Chromium's. Unlike Chromium,
+a guest sends one request at a time. It also leaves out the reads that timers cause: the
+settings once a minute, and the fallbacks for a response or a watch that is late.
 """
 
 from __future__ import annotations
 
 import asyncio
-import gzip
 import itertools
 import random
 import re
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass, field
-from ipaddress import IPv4Address
 from typing import Any, Final
 
 from msgspec import json
 
 from tests.benchmark.layouts import DOMAIN
 from tests.benchmark.sale.connections import Proxy, Response, WebSocket
+from tests.benchmark.sale.contents import HEADERS, Contents
 from tests.benchmark.sale.tally import Tally
-
-FIRST_ADDRESS: Final = IPv4Address("198.18.0.1")
-"""The start of the range that is reserved for benchmarks. Only headers name it."""
 
 TRANSIENT: Final = frozenset(
     {"network", "timeout", "internal", "unavailable", "overloaded", "not_leader"}
@@ -37,7 +33,6 @@ UPGRADE: Final = (
     f"Sec-WebSocket-Key: {'A' * 22}==\r\nOrigin: https://{DOMAIN}\r\n"
 )
 COOKIE: Final = re.compile(rb"\r\nSet-Cookie: ([^;]+)")
-ITEM_ID: Final = re.compile(rb'data-item="([^"]+)"')
 
 
 class CallFailed(Exception):
@@ -48,18 +43,13 @@ class SoldOut(CallFailed):
     """The shop has too few units of an item in the cart."""
 
 
-@dataclass
 class Site:
-    """The state that all browsers share.
+    """The state that all browsers share."""
 
-    :ivar shown_items: the ids of the items on each page, as of its first response.
-    """
-
-    proxy: Proxy
-    has_websockets: bool
-    tally: Tally = field(default_factory=Tally)
-    shown_items: dict[str, list[str]] = field(default_factory=dict)
-    visits: Iterator[int] = field(default_factory=itertools.count)
+    def __init__(self, port: int, *, has_websockets: bool = True) -> None:
+        self.proxy, self.tally = Proxy(port), Tally()
+        self.contents = Contents(self.proxy)
+        self.has_websockets = has_websockets
 
 
 def error_code(response: Response) -> str:
@@ -98,24 +88,30 @@ class LiveUpdates:
             self._socket.close()
         self._socket = self._reconnecting = None
 
-    def watch(self, name: str, call: str, arguments: dict[str, Any] | None) -> None:
-        """Replace the watch with this name, or end it if there are no arguments."""
-        if before := self._watches.pop(name, None):
-            cancel = {"call": "cancel", "args": {"id": before["id"]}}
-            self._send({"id": next(self._ids), **cancel})
-        if arguments is not None:
-            watch = {"id": next(self._ids), "call": call, "args": arguments}
-            self._watches[name] = watch
-            self._send(watch)
+    def watch_cart(self, **fields: str) -> None:
+        self._watch("lines", call="watch_cart", args={}, **fields)
 
-    def watch_items(self, name: str, ids: list[str]) -> None:
-        self.watch(name, "watch_items", {"ids": ids} if ids else None)
+    def watch_items(self, name: str, ids: Iterable[str]) -> None:
+        """Replace the watch with this name, unless it has the same items."""
+        arguments = {"ids": sorted(set(ids))}
+        if before := self._watches.get(name):
+            if before["args"] == arguments:
+                return
+            cancel = {"call": "cancel", "args": {"id": self._watches.pop(name)["id"]}}
+            self._send({"id": next(self._ids), **cancel})
+        if arguments["ids"]:
+            self._watch(name, call="watch_items", args=arguments)
+
+    def _watch(self, name: str, **request: object) -> None:
+        self._watches[name] = {"id": next(self._ids), **request}
+        self._send(self._watches[name])
 
     def _send(self, message: dict[str, Any]) -> None:
         if self._socket is not None:
             self._socket.send(json.encode(message))
 
     async def _connect(self) -> bool:
+        self._site.tally.requests += 1
         response = Response(0)
         if connection := await self._site.proxy.connect():
             response = await connection.exchange(self._browser.encode("/ws", UPGRADE))
@@ -167,14 +163,12 @@ class Browser:
     """One visit to the shop, from an address of its own."""
 
     def __init__(self, site: Site) -> None:
-        self._site, self._tally = site, site.tally
-        self._headers = (
-            f"Host: {DOMAIN}\r\nAccept-Encoding: gzip\r\nX-Forwarded-Proto: https\r\n"
-            f"X-Forwarded-For: {FIRST_ADDRESS + next(site.visits)}\r\n"
-        )
+        self._site, self._tally, self._contents = site, site.tally, site.contents
+        self._headers = f"{HEADERS}X-Forwarded-For: {site.proxy.new_address()}\r\n"
         self._live = LiveUpdates(self, site)
         self._has_scripts = False
         self._cart: list[str] = []
+        self._cached_pictures: set[tuple[str, str]] = set()
 
     def close(self) -> None:
         self._live.close()
@@ -191,46 +185,44 @@ class Browser:
                 if 0 < response.status < 500:
                     raise CallFailed
                 await asyncio.sleep(2)
-        if path not in self._site.shown_items:
-            found = set(ITEM_ID.findall(gzip.decompress(response.body)))
-            self._site.shown_items[path] = sorted(each.decode() for each in found)
+        page = self._contents.pages[path]
+        self._live.watch_items("view", page.items)
         if not self._has_scripts:
             self._has_scripts = True
+            await self._load_files(self._contents.first_files)
             await self._live.open()
             await self._call("session", "/session", backoff(0.7, 8))
-        await self._enter_view(self._site.shown_items[path])
+            if not self._contents.has_settings:
+                await self._load_settings()
+        await self._load_pictures(page.pictures.items())
 
     async def add_to_cart(self, item: str) -> None:
-        """Add one unit. The first addition starts a guest session."""
-        if not self._cart:
-            response = await self._call(
-                "guest", "/session/guest", RETRIES, {}, key=True
-            )
-            cookies = b"; ".join(COOKIE.findall(response.head)).decode()
-            self._headers += f"Cookie: {cookies}\r\n"
-            await self._call("session", "/session", backoff(0.7, 8))
-            await self._live.open()
-            self._live.watch("lines", "watch_cart", {})
+        """Add one unit. The first addition also loads the checkout's scripts."""
+        if is_first := not self._cart:
+            await self._start_guest_session()
         self._cart.append(item)
-        self._live.watch_items("cart", sorted(set(self._cart)))
+        self._live.watch_items("cart", self._cart)
         delays = itertools.chain(RETRIES, itertools.repeat(2.8))
         line = {"item": item, "quantity": 1}
         await self._call("add", "/cart/items", delays, line, key=True)
+        if is_first:
+            await self._load_files(self._contents.checkout_files)
 
     async def buy(self, address: dict[str, str], email: str) -> str:
-        """Go through the cart and the checkout to the order's page, and return its id.
+        """Go through the cart and the checkout, and return the order's id.
 
         :raises SoldOut: the shop has refused the order.
         """
         await self._enter_view([])
-        await self._enter_view([])
-        country = address["country"]
-        for path in "/countries", f"/countries/{country}":
-            await self._call("countries", path, itertools.repeat(2))
+        thumbnails = self._contents.thumbnails
+        await self._load_pictures((item, thumbnails[item]) for item in self._cart)
+        await self._load_settings()
+        country, delays = address["country"], itertools.repeat(2)
+        if not self._contents.has_settings:
+            await self._call("quote", "/cart/quote", delays, {})
+        await self._call("country", f"/countries/{country}", delays)
         choices = {"address": {"country": country}}
-        response = await self._call(
-            "quote", "/cart/quote", itertools.repeat(2), choices
-        )
+        response = await self._call("quote", "/cart/quote", delays, choices)
         quote = json.decode(response.body)
         order = await self._check_out(
             {
@@ -246,7 +238,7 @@ class Browser:
 
     async def view_order(self, order: str) -> None:
         self._live.watch_items("cart", [])
-        await self._enter_view(sorted(set(self._cart)))
+        await self._enter_view(self._cart)
         await self._call("order", f"/orders/{order}", itertools.repeat(5))
 
     async def _check_out(self, body: dict[str, Any]) -> dict[str, Any]:
@@ -262,9 +254,39 @@ class Browser:
                 await asyncio.sleep(next(delays))
         raise SoldOut
 
+    async def _start_guest_session(self) -> None:
+        response = await self._call("guest", "/session/guest", RETRIES, {}, key=True)
+        cookies = b"; ".join(COOKIE.findall(response.head)).decode()
+        self._headers += f"Cookie: {cookies}\r\n"
+        if self._contents.has_settings:
+            self._live.watch_cart(session=json.decode(response.body)["session"])
+        else:
+            await self._call("session", "/session", backoff(0.7, 8))
+            await self._live.open()
+            self._live.watch_cart()
+
+    async def _load_files(self, urls: Iterable[str]) -> None:
+        for url in urls:
+            if (response := await self._exchange(self.encode(url))).status != 200:
+                self._tally.shown[f"file, {error_code(response)}"] += 1
+
+    async def _load_pictures(self, pictures: Iterable[tuple[str, str]]) -> None:
+        """Load the pictures that are not cached, given as pairs of an item and a URL.
+
+        Our items share a few pictures, but those of a real shop do not. The cache
+        therefore keeps each item's pictures apart.
+        """
+        new = set(pictures) - self._cached_pictures
+        self._cached_pictures |= new
+        await self._load_files(url for _, url in new)
+
     async def _enter_view(self, items: list[str]) -> None:
-        """Watch the items on the screen, and load the settings, as every view does."""
+        """Enter a view that the scripts draw, and watch the items on the screen."""
         self._live.watch_items("view", items)
+        if not self._contents.has_settings:
+            await self._load_settings()
+
+    async def _load_settings(self) -> None:
         await self._call("settings", "/shop", itertools.repeat(5))
 
     def _encode_call(self, path: str, body: object, *, key: bool) -> bytes:

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from ipaddress import IPv4Address
 from typing import Final, NamedTuple, cast
 
 TIMEOUT_SECONDS: Final = 15.0
 """The time for which the storefront's scripts wait for a response."""
 
 IDLE_CONNECTIONS_MAX: Final = 64
+
+FIRST_ADDRESS: Final = IPv4Address("198.18.0.0")
+"""The start of the range that is reserved for benchmarks. Only headers name it."""
 
 TEXT, CLOSE, PING, PONG = 1, 8, 9, 10
 """The opcodes of WebSocket frames."""
@@ -124,6 +128,12 @@ class Proxy:
     def __init__(self, port: int) -> None:
         self._port = port
         self._idle: list[HttpConnection] = []
+        self._address = FIRST_ADDRESS
+
+    def new_address(self) -> IPv4Address:
+        """Return the address of another client, for ``X-Forwarded-For``."""
+        self._address += 1
+        return self._address
 
     async def connect(self) -> HttpConnection | None:
         """Return an idle or a new connection, or None if none can be opened."""

@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import closing, suppress
 from random import Random
 from typing import Final, NoReturn
 
 from tests.benchmark.sale.browser import Browser, CallFailed, Site
+from tests.benchmark.sale.shop import SALE_ITEM, SALE_PAGE
 from tests.benchmark.storefront import Storefront
 
-SALE_ITEM: Final = "sale"
+Plan = tuple[list[str], list[str]]
+"""The paths of a visit's pages, and those among them whose item the guest buys."""
+
+GUESTS_AT_ONCE: Final = 16
 PAGES_PER_VISIT: Final = 10
 LINES_PER_ORDER: Final = 3
 EMAIL: Final = "ada@example.org"
@@ -24,8 +28,8 @@ ADDRESS: Final = {
 }
 
 
-def choose_pages(storefront: Storefront, random: Random) -> list[str]:
-    """Return the home page, two categories, a search, and item pages for the rest.
+def plan_visit(storefront: Storefront, random: Random, lines: int) -> Plan:
+    """Choose the home page, two categories, a search, and item pages for the rest.
 
     A tenth of the items get about half of the views.
     """
@@ -35,45 +39,64 @@ def choose_pages(storefront: Storefront, random: Random) -> list[str]:
     while len(paths) < PAGES_PER_VISIT - 1:
         paths.append(f"/items/{items[int(len(items) * random.random() ** 3)]}")
     random.shuffle(paths)
-    return ["/", *paths]
+    item_paths = [path for path in paths if path.startswith("/items/")]
+    return ["/", *paths], random.sample(item_paths, lines)
 
 
 async def view_every_page(site: Site, storefront: Storefront) -> None:
-    """Fill the web server's cache of pages."""
     items = [f"/items/{item}" for item in storefront.items]
-    paths = iter([*storefront.categories, *storefront.searches, *items])
+    lists = ["/", *storefront.categories, *storefront.searches]
+    await site.contents.discover([*lists, *items, SALE_PAGE])
 
-    async def view_pages() -> None:
+
+async def run_concurrently(visits: Iterator[Awaitable[None]]) -> None:
+    """Run all visits, :data:`GUESTS_AT_ONCE` at a time."""
+
+    async def run() -> None:
+        for each in visits:
+            await each
+
+    await asyncio.gather(*(run() for _ in range(GUESTS_AT_ONCE)))
+
+
+async def visit(site: Site, paths: list[str], wanted: list[str]) -> None:
+    with closing(Browser(site)) as browser, suppress(CallFailed):
         for path in paths:
-            await site.proxy.exchange(Browser(site).encode(path))
-
-    await asyncio.gather(*(view_pages() for _ in range(8)))
+            await browser.view(path)
+            if path in wanted:
+                await browser.add_to_cart(path.removeprefix("/items/"))
+        if wanted:
+            await browser.view_order(await browser.buy(ADDRESS, EMAIL))
 
 
 async def visit_repeatedly(site: Site, storefront: Storefront, seed: int) -> NoReturn:
     """Make one visit after the other without a pause. Half of them end in an order."""
     random = Random(seed)
     while True:
-        paths = choose_pages(storefront, random)
-        item_paths = [path for path in paths if path.startswith("/items/")]
-        wanted = random.sample(item_paths, random.choice((0, LINES_PER_ORDER)))
-        with closing(Browser(site)) as browser, suppress(CallFailed):
-            for path in paths:
-                await browser.view(path)
-                if path in wanted:
-                    await browser.add_to_cart(path.removeprefix("/items/"))
-            if wanted:
-                await browser.view_order(await browser.buy(ADDRESS, EMAIL))
+        lines = random.choice((0, LINES_PER_ORDER))
+        await visit(site, *plan_visit(storefront, random, lines))
 
 
-async def visit_sale(site: Site, delay: float, on_order: Callable[[str], None]) -> None:
-    """Arrive after ``delay``, try to buy one unit, and report the id of the order.
+class Rush:
+    """The guests who wait on the page of the item on sale, and each want one unit."""
 
-    The guest goes to the checkout even if the page says that the item is sold out.
-    """
-    await asyncio.sleep(delay)
-    with closing(Browser(site)) as browser, suppress(CallFailed):
-        await browser.view(f"/items/{SALE_ITEM}")
-        await browser.add_to_cart(SALE_ITEM)
-        on_order(order := await browser.buy(ADDRESS, EMAIL))
-        await browser.view_order(order)
+    def __init__(self, site: Site, count: int) -> None:
+        self._browsers = [Browser(site) for _ in range(count)]
+
+    async def arrive(self) -> None:
+        await run_concurrently(each.view(SALE_PAGE) for each in self._browsers)
+
+    async def buy(self, seconds: float, on_order: Callable[[str], None]) -> None:
+        """Let all start to buy within ``seconds``, and report each order's id.
+
+        They go to the checkout even if the item is sold out, unlike real guests.
+        """
+
+        async def buy(number: int, browser: Browser) -> None:
+            await asyncio.sleep(seconds * number / len(self._browsers))
+            with closing(browser), suppress(CallFailed):
+                await browser.add_to_cart(SALE_ITEM)
+                on_order(order := await browser.buy(ADDRESS, EMAIL))
+                await browser.view_order(order)
+
+        await asyncio.gather(*(buy(*each) for each in enumerate(self._browsers)))
