@@ -165,7 +165,8 @@ EVIDENCE = {
     62: "web/monitoring/test_metrics.py test_metrics_access"
     " test_indirect_loopback_is_rejected test_token"
     " system/hosts/test_nginx.py test_bare_proxy_pass test_metrics",
-    63: "web/pages/test_static_files.py test_own_pages",
+    63: "web/pages/test_static_files.py test_own_pages"
+    " web/pages/test_theme.py test_broken_theme",
     64: "web/http/test_app.py test_forwarded"
     " web/http/test_proxies.py test_chain_of_proxies",
     65: "web/files/test_order_export.py test_text_stays_text",
