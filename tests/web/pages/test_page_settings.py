@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import json
 from typing import Any
+from unittest.mock import Mock
+
+from twisted.internet.defer import Deferred
 
 from cartnet.shop.settings.cache import SETTINGS_WAIT_SECONDS
 from cartnet.web.pages import storefront
@@ -41,8 +44,9 @@ class SettingsTests(PagesTestCase):
 
     def test_settings_are_left_out_until_they_are_known(self) -> None:
         settings = self.console.settings
+        silent_inventory = Mock(call=Mock(return_value=Deferred()))
+        settings.start(silent_inventory, self.console.clock)
         self.console.clock.advance(SETTINGS_WAIT_SECONDS)
-        settings.is_loading = True
         self.assertEqual(self.embedded("/"), [])
 
         settings.is_loading = False
