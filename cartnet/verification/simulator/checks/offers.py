@@ -198,9 +198,11 @@ def check_privacy(
     for index, command in _commands(inventory):
         if command["do"] not in ("stage_tax_rates", "save_settings"):
             texts = " ".join(_texts(command))
+            # A document's id, such as 1010-0, can begin like a postcode.
+            words = re.findall(r"(?<![\w-])\w++(?!-\d\d?\b)", texts)
             tally.require(
                 "C7 the inventory's log holds no customer's email address or postcode",
-                postcodes.isdisjoint(re.findall(r"(?<![\w-])\w+", texts))
+                postcodes.isdisjoint(words)
                 and not any(each in texts for each in emails),
                 *("at ", index, ": ", command),
             )
