@@ -30,9 +30,9 @@ export function errorNotice(error, { read = false } = {}) {
 }
 
 function errorMessage({ code, message, details }) {
-  return code === "unavailable" && details.group
-    ? `Part of the shop (${details.group}) is not responding. Try again when it is back.`
-    : capitalise(message);
+  if (code !== "unavailable" || !details.group) return capitalise(message);
+  const part = details.group === "it" ? "the inventory" : details.group;
+  return `Part of the shop (${part}) is not responding. Try again when it is back.`;
 }
 
 /** Create a warning with a title, a text and an optional button. */
