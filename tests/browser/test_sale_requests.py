@@ -16,7 +16,6 @@ from playwright.sync_api import Browser, Page, Request, WebSocket
 from tests import released
 from tests.benchmark import layouts
 from tests.benchmark.sale import browser, connections, phone
-from tests.benchmark.sale.contents import PICTURES_NEAR_SCREEN
 from tests.benchmark.sale.guests import ADDRESS, EMAIL
 from tests.benchmark.sale.shop import SALE_ITEM, SALE_PAGE, prepare
 from tests.benchmark.shop import HERE
@@ -110,11 +109,9 @@ def steps_of_chromium(page: Page) -> Iterator[str]:
     yield "first page"
     phone.add_to_cart(page)
     yield "first addition"
-    page.evaluate("scrollTo(0, 0)")
     page.locator("#brand").click()
     yield "list"
-    # A real click would scroll, and so load more pictures.
-    page.locator(f'a[href="{OTHER_PAGE}"]').first.dispatch_event("click")
+    page.locator(f'a[href="{OTHER_PAGE}"]').first.click()
     yield "second item"
     phone.add_to_cart(page)
     yield "second addition"
@@ -138,7 +135,7 @@ def expect_requests(page: Page, found: Counter[str], wanted: Counter[str]) -> No
 
     with suppress(AssertionError):
         eventually(have_all_arrived, "Chromium's requests")
-    assert dict(found) == dict(wanted)
+    assert found == wanted
 
 
 @pytest.mark.parametrize("release", [None, released.LATEST])
@@ -152,7 +149,7 @@ def test_guest_makes_the_requests_of_chromium(
             return {step: requests.copy() async for step in steps_of_guest(guest)}
 
     with layouts.one_server(released.source(release) if release else HERE) as cluster:
-        prepare(cluster, items=PICTURES_NEAR_SCREEN + 3, units=100)
+        prepare(cluster, items=3, units=100)
         site = browser.Site(cluster.console_port)
         with ThreadPoolExecutor() as thread:  # Playwright has this thread's event loop.
             wanted = thread.submit(asyncio.run, visit(site)).result()

@@ -177,7 +177,7 @@ class Browser:
         return f"{method} {path} HTTP/1.1\r\n{self._headers}{headers}\r\n".encode()
 
     async def view(self, path: str) -> None:
-        """Load a page. The first one of a visit also starts the scripts."""
+        """Load a page and scroll to its end. The first one also starts the scripts."""
         request = self.encode(path)
         with self._tally.pages.measure():
             while (response := await self._exchange(request)).status != 200:
@@ -185,8 +185,8 @@ class Browser:
                 if 0 < response.status < 500:
                     raise CallFailed
                 await asyncio.sleep(2)
-        page = self._contents.pages[path]
-        self._live.watch_items("view", page.items)
+        pictures = self._contents.pages[path]
+        self._live.watch_items("view", pictures)
         if not self._has_scripts:
             self._has_scripts = True
             await self._load_files(self._contents.first_files)
@@ -194,7 +194,7 @@ class Browser:
             await self._call("session", "/session", backoff(0.7, 8))
             if not self._contents.has_settings:
                 await self._load_settings()
-        await self._load_pictures(page.pictures.items())
+        await self._load_pictures(pictures.items())
 
     async def add_to_cart(self, item: str) -> None:
         """Add one unit. The first addition also loads the checkout's scripts."""

@@ -54,7 +54,7 @@ class Version:
     def measure_first_page(self) -> Iterator[Figure]:
         site, count = self._site, self._options.guests
         spent = self._time_visits([(["/"], [])] * count)
-        pictures = len(site.contents.pages["/"].pictures)
+        pictures = len(site.contents.pages["/"])
         requests = site.tally.requests / count - pictures
         yield Figure("requests besides pictures", requests, "<= 8")
         yield Figure("kB of scripts", site.contents.script_bytes / 1e3, "<= 60")

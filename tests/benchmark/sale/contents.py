@@ -8,7 +8,7 @@ from __future__ import annotations
 import gzip
 import re
 from collections.abc import Iterable
-from typing import Final, NamedTuple
+from typing import Final
 from urllib.parse import urljoin
 
 from tests.benchmark.layouts import DOMAIN
@@ -17,23 +17,13 @@ from tests.benchmark.sale.connections import Proxy, Response
 HEADERS: Final = (
     f"Host: {DOMAIN}\r\nAccept-Encoding: gzip\r\nX-Forwarded-Proto: https\r\n"
 )
-PICTURES_NEAR_SCREEN: Final = 10
-"""Chromium loads this many pictures of a list on a phone, until the guest scrolls."""
-
 LINKED_FILE: Final = re.compile(r'<(?:script|link) [^>]*(?:src|href)="(/[^"]+)"')
 IMPORT: Final = re.compile(r'(?m)^import ?\{[^}]*\} ?from ?"([^"]+)"')
 CHECKOUT_IMPORT: Final = re.compile(
-    r'import\("([^"]+/(?:bundle_lazy|view_checkout|view_order)\.js)"\)'
+    r'"(\.[/\w]*/(?:bundle_lazy|view_checkout|view_order)\.js)"'
 )
 PICTURE: Final = re.compile(r'<img [^>]*src="([^"]+)"')
 """On our phone, Chromium chooses the thumbnail in ``srcset`` that ``src`` names."""
-
-
-class Page(NamedTuple):
-    """The ids of the items on a page, and the URLs of the pictures to load, by item."""
-
-    items: list[str]
-    pictures: dict[str, str]
 
 
 def text_of(response: Response) -> str:
@@ -44,6 +34,7 @@ def text_of(response: Response) -> str:
 class Contents:
     """The pages and files of one running shop.
 
+    :ivar pages: for each path, the URL of the picture of each item on that page.
     :ivar first_files: the scripts, style sheets and icon of the first page of a visit.
     :ivar checkout_files: the scripts that follow the first addition to the cart.
     :ivar thumbnails: the URL of each item's picture in the cart.
@@ -52,7 +43,7 @@ class Contents:
     """
 
     def __init__(self, proxy: Proxy) -> None:
-        self.pages: dict[str, Page] = {}
+        self.pages: dict[str, dict[str, str]] = {}
         self.first_files: list[str] = []
         self.checkout_files: list[str] = []
         self.thumbnails: dict[str, str] = {}
@@ -62,9 +53,9 @@ class Contents:
 
     @property
     def script_bytes(self) -> int:
-        """The compressed size of the first page's scripts."""
-        scripts = (url for url in self.first_files if url.endswith(".js"))
-        return sum(len(self._files[url].body) for url in scripts)
+        """The compressed size of the first page's scripts, with their HTTP headers."""
+        scripts = (self._files[url] for url in self.first_files if url.endswith(".js"))
+        return sum(len(each.head) + len(each.body) for each in scripts)
 
     async def discover(self, paths: Iterable[str]) -> None:
         home = text_of(await self._get("/"))
@@ -77,15 +68,12 @@ class Contents:
             await self._add_page(path)
 
     async def _add_page(self, path: str) -> None:
-        page = self.pages[path] = Page([], {})
+        pictures = self.pages[path] = {}
         for part in text_of(await self._get(path)).split(' data-item="')[1:]:
-            page.items.append(item := part.partition('"')[0])
-            if len(page.pictures) < PICTURES_NEAR_SCREEN:
-                url = page.pictures[item] = PICTURE.findall(part)[0]
-                await self._fetch_new([url])
-                if path == f"/items/{item}":
-                    self.thumbnails[item] = re.sub(r"\d+$", "160", url)
-                    await self._fetch_new([self.thumbnails[item]])
+            item = part.partition('"')[0]
+            pictures[item] = PICTURE.findall(part)[0]
+            self.thumbnails[item] = re.sub(r"\d+$", "160", pictures[item])
+            await self._fetch_new([pictures[item], self.thumbnails[item]])
 
     async def _fetch_new(self, urls: Iterable[str]) -> list[str]:
         """Fetch files and all that they import, and return the URLs of the new ones."""
