@@ -146,8 +146,14 @@ class SlotParser(HTMLParser):
             )
         if name == "href" and re.match(r"(?i)\W*javascript:", "".join(words)):
             raise ValueError("A theme cannot have scripts. Remove the link.")
-        if name == "src" or (name == "href" and re.match(r"(\.?/)?static/", value)):
-            return _resolve(value.strip(), self._files, self._base)
+        url = value.strip()
+        is_static = name in ("href", "content") and re.match(r"(\.?/)?static/", url)
+        # A relative address would lead somewhere else from every page.
+        is_relative = name == "href" and not re.match(r"[/#?]|[\w+-]+:", url)
+        if name == "src" or is_static or (is_relative and tag == "link"):
+            return _resolve(url, self._files, self._base)
+        if is_relative:
+            raise ValueError(f"{url[:80]!r} is relative. Start it with / or https://.")
         if name == "srcset":
             return re.sub(
                 r"([^\s,]\S*(?<!,))([^,]*)",  # An address, and its width or density.
