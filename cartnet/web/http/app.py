@@ -33,10 +33,10 @@ from cartnet.web.files import upload_limits as uploads
 from cartnet.web.files.catalogue import CatalogueFileHandlers
 from cartnet.web.files.document_pdf import DOCUMENT_PDF, PdfDownload
 from cartnet.web.files.document_zip import DOCUMENTS_ZIP, ZipDownload
-from cartnet.web.files.downloads import CsvDownload
+from cartnet.web.files.downloads import CsvDownload, ResponseStream
 from cartnet.web.files.order_export import FILTERS, generate_orders
 from cartnet.web.files.order_totals import TOTALS_FILES
-from cartnet.web.files.pictures import PictureHandlers
+from cartnet.web.files.pictures import WRITE_BYTES, PictureHandlers
 from cartnet.web.files.redirects import RedirectFileHandlers
 from cartnet.web.files.sample import SAMPLE, SampleHandlers
 from cartnet.web.files.shipment_upload import ShipmentUpload
@@ -155,6 +155,7 @@ class HttpApp:
         self._calls = calls
         self._pages = pages
         self._files = FileCache(environment.clock)
+        self._asset_downloads = 0
         self._settings = settings
         self._clock = environment.clock
         self._logger = logger
@@ -307,6 +308,7 @@ class HttpApp:
 
         async def limited(request: HttpRequest, params: Mapping[str, str]) -> bytes:
             downloads = self._pictures.download_count if self._pictures else 0
+            downloads += self._asset_downloads
             if len(self._in_flight) - downloads >= HTTP_REQUESTS_MAX:
                 message = (
                     "too many requests in flight (the limit is "
@@ -550,7 +552,19 @@ class HttpApp:
         name = unquote(path_params["name"])
         if file := self._pages.asset(path_params["version"], name):
             self._files.add(request, file)
-        return self._file(request, file)
+        body = self._file(request, file)
+        if len(body) <= WRITE_BYTES:
+            return body
+        # Send a large file in pieces, or each slow client would hold a copy of it.
+        stream = ResponseStream(request)
+        self._asset_downloads += 1
+        try:
+            for start in range(0, len(body), WRITE_BYTES):
+                await stream.write(body[start : start + WRITE_BYTES])
+        finally:
+            self._asset_downloads -= 1
+            stream.close()
+        return b""
 
     async def _favicon(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         if logo := self._settings.current.logo:

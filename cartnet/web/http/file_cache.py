@@ -25,7 +25,9 @@ Those that were served only once are evicted first.
 """
 
 _LARGEST_FILE_BYTES: Final = 1024**2
-"""A larger file is not cached, because it would evict many others."""
+"""A larger file is not cached, because it would evict many others, and be copied whole
+into each connection's buffer.
+"""
 
 _HEADS_BYTES: Final = 4 * 1024
 """An allowance for a file's serialised headers, in each encoding and status."""

@@ -7,7 +7,7 @@ from unittest.mock import patch
 
 import pytest
 
-from cartnet.web.http import file_cache
+from cartnet.web.http import app, file_cache
 from cartnet.web.http.app import HttpApp
 from tests.shop.pictures.photos import encode, name_of, noise, small
 from tests.shop.pictures.replicas import PictureGroup
@@ -99,6 +99,32 @@ def test_other_requests_reach_their_handlers(console):
     ) * 2:
         response, is_cached = fetch(console, url, method)
         assert (response.status, is_cached) == (status, False), url
+
+
+@pytest.mark.parametrize("disconnects", [False, True])
+def test_large_asset_waits_for_a_slow_client(console, monkeypatch, disconnects):
+    """Otherwise every connection would buffer its own copy of a theme's large file."""
+    monkeypatch.setattr(app, "HTTP_REQUESTS_MAX", 1)
+    url = asset(console, "large.txt")
+    connection = console.connect()
+    transport = connection.transport
+
+    def write_and_pause(data):
+        transport.io.write(data)
+        transport.producer.pauseProducing()
+
+    with patch.object(transport, "write", write_and_pause):
+        connection.send("GET", url)
+
+    assert len(transport.value()) < 200_000
+    assert console.api("GET", "/inventory").status == 200
+    if disconnects:
+        transport.loseConnection()
+    else:
+        transport.producer.resumeProducing()
+        assert connection.read_response().body == bytes(200_000)
+    assert console.site._api.when_idle().called
+    assert fetch(console, url, "HEAD")[0].headers["content-length"] == "200000"
 
 
 def test_a_flood_of_queries_evicts_only_its_own_entries(console):
