@@ -12,6 +12,7 @@ from twisted.internet.defer import Deferred
 from cartnet.web.files import order_export
 from cartnet.web.files.csv_format import CsvFormat
 from cartnet.web.files.order_totals import TOTALS_FILES
+from cartnet.web.files.shop_client import ShopClient
 from tests.shop.books.bookshop import ADDRESS, Bookshop
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
@@ -41,6 +42,7 @@ class Shop(Bookshop):
                 return call.decode_response(msgspec.json.encode(response))
 
             send_once = send
+            require_right = ShopClient.require_right
 
         async def read():
             file = TOTALS_FILES[name].generate(Client(), query, CsvFormat(",", "."))

@@ -167,6 +167,7 @@ class ListingTests(PagesTestCase):
     @pytest.mark.full
     def test_first_page_does_not_grow(self) -> None:
         """More items and categories add neither calls nor bytes to the home page."""
+        self.get("/")  # Only the first page of all reads the settings.
         sizes = []
         for numbers in (range(100, 200), range(200, 500)):
             for n in numbers:
