@@ -14,11 +14,13 @@ from urllib.parse import unquote
 from cartnet.config.sections import SECRET_PLACEHOLDER
 from cartnet.ops.output import count
 from cartnet.ops.rehearsal import NOTICE
+from cartnet.replication.storage.owner import StartError
 from cartnet.server.command_reactor import run_reactor
 from cartnet.tools.doctor import address, bucket, services, shop, storage
-from cartnet.tools.doctor.findings import Finding, Level, ok, skipped, warning
+from cartnet.tools.doctor.findings import Finding, Level, failed, ok, skipped, warning
 from cartnet.tools.doctor.runner import Check, run_checks
 from cartnet.tools.rehearsal import is_rehearsal
+from cartnet.web.pages.theme import load_theme
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -113,6 +115,13 @@ def _check_configuration(configuration: Configuration) -> Iterator[Finding]:
     yield ok("config", f"{os.path.abspath(configuration.source)} is valid.")
     for line in configuration.warnings:
         yield warning("config", line.removeprefix(f"{configuration.source}: "))
+    if configuration.theme:
+        try:
+            load_theme(configuration.theme)
+        except StartError as error:
+            yield failed("config", str(error))
+        else:
+            yield ok("config", f"The theme in {configuration.theme} is valid.")
 
 
 def list_secrets(configuration: Configuration) -> list[str]:

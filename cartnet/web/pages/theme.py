@@ -24,6 +24,10 @@ _MEDIA: Final = re.compile(
     r"static/.+\.(?i:avif|gif|ico|jpe?g|png|svg|webp|[ot]tf|woff2?)"
 )
 _CODE: Final = re.compile(r"(?i).+\.(css|html?|m?js)(\.txt|\.rtf)?")
+_SVG_SCRIPT: Final = re.compile(
+    rb"""<(\w+:)?script | (?<=\s)on[a-z]+(?=\s*=\s*["']) | (?<=["'])javascript:""",
+    re.VERBOSE,
+)
 
 
 @dataclass(frozen=True)
@@ -38,6 +42,10 @@ class Theme:
     version: str
     files: dict[str, bytes]
     slots: dict[str, str]
+
+    @property
+    def has_icon(self) -> bool:
+        return bool(re.search(r'(?i) rel="(\w+ )?icon[ "]', self.slots.get("head", "")))
 
 
 def load_theme(folder: Path) -> Theme:
@@ -60,8 +68,11 @@ def load_theme(folder: Path) -> Theme:
                 slot = name.removesuffix(".html")
                 parser = SlotParser(slot, files, f"/static/{theme.version}/")
                 theme.slots[slot] = parser.rewrite(body.decode())
-            elif name.lower().endswith(".svg") and re.search(rb"<(\w+:)?script", body):
-                raise ValueError("A theme cannot have scripts. Remove the <script>.")
+            elif name.lower().endswith(".svg") and (script := _SVG_SCRIPT.search(body)):
+                raise ValueError(
+                    "A theme cannot have scripts. Remove the one at"
+                    f" {script[0].decode()!r}."
+                )
     return theme
 
 
@@ -94,10 +105,14 @@ def _read_files(folder: Path) -> dict[str, bytes]:
                 is_text = name in _SOURCES or path.suffix.lower() == ".svg"
                 body = path.read_bytes()
                 found[name] = _to_utf8(body) if is_text else body
-            elif _CODE.fullmatch(name):
+            elif code := _CODE.fullmatch(name):
+                kind = code[1].lower()
+                if kind.endswith("js"):
+                    raise ValueError("A theme has no scripts. Remove this file.")
+                names = " or ".join(each for each in _SOURCES if kind in each)
                 raise ValueError(
-                    "A theme has no scripts, and its only CSS and HTML files are"
-                    f" {', '.join(_SOURCES)}. Rename or remove this file."
+                    f"This file would not be used. Rename it to {names} in the"
+                    " theme's top folder, or remove it."
                 )
     if found.keys().isdisjoint(_SOURCES):
         raise ValueError("There is no theme here. Name the folder that has theme.css.")

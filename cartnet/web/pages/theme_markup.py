@@ -19,6 +19,14 @@ _BODY_TAGS: Final = """
     section small source span strong sub summary sup table tbody td tfoot th thead time
     tr u ul wbr
 """.split()  # noqa: SIM905 (a list would take a line for each tag)
+_TAG_ADVICE: Final = {
+    "h1": "Use <h2>.",
+    "style": "Move the styles to theme.css.",
+    "svg": 'Save it as a file, and use <img src="static/NAME.svg">.',
+}
+_OWN_METADATA: Final = re.compile(
+    r"(?i)canonical|color-scheme|description|viewport|og:(description|title|type|url)"
+)
 _ATTRIBUTE: Final = re.compile(r"(?!on|data-|http-equiv)[a-z-]+")
 _CSS_TOKEN: Final = re.compile(
     r"""/\*(?s:.*?)\*/ | \\. | "(\\.|[^"\\\n])*" | '(\\.|[^'\\\n])*'
@@ -43,7 +51,11 @@ def check_styles(styles: str, files: Container[str]) -> None:
         elif token[0] in ("}", "/*"):
             raise error_at(token, f"This {token[0]} is unmatched. Remove it.")
         elif token[0].lower() == "@import":
-            raise error_at(token, "@import is not allowed. Copy the styles here.")
+            raise error_at(
+                token,
+                "@import is not allowed. Copy the styles here. For a web font, download"
+                " the font into static/, and name it in a @font-face rule.",
+            )
         elif token["url"]:
             try:
                 _resolve(token["url"].strip().strip("\"'"), files)
@@ -58,6 +70,8 @@ def _resolve(url: str, files: Container[str], base: str = "") -> str:
     parts = urlsplit(url)
     if unquote(parts.path).removeprefix("./") in files and not parts.scheme:
         return base + url.removeprefix("./")
+    if url.startswith("/static/"):
+        raise ValueError(f"{url[:80]!r} has a leading slash. Remove the slash.")
     is_font = parts.path.endswith((".otf", ".ttf", ".woff", ".woff2"))
     if url.startswith(("https://", "/pictures/", "#")) and not is_font:
         return url
@@ -104,7 +118,9 @@ class SlotParser(HTMLParser):
         if tag == "script":
             raise ValueError("A theme cannot have scripts. Remove the <script>.")
         if tag not in self._tags:
-            raise ValueError(f"<{tag}> is not allowed. Use {', '.join(self._tags)}.")
+            usual = "<link> or <meta>" if self._tags is _HEAD_TAGS else "<div>"
+            advice = _TAG_ADVICE.get(tag, f"Remove it, or use {usual}.")
+            raise ValueError(f"<{tag}> is not allowed. {advice}")
         attributes = "".join(
             f' {name}="{escape(self._rewrite_value(tag, name, value or ""))}"'
             for name, value in attrs
@@ -136,6 +152,9 @@ class SlotParser(HTMLParser):
         words = value.lower().split()
         if name == "style" or (name == "rel" and "stylesheet" in words):
             raise ValueError("Styles are not allowed here. Move them to theme.css.")
+        is_key = tag in _HEAD_TAGS and name in ("name", "property", "rel")
+        if is_key and _OWN_METADATA.fullmatch(value):
+            raise ValueError(f"cartnet writes each page's {value} tag. Remove yours.")
         # A picture's name would hide the property of ``document`` with that name.
         if not _ATTRIBUTE.fullmatch(name) or (tag, name) == ("img", "name"):
             raise ValueError(f"The attribute {name} is not allowed. Remove it.")

@@ -54,8 +54,16 @@ def install_example(cluster: ProcessCluster) -> Path:
 def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
     folder = tmp_path_factory.mktemp("theme") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
-        with (install_example(cluster) / "footer.html").open("a") as file:
-            file.write("<address>Market Square</address>")
+        theme = install_example(cluster)
+        wide = "<img alt src=static/street.svg width=2000 height=200>"
+        for slot, html in {
+            "head": "<link rel=icon href=static/parcel.svg>",
+            "header": wide,
+            "product": wide,
+            "footer": f"{wide}<address>Market Square</address>",
+        }.items():
+            with (theme / f"{slot}.html").open("a") as file:
+                file.write(html)
         cluster.start_all()
         cluster.wait_until_upgraded()
         with cluster.operator() as operator:
@@ -94,6 +102,7 @@ def test_slots_survive_navigation_and_are_not_printed(browsers: Browsers) -> Non
     expect(page.locator("#item-price")).to_have_text("95.00")
     expect(slots).to_contain_text(["Kitchen", "Wrapped", "Market Square"])
     expect(page.locator("head meta[name=theme-color]")).to_have_count(1)
+    expect(page.locator("[rel=icon]")).to_have_attribute("href", re.compile("parcel"))
     page.locator(".theme-note img").evaluate("(image) => image.decode()")
 
     page.emulate_media(media="print")
@@ -114,6 +123,20 @@ def test_documented_variables_take_effect(browsers: Browsers, shop: ShopHelper) 
     page.locator(".item .button:not([aria-disabled=true])").first.hover()
     page.mouse.down()
     assert page.evaluate(UNUSED_VARIABLES, unused) == ["--unknown"]
+
+
+def test_documented_light_only_recipe(browsers: Browsers) -> None:
+    [css] = re.findall(r"```css([^`]+)", (ROOT / "docs/storefront.md").read_text())
+    page = browsers.page("dark")
+    page.goto("/")
+    (switch := page.get_by_label("Dark theme")).click()
+    page.route("**/theme.css", lambda r: r.fulfill(body=css, content_type="text/css"))
+    page.reload()
+
+    expect(page.locator("html")).to_have_css("background-color", "rgb(255, 240, 245)")
+    expect(switch).to_be_attached()
+    expect(switch).to_be_hidden()
+    assert violations(page) == []
 
 
 def test_theme_is_kept_from_staff(browsers: Browsers) -> None:

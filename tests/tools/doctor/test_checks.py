@@ -15,7 +15,11 @@ from cartnet.ops.backups.offsite.bucket import BucketError, FolderBucket
 from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.tools.doctor.address import check_expiry
 from cartnet.tools.doctor.bucket import check_bucket
-from cartnet.tools.doctor.command import hide_secrets, list_secrets
+from cartnet.tools.doctor.command import (
+    _check_configuration,
+    hide_secrets,
+    list_secrets,
+)
 from cartnet.tools.doctor.findings import failed, ok
 from cartnet.tools.doctor.runner import Check, run_checks
 from tests.ops.backups.offsite.test_listing import OTHER_SHOP, Chains
@@ -72,6 +76,19 @@ def test_a_certificate_is_late_for_renewal(age, left, level):
     connection = SimpleNamespace(getpeercert=lambda: dates)
 
     assert check_expiry(connection, "https://shop.test").level.value == level
+
+
+@pytest.mark.parametrize(
+    ("styles", "verdict", "text"), [("a {}", ok, "theme in"), ("a {", failed, "line 1")]
+)
+def test_the_theme_is_checked(tmp_path, styles, verdict, text):
+    (tmp_path / "theme.css").write_text(styles)
+    configuration = parse(f"[console]\ntheme = {tmp_path}\n", "cartnet.ini")
+
+    *_, finding = _check_configuration(configuration)
+
+    assert finding == verdict("config", finding.text)
+    assert text in finding.text
 
 
 def check(folder):

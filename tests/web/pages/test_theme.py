@@ -33,10 +33,17 @@ def test_example_fills_every_slot() -> None:
     ("name", "body", "cause"),
     [
         ("static/menu.JS", "", "has no scripts"),
-        ("static/font/demo.html", "", "Rename or remove"),
+        ("static/font/demo.html", "", "Rename it to head.html or header.html"),
         ("static/a.svg", "<svg><script/></svg>", "cannot have scripts"),
         ("static/a.svg", "<svg><script/></svg>".encode("utf-16"), "have scripts"),
-        ("style.css", "", "files are theme.css, head.html"),
+        ("static/a.svg", "<svg id='>'\nonload = 'a()'/>", "the one at 'onload'"),
+        ("static/a.svg", '<svg><a href="javascript:a()"/></svg>', "have scripts"),
+        ("style.css", "", ": This file would not be used. Rename it to theme.css in"),
+        ("header.html", "<svg></svg>", "use <img"),
+        ("footer.html", "<footer></footer>", "use <div>."),
+        ("footer.html", "<img src=/static/a.png>", "leading slash"),
+        ("head.html", "<meta name=Description content=a>", "Remove yours"),
+        ("head.html", "<link rel=canonical href=/>", "Remove yours"),
         ("Header.html", "", "Rename"),
         ("header.html.txt", "", "Rename"),
         ("header.html", "\nCafé".encode("cp1252"), "line 2: expected UTF-8"),
@@ -65,13 +72,13 @@ def test_example_fills_every_slot() -> None:
         ("head.html", "<link rel=icon href=a.png>", "refer to it as static/NAME"),
         ("head.html", "<meta content=static/b.png>", "refer to it as static/NAME"),
         ("head.html", "Tea", "cannot have text"),
-        ("head.html", "<base href=/a>", "Use link, meta."),
+        ("head.html", "<base href=/a>", "use <link> or <meta>."),
         ("head.html", "<meta http-equiv=refresh>", "http-equiv is not allowed"),
         ("head.html", "<link rel=stylesheet href=/a>", "Move them to theme.css"),
         ("theme.css", "a {\nb {}", "line 1: This { is never closed"),
         ("theme.css", "a {}\n}", "line 2: This } is unmatched"),
         ("theme.css", "/* a {}", "This /* is unmatched"),
-        ("theme.css", "@import 'https://fonts.example/a';", "@import is not allowed"),
+        ("theme.css", "@import 'https://fonts.example/a';", "font into static/"),
         ("theme.css", "a { src: url(https://a.example/a.woff2) }", "Put the file in"),
         ("theme.css", "a { mask: url('data:image/png,a') }", "Put the file in"),
         ("theme.css", "a {\nmask: url(/static/a.png) }", "line 2: '/static/a.png'"),
@@ -83,6 +90,12 @@ def test_broken_theme(tmp_path: Path, name: str, body: str | bytes, cause: str) 
 
     assert str(raised.value).startswith(f"[console] theme: {tmp_path / name}: ")
     assert cause in str(raised.value)
+
+
+@pytest.mark.parametrize("rel", ["icon", "Shortcut Icon", "apple-touch-icon"])
+def test_own_icon_is_recognised(tmp_path: Path, rel: str) -> None:
+    theme = load(tmp_path, {"head.html": f"<link rel='{rel}' href=static/a.png>"})
+    assert theme.has_icon == (rel != "apple-touch-icon")
 
 
 def test_wrong_folder(tmp_path: Path) -> None:
