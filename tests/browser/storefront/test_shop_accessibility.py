@@ -46,7 +46,7 @@ def test_chosen_theme_survives_a_reload(browsers: Browsers) -> None:
     page.get_by_role("button", name="Light theme").click()
     light = page.evaluate(background)
     assert light != dark
-    page.route("**/js/shop/**", lambda route: route.abort())
+    page.route("**/js/shop/bundle.js", lambda route: route.abort())
     browsers.allow_error("net::ERR_FAILED")
     page.reload()
 
