@@ -17,6 +17,9 @@ files, so no result depends on an earlier load. Read in this order::
     layouts.py     starts a public shop on one server, on replicas or on PostgreSQL
     storefront.py  fills a running shop with items, and lists its pages
     sale/          a separate command: a flash sale over HTTP
+    lighthouse.py  a separate command: Lighthouse's scores behind Caddy
+    instructions.py  a separate command: the instructions of additions and orders
+    slow_clock.py  holds back the server's timers, for that command
     targets.py     a separate command: compares this checkout with release 0.6.0
     shards.py      a separate command: the inventory's cost per order, by shard count
     catalogue.py   a separate command: compares catalogues of several sizes

@@ -1,0 +1,45 @@
+"""Nearly stops the clocks and timers of a server, once it receives SIGUSR2.
+
+``instructions.py`` installs this as the server's ``sitecustomize``. Under Valgrind,
+timers would otherwise execute more instructions than the requests do.
+"""
+
+from __future__ import annotations
+
+import signal
+import time
+from collections.abc import Callable
+from typing import Final
+
+SLOWDOWN: Final = 1000
+
+
+class Clock:
+    """A clock that runs slowly from the time ``slow_since`` on."""
+
+    def __init__(self, real: Callable[[], float]) -> None:
+        self.real = real
+        self.slow_since = float("inf")
+
+    def __call__(self) -> float:
+        now, since = self.real(), self.slow_since
+        return now if now < since else since + (now - since) / SLOWDOWN
+
+
+def install() -> None:
+    clocks = time.time, time.monotonic = Clock(time.time), Clock(time.monotonic)
+    time.clock_gettime = lambda _: time.monotonic()
+
+    def slow_down(*_: object) -> None:
+        from twisted.internet import reactor
+
+        for clock in clocks:
+            clock.slow_since = clock.real()
+        timeout = reactor.timeout
+        reactor.timeout = lambda: (seconds := timeout()) and seconds * SLOWDOWN
+
+    signal.signal(signal.SIGUSR2, slow_down)
+
+
+if __name__ == "sitecustomize":
+    install()
