@@ -140,7 +140,7 @@ def main() -> None:
         prog="python -m tests.benchmark.instructions", description=__doc__
     )
     add_against_option(parser)
-    parser.add_argument("--count", type=int, default=30, help="operations in a batch")
+    parser.add_argument("--count", type=int, default=9, help="operations in a batch")
     parser.add_argument("--repeats", type=int, default=5, help="the number of batches")
     options = parser.parse_args()
     if min(options.count, options.repeats) <= 0:
