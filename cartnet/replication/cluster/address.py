@@ -17,9 +17,13 @@ from __future__ import annotations
 import ipaddress
 import re
 from collections.abc import Iterable
+from functools import lru_cache
 from typing import Final
 
 PORT_MAX: Final = 65_535
+
+_HOSTS_CACHED_MAX: Final = 1024
+"""The rate limits classify a client's address at every request, and parsing is slow."""
 
 _HOST_NAME: Final = re.compile(
     r"(?=.{1,253}$)[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?"
@@ -101,6 +105,7 @@ def normalise_address(host: str, port: int) -> tuple[str, int]:
         return host.lower(), port
 
 
+@lru_cache(_HOSTS_CACHED_MAX)
 def client_network(host: str) -> str:
     """Return the address by which a client is rate-limited: IPv4, or an IPv6 /64."""
     try:
@@ -114,6 +119,7 @@ def client_network(host: str) -> str:
     return str(ipaddress.IPv6Network((int(address), 64), strict=False))
 
 
+@lru_cache(_HOSTS_CACHED_MAX)
 def is_loopback(host: str) -> bool:
     """Return whether only this machine can reach ``host`` (without brackets).
 
