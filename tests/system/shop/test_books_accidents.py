@@ -23,6 +23,7 @@ NEW_SERIES = r"INV-\d{6}-\d{6}-"
 WARNING = "Recent sales may be invoiced twice"
 
 OTHER_SETTINGS = {
+    "prior_prices": True,
     "country": "US",
     "region": "NY",
     "timezone": "Pacific/Kiritimati",
