@@ -68,7 +68,7 @@ def test_orders_of_the_old_release_ship_once_and_reach_apps(cluster):
 
     staff = f"Bearer {as_operator(cluster)}"
     for old_host in (1, 2):
-        # Beside an old process, a request may be postponed, but is never wrong.
+        # While 0.7.0 still runs, a request may get a 503, but no wrong result.
         assert b"Columbus" in fetch_when_ready(SHIPMENTS, staff)
         feed = fetch(cluster, "/feeds/google.xml")
         assert feed is None or "A" in parse(feed)

@@ -78,7 +78,7 @@ class _ItemSubscription(FeedSubscription):
         self.wake()
 
     def _postpone(self, item: str) -> None:
-        """Leave a change for the next event, or the feed's next tick at the latest."""
+        """Mark an item as changed, to be sent with the next event or keep-alive."""
         self.unsent[item] = None
 
 

@@ -30,7 +30,7 @@ into each connection's buffer.
 """
 
 _HEADS_BYTES: Final = 4 * 1024
-"""An allowance for a file's serialised headers, in each encoding and status."""
+"""The estimated memory that one file's cached response headers take."""
 
 
 class CachedResponse:

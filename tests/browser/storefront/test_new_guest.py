@@ -114,7 +114,7 @@ def test_cart_is_shared_by_tabs_and_survives_a_login(
 
 
 def test_failed_watch_restarts_with_the_cookie(browsers: Browsers) -> None:
-    """The page does not keep the token, and without it would lose the guest's cart."""
+    """If a new guest's cart watch fails, the socket reconnects with the cookie."""
     page = browsers.page()
     tokens: list[str] = []
 
@@ -170,7 +170,7 @@ def test_checkout_shows_new_terms(browsers: Browsers, shop: ShopHelper) -> None:
 
 
 def test_page_from_the_history(browsers: Browsers, shop: ShopHelper) -> None:
-    """The Back button takes a page from the browser's cache, with its old settings."""
+    """A page that the Back button restores from the cache fetches new settings."""
     page = browsers.page()
     page.goto("/")
     page.goto("about:blank")
