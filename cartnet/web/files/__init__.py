@@ -30,4 +30,5 @@ Read in this order::
     shipment_rows.py     reads the tracking numbers in a label tool's export
     shipment_upload.py   ships the orders in that export
     pictures.py          uploads and serves pictures of items
+    assets.py            serves scripts, styles, the icon and the operator's page
 """

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from contextlib import aclosing
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import IPushProducer, IReactorTime
@@ -16,7 +16,7 @@ from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import read_query, reject_cross_origin
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Callable, Mapping
+    from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
 
     from twisted.logger import Logger
     from twisted.python.failure import Failure
@@ -24,6 +24,11 @@ if TYPE_CHECKING:
     from cartnet.web.files.csv_format import CsvFormat
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
+
+WRITE_BYTES: Final = 128 * 1024
+"""A larger picture or asset is sent in pieces of this size. Otherwise each slow client
+would hold a copy of it.
+"""
 
 
 @dataclass(frozen=True)
@@ -105,6 +110,20 @@ async def send_download(
         finally:
             stream.close()
     return b""
+
+
+async def send_in_pieces(
+    request: HttpRequest, read: Callable[[int], Awaitable[bytes]]
+) -> None:
+    """Send what ``read`` returns, until it is exhausted or the client disconnects."""
+    if not request.is_connected:
+        return
+    stream = ResponseStream(request)
+    try:
+        while not stream.closed and (piece := await read(WRITE_BYTES)):
+            await stream.write(piece)
+    finally:
+        stream.close()
 
 
 @implementer(IPushProducer)

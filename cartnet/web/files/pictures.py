@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import os
 import re
+from functools import partial
 from hashlib import sha256
 from io import BytesIO
-from typing import TYPE_CHECKING, BinaryIO, Final, cast
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -20,7 +21,7 @@ from cartnet.shop.pictures.names import (
     TYPES,
     extension_of,
 )
-from cartnet.web.files.downloads import ResponseStream
+from cartnet.web.files.downloads import WRITE_BYTES, send_in_pieces
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.files.upload_limits import require_upload_permission
 from cartnet.web.http.errors import HttpStatusError
@@ -45,11 +46,6 @@ They do not count towards the limit on other HTTP requests.
 UNCACHED_DOWNLOAD_BYTES_MAX: Final = 128 * 1024**2
 """The most memory that downloads hold if the picture cache cannot be written. Further
 large ones get ``overloaded``.
-"""
-
-WRITE_BYTES: Final = 128 * 1024
-"""A picture is sent in pieces of this size, as fast as the client reads them. One
-that fits in a single piece is cached in memory.
 """
 
 _HEIC: Final = re.compile(rb".{4}ftyp(hei[cxms]|hev[cxms]|mif1|msf1)", re.DOTALL)
@@ -136,22 +132,11 @@ class PictureHandlers:
             respond(request, b"", headers=headers | {"Content-Length": str(size)})
             self._bytes_in_memory += held
             try:
-                await self._stream(request, file)
+                read = partial(self._environment.in_thread, file.read)
+                await send_in_pieces(request, read)
             finally:
                 self._bytes_in_memory -= held
             return b""
-
-    async def _stream(self, request: HttpRequest, file: BinaryIO) -> None:
-        if cast("object", request.channel) is None:
-            return  # The client has disconnected.
-        stream = ResponseStream(request)
-        try:
-            while not stream.closed and (
-                piece := await self._environment.in_thread(file.read, WRITE_BYTES)
-            ):
-                await stream.write(piece)
-        finally:
-            stream.close()
 
 
 def _overloaded() -> ApiError:

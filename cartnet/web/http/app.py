@@ -30,13 +30,14 @@ from cartnet.web.feeds.build import Feed
 from cartnet.web.feeds.routes import FEED_REPORT, FeedHandlers
 from cartnet.web.files import books_export, shipment_export
 from cartnet.web.files import upload_limits as uploads
+from cartnet.web.files.assets import AssetHandlers, redirect_to_operator
 from cartnet.web.files.catalogue import CatalogueFileHandlers
 from cartnet.web.files.document_pdf import DOCUMENT_PDF, PdfDownload
 from cartnet.web.files.document_zip import DOCUMENTS_ZIP, ZipDownload
-from cartnet.web.files.downloads import CsvDownload, ResponseStream
+from cartnet.web.files.downloads import CsvDownload
 from cartnet.web.files.order_export import FILTERS, generate_orders
 from cartnet.web.files.order_totals import TOTALS_FILES
-from cartnet.web.files.pictures import WRITE_BYTES, PictureHandlers
+from cartnet.web.files.pictures import PictureHandlers
 from cartnet.web.files.redirects import RedirectFileHandlers
 from cartnet.web.files.sample import SAMPLE, SampleHandlers
 from cartnet.web.files.shipment_upload import ShipmentUpload
@@ -44,7 +45,7 @@ from cartnet.web.files.tax_table import TaxTableUpload
 from cartnet.web.http.connection_info import CONNECTION, describe_connection
 from cartnet.web.http.cookies import Cookie, cookie_name, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of
-from cartnet.web.http.file_cache import FileCache, respond_with_file
+from cartnet.web.http.file_cache import FileCache
 from cartnet.web.http.request_queue import RequestKind, RequestQueue
 from cartnet.web.http.requests import (
     CallDispatcher,
@@ -75,7 +76,7 @@ if TYPE_CHECKING:
     from cartnet.web.http.routes import HttpRoute
     from cartnet.web.monitoring.health_routes import MonitoringEndpoints
     from cartnet.web.pages.catalogue import PageCaching
-    from cartnet.web.pages.static_files import StaticFile, StaticFiles
+    from cartnet.web.pages.static_files import StaticFiles
     from cartnet.web.woocommerce.api import WooCommerceApi
 
 HTTP_REQUESTS_MAX: Final = 4_096
@@ -91,9 +92,6 @@ It holds the last session token, even after that session has ended.
 OLD_SESSION_SECONDS_MAX: Final = 0.5
 """The longest that a login waits while the client's previous session is logged out."""
 
-
-OPERATOR: Final = "operator.html"
-FAVICON: Final = "icon.svg"
 STRIPE_WEBHOOK: Final = "/webhooks/stripe"
 
 _LITERAL_PATH_METHODS: Final = {b"/api/v1/inventory/reset": ("POST",)}
@@ -153,10 +151,8 @@ class HttpApp:
         self._idle_waiters: list[Deferred[None]] = []
         self._queue = RequestQueue(environment.clock)
         self._calls = calls
-        self._pages = pages
         self._files = FileCache(environment.clock)
-        self._asset_downloads = 0
-        self._settings = settings
+        self._assets = assets = AssetHandlers(pages, self._files, settings)
         self._clock = environment.clock
         self._logger = logger
         self._literal_routes: dict[tuple[bytes, bytes], IResource] = {}
@@ -234,10 +230,10 @@ class HttpApp:
             self._add_route("GET", Feed.PATH, feed.download)
             self._add_route("GET", FEED_REPORT, feed.report)
         self._add_route("GET", "/robots.txt", sitemap.robots)
-        self._add_route("GET", "/operator", self._operator_page)
-        self._add_route("GET", "/operator/", self._redirect_to_operator)
-        self._add_route("GET", "/static/{version}/{path:name}", self._asset)
-        self._add_route("GET", "/favicon.ico", self._favicon)
+        self._add_route("GET", "/operator", assets.operator_page)
+        self._add_route("GET", "/operator/", redirect_to_operator)
+        self._add_route("GET", "/static/{version}/{path:name}", assets.download)
+        self._add_route("GET", "/favicon.ico", assets.favicon)
         self._add_route("GET", "/healthz", monitors.healthz)
         self._add_route("GET", "/readyz", monitors.readyz)
         self._add_route("GET", "/metrics", monitors.metrics)
@@ -308,7 +304,7 @@ class HttpApp:
 
         async def limited(request: HttpRequest, params: Mapping[str, str]) -> bytes:
             downloads = self._pictures.download_count if self._pictures else 0
-            downloads += self._asset_downloads
+            downloads += self._assets.download_count
             if len(self._in_flight) - downloads >= HTTP_REQUESTS_MAX:
                 message = (
                     "too many requests in flight (the limit is "
@@ -534,51 +530,6 @@ class HttpApp:
         self, request: HttpRequest, _: Mapping[str, str]
     ) -> bytes:
         return respond(request, _encode_openapi(secure=request.isSecure()))
-
-    # --- Pages -----------------------------------------------------------------------
-
-    async def _operator_page(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        await self._settings.get()  # The page has the shop's name and currency.
-        return self._file(request, self._pages.page(OPERATOR))
-
-    async def _redirect_to_operator(
-        self, request: HttpRequest, _: Mapping[str, str]
-    ) -> bytes:
-        return respond(request, b"", 308, {"Location": "/operator"})
-
-    async def _asset(
-        self, request: HttpRequest, path_params: Mapping[str, str]
-    ) -> bytes:
-        name = unquote(path_params["name"])
-        if file := self._pages.asset(path_params["version"], name):
-            self._files.add(request, file)
-        body = self._file(request, file)
-        if len(body) <= WRITE_BYTES:
-            return body
-        # Send a large file in pieces, or each slow client would hold a copy of it.
-        stream = ResponseStream(request)
-        self._asset_downloads += 1
-        try:
-            for start in range(0, len(body), WRITE_BYTES):
-                await stream.write(body[start : start + WRITE_BYTES])
-        finally:
-            self._asset_downloads -= 1
-            stream.close()
-        return b""
-
-    async def _favicon(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        if logo := self._settings.current.logo:
-            location = f"/pictures/{logo}?width=160"
-            return respond(request, b"", 302, {"Location": location})
-        icon = self._pages.asset(self._pages.version, FAVICON)
-        if icon is None:
-            return respond(request, b"", 204)
-        return self._file(request, icon)
-
-    def _file(self, request: HttpRequest, file: StaticFile | None) -> bytes:
-        if file is None:
-            raise ApiError("not_found", "there is no such page or file in this release")
-        return respond_with_file(request, file)
 
 
 def _timeout_error() -> ApiError:

@@ -130,7 +130,7 @@ class PictureTests(SynchronousTestCase):
         async def stall(*_: object) -> None:
             await stalled
 
-        with patch.object(pictures.PictureHandlers, "_stream", stall):
+        with patch.object(pictures, "send_in_pieces", stall):
             self.console.connect().send("GET", f"/pictures/{name}")
         with patch.object(app, "HTTP_REQUESTS_MAX", 1):
             self.assertEqual(self.console.api("GET", "/inventory").status, 200)

@@ -1,0 +1,80 @@
+"""The HTTP handlers that serve scripts, styles, the icon and the operator's page."""
+
+from __future__ import annotations
+
+from io import BytesIO
+from typing import TYPE_CHECKING
+from urllib.parse import unquote
+
+from twisted.internet.defer import succeed
+
+from cartnet.base.errors import ApiError
+from cartnet.web.files.downloads import WRITE_BYTES, send_in_pieces
+from cartnet.web.http.file_cache import FileCache, respond_with_file
+from cartnet.web.http.responses import respond
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from cartnet.shop.settings.cache import SettingsCache
+    from cartnet.web.http.channel import HttpRequest
+    from cartnet.web.pages.static_files import StaticFile, StaticFiles
+
+
+class AssetHandlers:
+    """Serves the files of this release and of the theme, which are kept in memory.
+
+    :ivar download_count: the number of large files that are being sent.
+    """
+
+    def __init__(
+        self, files: StaticFiles, cache: FileCache, settings: SettingsCache
+    ) -> None:
+        self._files = files
+        self._cache = cache
+        self._settings = settings
+        self.download_count = 0
+
+    async def download(
+        self, request: HttpRequest, path_params: Mapping[str, str]
+    ) -> bytes:
+        """Serve a file under ``/static``."""
+        name = unquote(path_params["name"])
+        if file := self._files.asset(path_params["version"], name):
+            self._cache.add(request, file)
+        body = _respond_if_found(request, file)
+        if len(body) <= WRITE_BYTES:
+            return body
+        content = BytesIO(body)
+        self.download_count += 1
+        try:
+            await send_in_pieces(request, lambda size: succeed(content.read(size)))
+        finally:
+            self.download_count -= 1
+        return b""
+
+    async def favicon(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+        """Redirect to the shop's logo, or serve the default icon."""
+        if logo := self._settings.current.logo:
+            location = f"/pictures/{logo}?width=160"
+            return respond(request, b"", 302, {"Location": location})
+        icon = self._files.asset(self._files.version, "icon.svg")
+        if icon is None:
+            return respond(request, b"", 204)
+        return respond_with_file(request, icon)
+
+    async def operator_page(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+        """Serve the operator's page, which has the shop's name and currency."""
+        await self._settings.get()
+        return _respond_if_found(request, self._files.page("operator.html"))
+
+
+async def redirect_to_operator(request: HttpRequest, _: Mapping[str, str]) -> bytes:
+    """Redirect ``/operator/`` to the address without the final slash."""
+    return respond(request, b"", 308, {"Location": "/operator"})
+
+
+def _respond_if_found(request: HttpRequest, file: StaticFile | None) -> bytes:
+    if file is None:
+        raise ApiError("not_found", "there is no such page or file in this release")
+    return respond_with_file(request, file)
