@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base.resources import resource
 from cartnet.config.groups import is_group_section
-from cartnet.config.sections import UNSET, Section, read_ini
+from cartnet.config.sections import UNSET, ConfigurationError, Section, read_ini
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 
 if TYPE_CHECKING:
@@ -21,6 +21,8 @@ FILE_NAME: Final = "cartnet.ini"
 
 DEMO_NAME: Final = "demo"
 """The name of the demo's cluster, and of any cluster whose file gives no name."""
+
+_PORT_SECTIONS: Final = ("console", "admin")
 
 
 def needs_demo_defaults(values: Mapping[str, Mapping[str, str]]) -> bool:
@@ -34,10 +36,19 @@ def add_demo_defaults(sections: dict[str, Section]) -> None:
 
     Nothing else is taken from the demo, so fault injection stays off.
     """
-    demo = read_ini(resource(FILE_NAME).read_text("utf-8"), FILE_NAME)
+    path = resource(FILE_NAME)
+    demo = read_ini(path.read_text("utf-8"), FILE_NAME)
+    # In an editable installation, this is the checkout's file, which users may edit.
+    if needs_demo_defaults(demo) or any(
+        "listen" not in demo.get(name, {}) for name in _PORT_SECTIONS
+    ):
+        raise ConfigurationError(
+            f"The demo's groups or ports are missing from {path}. Restore that file,"
+            " and add your sections to it or keep them in another folder."
+        )
     for name in filter(is_group_section, demo):
         sections[name] = Section(sections["cluster"].source, name, demo[name])
-    for name in ("console", "admin"):
+    for name in _PORT_SECTIONS:
         sections[name].set_default("listen", demo[name]["listen"])
     if "stripe" in sections and not sections["shop"].has("url"):
         _use_console_as_url(sections["console"], sections["shop"])

@@ -99,3 +99,11 @@ def test_twistd_and_the_tools_accept_the_file(
 
     assert main(["config"]) == 0
     assert f"[admin]\nlisten = {DEMO.admin_listen}\n" in capsys.readouterr().out
+
+
+def test_overwritten_demo_file_is_reported(tmp_path, monkeypatch) -> None:
+    (tmp_path / "cartnet.ini").write_text(MAIL)
+    monkeypatch.setattr("cartnet.config.demo_defaults.resource", tmp_path.joinpath)
+
+    with pytest.raises(ConfigurationError, match="Restore that file"):
+        parse(MAIL, "x.ini")
