@@ -12,7 +12,7 @@ export function termsCheckbox({ settings }) {
     "aria-describedby": "accept-error",
     onchange: () => error.set(""),
   });
-  const link = h("a", { target: "_blank", rel: "noopener" });
+  const link = h("a", { href: "/", target: "_blank", rel: "noopener" });
   const error = errorMessage("accept-error", input);
   const element = h(
     "div",
