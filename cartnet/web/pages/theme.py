@@ -15,7 +15,7 @@ from cartnet.config.ini_text import decode
 from cartnet.replication.storage.owner import StartError
 from cartnet.web.pages.theme_markup import SlotParser, check_styles
 
-THEME_MIB_MAX: Final = 32
+THEME_BYTES_MAX: Final = 32 * 1024**2
 """The largest total size of a theme's files, which are kept in memory."""
 
 _SLOTS: Final = ("head.html", "header.html", "footer.html", "product.html")
@@ -96,9 +96,10 @@ def _read_files(folder: Path) -> dict[str, bytes]:
         with _errors_in(path := folder / name):
             if name in _SOURCES or _MEDIA.fullmatch(name):
                 size += path.stat().st_size
-                if size > THEME_MIB_MAX * 1024**2:
+                if size > THEME_BYTES_MAX:
+                    limit = THEME_BYTES_MAX // 1024**2
                     raise ValueError(
-                        f"The theme exceeds {THEME_MIB_MAX} MiB. Use smaller files."
+                        f"The theme exceeds {limit} MiB. Use smaller files."
                     )
                 if not path.resolve().is_relative_to(folder.resolve()):
                     raise ValueError("This links out of the theme. Use a copy instead.")

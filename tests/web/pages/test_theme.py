@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from cartnet.replication.storage.owner import StartError
 from cartnet.web.pages.static_files import TYPES
-from cartnet.web.pages.theme import THEME_MIB_MAX, Theme, load_theme
+from cartnet.web.pages.theme import THEME_BYTES_MAX, Theme, load_theme
 from cartnet.web.pages.theme_markup import SlotParser, check_styles
 
 EXAMPLE = Path(__file__).parents[3] / "examples" / "theme"
@@ -107,7 +107,7 @@ def test_wrong_folder(tmp_path: Path) -> None:
 
 def test_size_limit_applies_to_the_sum(tmp_path: Path) -> None:
     load(tmp_path, {"theme.css": "", "static/b.png": ""})
-    os.truncate(tmp_path / "static/b.png", THEME_MIB_MAX * 1024**2)
+    os.truncate(tmp_path / "static/b.png", THEME_BYTES_MAX)
     with pytest.raises(StartError, match="exceeds 32 MiB"):
         load_theme(tmp_path)
 
