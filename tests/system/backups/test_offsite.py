@@ -205,6 +205,7 @@ def test_restore_to_the_moment_before_a_bad_import(tmp_path):
             old.stop()
             old.start_all()  # The next order is in a later chain.
             dropped.append(buy(ada))
+        wait_until_uploaded(old)  # The uploader may still be starting.
         old.stop()
 
     with temporary_cluster(tmp_path / "new", ONE_SERVER, extra=extra) as new:

@@ -151,6 +151,10 @@ def test_three_hosts_stop_in_turn(tmp_path, hosts):
                 buy(ada)
                 old.stop(host)
                 assert NOT_UPLOADED not in old.out(host)
+                if host == "0":
+                    # On a busy machine, the next leader's uploader takes longer to
+                    # start than a stopping process waits.
+                    wait_for_chains(old, 2)
         old.warnings.append(f"warning  {NOT_UPLOADED}.*\n")
         old.stop(hosts[2])
 
