@@ -49,7 +49,8 @@ def configured(
     """Yield a new cluster with a public shop's settings, which is not yet started."""
     precompile(source)
     with (
-        TemporaryDirectory() as folder,
+        # A scheduled backup can outlive the killed server, and still write its log.
+        TemporaryDirectory(ignore_cleanup_errors=True) as folder,
         checked_cluster(ProcessCluster(Path(folder), groups, **options)) as cluster,
     ):
         cluster.environment = {"PYTHONPATH": str(source)}
