@@ -8,7 +8,6 @@ from decimal import ROUND_HALF_UP, Decimal
 from typing import Any, Final
 
 from cartnet.base.limits import DESCRIPTION_CHARACTERS_MAX, STOCK_MAX
-from cartnet.importer.fields.cells.html_markdown import to_markdown
 from cartnet.importer.fields.cells.html_text import plain_text
 from cartnet.web.woocommerce.product_body import SALE_DATES
 from cartnet.web.woocommerce.wire import WooError, invalid, to_flag
@@ -56,6 +55,9 @@ def to_change(
     if "global_unique_id" in new:
         change["gtin"] = new["global_unique_id"]
     if isinstance(html := new.get("description"), str):
+        # Import it only now, because the Markdown parser costs every server memory.
+        from cartnet.importer.fields.cells.html_markdown import to_markdown
+
         change["description"] = plain_text(html)[:DESCRIPTION_CHARACTERS_MAX]
         change["description_markdown"] = to_markdown(html, keeps_lines=True).text
     if is_variable and change.keys() - _SHARED:
