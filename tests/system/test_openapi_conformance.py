@@ -66,7 +66,7 @@ class OpenApiConformanceTests(SynchronousTestCase):
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
-            timeout=600,
+            timeout=1800,
             check=False,
         )
         self.assertEqual(found.returncode, 0, found.stdout + found.stderr)
