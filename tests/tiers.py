@@ -35,6 +35,11 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         choices=TIERS,
         help="which tests to run (default: standard, or all tests in the given paths)",
     )
+    parser.addoption(
+        "--no-skips",
+        action="store_true",
+        help="fail if a test is skipped, for example because a program is missing",
+    )
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -53,6 +58,16 @@ def pytest_collection_modifyitems(
     deselected = [item for item in items if tier_of(item) not in included]
     items[:] = [item for item in items if tier_of(item) in included]
     config.hook.pytest_deselected(items=deselected)
+
+
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    config = session.config
+    if not config.getoption("no_skips") or hasattr(config, "workerinput"):
+        return
+    reporter = config.pluginmanager.get_plugin("terminalreporter")
+    if reporter.stats.get("skipped"):
+        session.shouldfail = "tests were skipped, which --no-skips forbids"
+        session.exitstatus = session.exitstatus or pytest.ExitCode.TESTS_FAILED
 
 
 def selected_tier(config: pytest.Config) -> str:
