@@ -18,6 +18,9 @@ ANN = {"username": "ann", "password": "correct horse"}
 SHOPPING = "^/api/v1/(account|cart|checkout|orders|session)"
 """The paths that customers use. The operator's run covers all others."""
 
+RUN_TIMEOUT_SECONDS = 1800
+"""The operator's run takes over ten minutes on a busy machine."""
+
 CONFIGURATION = """
 # These calls have rules that their schemas do not express: they encode an e-mail
 # address, look up a country, decode a cursor or a host:port, compare one argument with
@@ -66,7 +69,7 @@ class OpenApiConformanceTests(SynchronousTestCase):
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
-            timeout=1800,
+            timeout=RUN_TIMEOUT_SECONDS,
             check=False,
         )
         self.assertEqual(found.returncode, 0, found.stdout + found.stderr)

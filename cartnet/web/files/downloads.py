@@ -26,8 +26,8 @@ if TYPE_CHECKING:
     from cartnet.web.http.requests import CallDispatcher
 
 WRITE_BYTES: Final = 128 * 1024
-"""A larger picture or asset is sent in pieces of this size. Otherwise each slow client
-would hold a copy of it.
+"""Pictures and assets are sent in pieces of this size, so that the server does not
+buffer a whole file for each slow client.
 """
 
 

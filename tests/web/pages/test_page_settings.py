@@ -29,7 +29,7 @@ class SettingsTests(PagesTestCase):
         return [json.loads(each) for each in page.texts("script[@id='shop-settings']")]
 
     def test_pages_include_the_public_settings(self) -> None:
-        """They equal the API's even in key order, as scripts compare the JSON text."""
+        """The key order matches the API too, because scripts compare the JSON text."""
         self.assertEqual(self.embedded("/"), [self.console.api("GET", "/shop").json])
 
         self.change(name="</script><!--<script> \\< &amp; Zoë")
