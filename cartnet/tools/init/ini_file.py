@@ -70,7 +70,7 @@ encryption_key = {encryption_key}
 # access_key = ...
 # secret_key = ...
 
-# The mail server for order confirmations and alerts (docs/orders.md).
+# The mail server for order confirmations and alerts (docs/mail.md).
 # [mail]
 # server = mail.example
 # user = shop@{domain}
