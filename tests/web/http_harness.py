@@ -16,6 +16,7 @@ from twisted.internet.testing import StringTransportWithDisconnection
 from twisted.logger import LogEvent, Logger
 from zope.interface import directlyProvides
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.resources import resource
 from cartnet.base.versions import NEWEST
@@ -52,6 +53,7 @@ from cartnet.web.websocket.server import WebSocketServer
 from cartnet.web.woocommerce.api import WooCommerceApi
 from cartnet.web.woocommerce.approval import AppApproval
 from tests.shop.api.groups_fixture import REQUEST_TIMEOUT, ShopFixture
+from tests.shop.market import Market
 from tests.shop.memory import MemoryGroup, counting_bytes, memory_seams
 
 HOST = "shop.example:8080"
@@ -262,29 +264,9 @@ class ConsoleHarness:
         theme: Theme | None = None,
     ) -> None:
         self.crowded = False
-        self.shop = ShopFixture(OPERATOR_PASSWORD).open()
-        self.clock = self.shop.clock
-        balancers = MemoryGroup("lb", "balancer", self.clock)
-        memories = (balancers, self.shop.shard, self.shop.inventory)
-        clients = {each.name: FakeGroupClient(self, each) for each in memories}
-        self.topology = Topology("test", tuple(each.group for each in memories))
-        environment = replace(
-            memory_seams(self.clock, counting_bytes()),
-            is_low_on_descriptors=lambda: self.crowded,
-        )
         self.events: list[LogEvent] = []
         log = Logger(observer=self.events.append)  # type: ignore[arg-type]
-        self.catalogue = CatalogueCache(cast("Any", clients["it"]))
-        self.settings = SettingsCache(settings or Settings())
-        self.router = Router(
-            self.topology,
-            cast("Any", clients),
-            self.catalogue,
-            environment,
-            REQUEST_TIMEOUT,
-            log,
-            settings=self.settings,
-        )
+        clients, environment = self._open_shop(settings or Settings(), log)
         self.cluster = FakeCluster(self.topology)
         self.observer = FakeObserver()
         self.meters = ConsoleMetrics()
@@ -326,6 +308,7 @@ class ConsoleHarness:
             environment,
             approval,
         )
+        self._pdfs = PdfRenderer(environment, log)
         self.site = ConsoleSite(
             self.calls,
             self.sockets.resource,
@@ -338,7 +321,7 @@ class ConsoleHarness:
             pictures=pictures,
             settings=self.settings,
             proxies=proxies,
-            pdfs=PdfRenderer(environment, log),
+            pdfs=self._pdfs,
             caching=caching,
             is_demo=is_demo,
             origins=origins,
@@ -347,6 +330,33 @@ class ConsoleHarness:
             theme=theme,
         )
         self.refresh_catalogue()
+
+    def _open_shop(
+        self, settings: Settings, log: Logger
+    ) -> tuple[dict[str, Any], Environment]:
+        """Set up the shop, and return its group clients and its environment."""
+        self.shop = ShopFixture(OPERATOR_PASSWORD).open()
+        self.clock = self.shop.clock
+        balancers = MemoryGroup("lb", "balancer", self.clock)
+        memories = (balancers, self.shop.shard, self.shop.inventory)
+        clients = {each.name: FakeGroupClient(self, each) for each in memories}
+        self.topology = Topology("test", tuple(each.group for each in memories))
+        environment = replace(
+            memory_seams(self.clock, counting_bytes()),
+            is_low_on_descriptors=lambda: self.crowded,
+        )
+        self.catalogue = CatalogueCache(cast("Any", clients["it"]))
+        self.settings = SettingsCache(settings)
+        self.router = Router(
+            self.topology,
+            cast("Any", clients),
+            self.catalogue,
+            environment,
+            REQUEST_TIMEOUT,
+            log,
+            settings=self.settings,
+        )
+        return clients, environment
 
     def refresh_catalogue(self) -> None:
         """Update the console's cached catalogue from the inventory."""
@@ -399,8 +409,33 @@ class ConsoleHarness:
         )
 
     def stop(self) -> None:
+        self._pdfs.stop()
         self.router.stop()
         self.shop.stop()
+
+
+class MarketConsole(ConsoleHarness):
+    """The console on top of a ``Market``, which can have jobs, mail and Stripe."""
+
+    def __init__(self, market: Market, folder: Path, **options: Any) -> None:
+        self.market = market
+        super().__init__(folder, **options)
+
+    def _open_shop(
+        self, settings: Settings, log: Logger
+    ) -> tuple[dict[str, Any], Environment]:
+        market = self.market
+        self.clock, self.topology = market.clock, market.topology
+        self.catalogue, self.settings = market.catalogue, market.settings
+        self.router = market.router
+        return market.clients, market.environment
+
+    def refresh_catalogue(self) -> None:
+        """Do nothing, because a market's catalogue follows the inventory."""
+
+    def stop(self) -> None:
+        self._pdfs.stop()
+        self.market.stop()
 
 
 @dataclass
@@ -449,7 +484,13 @@ class HttpConnection:
         self.protocol.dataReceived(data)
 
     def send(
-        self, method: str, path: str, body: Any = None, **headers: str | None
+        self,
+        method: str,
+        path: str,
+        body: Any = None,
+        *,
+        http_version: str = "1.1",
+        **headers: str | None,
     ) -> None:
         """Send a request, omitting headers whose value is None."""
         data = body if isinstance(body, bytes) else b""
@@ -461,7 +502,7 @@ class HttpConnection:
             given["Content-Length"] = str(len(data))
         given |= {name.replace("_", "-"): value for name, value in headers.items()}
         lines = [f"{n}: {v}" for n, v in given.items() if v is not None]
-        head = "\r\n".join([f"{method} {path} HTTP/1.1", *lines, "", ""])
+        head = "\r\n".join([f"{method} {path} HTTP/{http_version}", *lines, "", ""])
         self.send_raw(head.encode("latin-1") + data)
 
     def request(
