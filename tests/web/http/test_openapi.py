@@ -6,7 +6,6 @@ import re
 from pathlib import Path
 from typing import Any
 
-import jsonschema_rs
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.shop.assembly.definitions import CALLS
@@ -15,6 +14,7 @@ from cartnet.web.files.routes import FILE_ROUTES
 from cartnet.web.http.openapi import document
 from cartnet.web.http.routes import PREFIX, ROUTES
 from tests.shop.pictures.replicas import PictureGroup
+from tests.web.http.openapi_client import Contract
 from tests.web.http_harness import PASSWORD, ConsoleHarness, asset_folder
 
 SAMPLES = {
@@ -157,7 +157,12 @@ class DocumentTests(SynchronousTestCase):
         self.assertEqual(sorted(route.call.name for route in ROUTES), sorted(calls))
 
     def test_every_operation_responds_as_documented(self) -> None:
-        """Every operation responds with its documented status, headers and body."""
+        """Every operation responds with its documented status, headers and body.
+
+        The ids are invented, so many of the responses are errors. See
+        ``test_openapi_results.py`` for each operation's success.
+        """
+        contract = Contract(self.document)
         for (method, path), operation in self.operations.items():
             call = operation["operationId"]
             token = self.console.token()
@@ -167,26 +172,8 @@ class DocumentTests(SynchronousTestCase):
             response = self.console.request(
                 method, fill(path), BODIES.get(call), Authorization=f"Bearer {token}"
             )
-            self.assertIn(str(response.status), operation["responses"], call)
             self.assertLess(response.status, 500, call)
-            documented = operation["responses"][str(response.status)]
-            for header in documented["headers"]:
-                if header != "Retry-After":
-                    self.assertIn(header.lower(), response.headers, call)
-            content = documented.get("content", {})
-            if "application/json" in content:
-                self.check(response.json, content["application/json"]["schema"])
-            elif not content:
-                self.assertEqual(response.body, b"", call)
-
-    def check(self, value: Any, schema: Any) -> None:
-        """Validate as generated clients do, which expect each field with a default."""
-        for each in self.document["components"]["schemas"].values():
-            fields = each.get("properties", {})
-            expected = [name for name in fields if "default" in fields[name]]
-            each["required"] = sorted({*each.get("required", ()), *expected})
-        whole = {**schema, "components": self.document["components"]}
-        jsonschema_rs.validate(whole, value)
+            contract.check_response(call, response)
 
     def test_requests_are_described_as_they_are_checked(self) -> None:
         """An operation's fields and parameters match its call's arguments."""

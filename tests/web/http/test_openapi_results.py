@@ -1,0 +1,339 @@
+"""Every operation of the OpenAPI document succeeds once, with a documented result.
+
+Call a new operation in one of the scenarios. Read a list while it has entries, because
+an empty list fits any schema.
+"""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from pkgutil import resolve_name
+
+import pytest
+from cryptography.hazmat.primitives.hashes import SHA1
+from cryptography.hazmat.primitives.twofactor.totp import TOTP
+
+from cartnet.base.errors import ApiError
+from cartnet.config.notifications import CUSTOMERS
+from cartnet.config.shop import ShopConfig
+from cartnet.shop.notifications.commands import RecordMailFailure, UpdateSubscriber
+from cartnet.web.http.openapi import document
+from tests.fake_stripe.server import FakeStripe
+from tests.shop.books.bookshop import ADDRESS, Bookshop
+from tests.shop.market import Market
+from tests.shop.memory import EPOCH
+from tests.shop.pictures import photos
+from tests.shop.pictures.replicas import PictureGroup
+from tests.shop.restores.test_review import RecoveredShop
+from tests.web.http.openapi_client import Client, Contract
+from tests.web.http_harness import PASSWORD, MarketConsole, asset_folder
+
+TESTED_ELSEWHERE = {
+    # It needs a mail server, and thus a running reactor.
+    "send_test_mail": "tests.shop.notifications.test_mail_check:CallTests"
+    ".test_a_repeated_call_gets_the_result_of_the_same_mail",
+}
+"""The operations that no scenario calls, each with a test in which it succeeds."""
+
+EMAIL = "ann@example.com"
+ANN = {"username": "ann", "password": PASSWORD}
+
+
+def manage_account(call: Client, shop: Bookshop) -> None:
+    call("create_account", **ANN)
+    ann = call("login", **ANN)["session"]
+    call("whoami", ann)
+    call("change_account", ann, email=EMAIL, password=PASSWORD)
+    call("get_account", ann)
+    call("change_password", ann, password=PASSWORD, new_password="soon forgotten")
+    call("logout", ann)
+    call("request_reset", username="ann")
+    reset = call("create_reset", user="ann")
+    call("reset_password", reset_token=reset["token"], **ANN)
+    call("end_sessions", user="ann")
+    call("delete_account", user="ann")
+
+
+def manage_staff(call: Client, shop: Bookshop) -> None:
+    call("create_account", **ANN)
+    call("put_staff", user="ann", rights=["orders"])
+    call("list_staff")
+    ann = call("login", **ANN)["session"]
+    call("get_rights", ann)
+
+    secret = call("begin_totp", ann, password=PASSWORD)["secret"]
+    generator = TOTP(base64.b32decode(secret), 6, SHA1(), 30)
+    code = generator.generate(shop.environment.wall()).decode()
+    recovery_codes = call("confirm_totp", ann, code=code)["recovery_codes"]
+    call("get_totp", ann)
+    call("disable_totp", ann, password=PASSWORD, code=recovery_codes[0])
+    call("require_totp", required=False)
+
+    call("create_token", name="parcels", rights=["orders"])
+    call("list_tokens")
+    call("remove_token", name="parcels")
+    call("create_app_key", name="erp", scope="read")
+    call("list_apps")
+
+
+def configure_shop(call: Client, shop: Bookshop) -> None:
+    version = call("get_settings")["version"]
+    call("change_settings", expected_version=version, headline="Books")
+    call("get_shop")
+    call("get_shop_id")
+    call("list_languages")
+    call("list_countries")
+    call("get_address_form", country="US")
+    call("describe")
+
+    rates = (
+        b"Country code,State code,Postcode / ZIP,City,Rate %,Tax name,Priority,"
+        b"Compound,Shipping,Tax class\nUS,CA,90210,,9.5,Sales tax,1,0,0,\n"
+    )
+    call("import_tax_table", file=rates)
+    call("get_tax_table")
+    call("remove_tax_table")
+
+
+def edit_pages(call: Client, shop: Bookshop) -> None:
+    call("preview_page", text="None.")
+    call("put_page", slug="terms", title="Terms", text="None.")
+    call("list_pages")
+    call("get_page", slug="terms")
+    call("remove_page", slug="terms")
+
+    call("put_redirects", redirects=[{"source": "/old", "target": "/"}])
+    call("import_redirects", file=call("export_redirects"))
+    call("list_redirects")
+    call("find_redirect", path="/old")
+    call("remove_redirect", source="/old")
+    call("clear_redirects")
+
+
+def edit_catalogue(call: Client, shop: Bookshop) -> None:
+    url = "https://old.example/pen.jpg"
+    call("preview_description", text="Blue.")
+    call("put_item", item="pen", name="Pen", price=200, stock=2, category="Office")
+    call("change_item", item="pen", picture=url)
+    call("change_items", items=[{"ids": ["pen"], "price": 300}])
+    picture = call("upload_picture", file=photos.small(1))["picture"]
+    call("use_picture_copy", url=url, picture=picture, items=["pen"])
+    call("find_picture_copies", urls=[url])
+    call("put_sale", sale="spring", percent="10")
+    shop.run(1)
+
+    call("list_sales")
+    call("get_inventory")
+    call("list_items")
+    call("get_item", item="pen")
+    call("get_items", ids="pen")
+    call("find_items", text="pen")
+    call("list_categories")
+    call("get_stock_summary")
+    call("get_feed_report")
+
+    call("remove_sale", sale="spring")
+    call("remove_item", item="pen")
+    call("reset_inventory")
+
+
+def import_items(call: Client, shop: Bookshop) -> None:
+    call("stage_items", batch="small", part=0, items=[{"item": "mug", "price": 1}])
+    call("import_items", batch="small", parts=1)
+
+    call("begin_import", batch="unwanted")
+    call("cancel_import", batch="unwanted")
+    call("begin_import", batch="big")
+    call("add_import_items", batch="big", part=0, items=[{"item": "mug", "price": 2}])
+    call("commit_import", batch="big", count=1)
+    shop.run(1)
+    call("get_import", batch="big")
+
+    edited = call("export_catalogue").replace(b"Mug", b"Cup")
+    call("import_catalogue", file=edited, preview="true")
+    call("load_sample")
+    call("count_sample")
+    call("remove_sample")
+
+
+def buy_as_guest(call: Client, shop: Bookshop) -> None:
+    call("put_discount", code="SPRING", percent="10")
+    guest = call("create_guest")["session"]
+    call("add_to_cart", guest, item="mug", quantity=1)
+    call("set_quantity", guest, item="mug", quantity=2)
+    call("merge_cart", guest, items=[{"item": "book", "quantity": 1}])
+    call("remove_from_cart", guest, item="book")
+    call("get_cart", guest)
+    choices = {"address": ADDRESS, "discount_code": "SPRING"}
+    call("quote", guest, **choices)
+    order = call("checkout", guest, contact={"email": EMAIL}, **choices)
+    call("list_orders", guest)
+    call("view_order", id=order["id"], access_key=order["access_key"])
+    call("list_discounts")
+    call("remove_discount", code="SPRING")
+
+    call("confirm_payment", id=order["id"], amount=order["total"], reference="r1")
+    call("cancel_order", id=order["id"])
+    call("confirm_refund", id=order["id"])
+    shop.run(2)
+    call("export_guest", email=EMAIL)
+    call("erase_guest", email=EMAIL)
+
+
+def fulfil_order(call: Client, shop: Bookshop) -> None:
+    call("start_invoice_series", prefix="R-", first=1)
+    placed = shop.buy()
+    order = placed["id"]
+    call("extend_payment", id=order, pay_by=placed["pay_by"] + 3600)
+    call("correct_order", id=order, contact={"email": EMAIL})
+    call("note_order", id=order, internal_note="Call first.")
+    call("annotate_order", id=order, internal_note="Called.")
+    call("issue_invoice", id=order)
+    call("confirm_payment", id=order, amount=placed["total"], reference="r1")
+    call("export_shipments")
+    call("mark_order", id=order, delivery="packed")
+    parcels = f"Order,Tracking number\n{placed['number']},JD0001\n"
+    call("import_shipments", file=parcels.encode())
+    call("ship_order", id=order)
+    call("refund_order", id=order, lines=[{"item": "mug", "quantity": 1}])
+    shop.run(3)
+
+    invoice = call("get_order", id=order)["documents"][0]["id"]
+    call("get_document", shop.ada, id=order, document=invoice)
+    call("download_document", shop.ada, id=order, document=invoice)
+    call("download_documents")
+    call("list_documents")
+    call("list_invoice_series")
+    call("get_tax_report")
+    call("find_orders")
+    call("page_orders")
+    call("list_order_events")
+    call("export_orders")
+    call("export_product_sales")
+    call("export_buyers")
+    call("export_journal")
+    call("export_tax_report")
+
+
+def handle_withdrawals(call: Client, shop: Bookshop) -> None:
+    shop.change_settings(withdrawal=True)
+    real = call("withdraw", name="Ada", email=EMAIL, contract="a mug")
+    junk = call("withdraw", name="Bob", email=EMAIL, contract="junk")
+    call("list_withdrawals")
+    call("resolve_withdrawal", id=real["id"])
+    call("discard_withdrawals", withdrawals=[junk["id"]])
+
+
+def manage_notifications(call: Client, shop: Bookshop) -> None:
+    webhook = call("put_webhook", url="https://erp.example/", paused=True)
+    call("list_webhooks")
+    call("remove_webhook", webhook=webhook["id"])
+
+    # No job sends mail here, so record what it would after a refusal.
+    store, order = shop.job_context().store, shop.buy()
+    failure = RecordMailFailure(
+        CUSTOMERS,
+        place=1,
+        order_id=order["id"],
+        number=order["number"],
+        event="placed",
+        first_tried_at=EPOCH,
+        why="550 User unknown",
+        due_at=EPOCH,
+        failed=1,
+    )
+    shop.wait(store.propose(UpdateSubscriber(CUSTOMERS, stopped=1)))
+    shop.wait(store.propose(failure))
+    call("list_receivers")
+    call("resume_receiver", name=CUSTOMERS)
+    call("list_undelivered_mail")
+    call("retry_mail")
+    call("discard_mail")
+
+
+def control_cluster(call: Client, shop: Bookshop) -> None:
+    call("get_cluster")
+    call("control_replica", name="s1r0", command="pause")
+    call("transfer", group="s1", to="s1r0")
+    call("get_shards")
+    call("create_shard", name="s3", addresses=["127.0.0.1:1"])
+    call("control_shard", shard="s1", action="close")
+
+
+def pay_by_card(call: Client, shop: RecoveredShop) -> None:
+    order = shop.buy()
+    shop.account.pay(call("start_payment", shop.ada, id=order)["url"])
+    assert call("check_payment", shop.ada, id=order)["status"] == "placed"
+    call("get_stripe_status")
+    shop.run(2)
+    assert call("get_overview")["sales"]
+
+    with pytest.raises(ApiError):
+        shop.staff("confirm_payment", order=order, amount=1, reference="twice")
+    call("list_unmatched_payments")
+    call("resolve_unmatched_payment", order=order, reference="twice")
+
+
+def review_restore(call: Client, shop: RecoveredShop) -> None:
+    shop.buy()
+    shop.recover()
+    assert call("get_restore_review")["review"]
+    call("finish_restore_review")
+
+
+SCENARIOS = (
+    manage_account,
+    manage_staff,
+    configure_shop,
+    edit_pages,
+    edit_catalogue,
+    import_items,
+    buy_as_guest,
+    fulfil_order,
+    handle_withdrawals,
+    manage_notifications,
+    control_cluster,
+)
+STRIPE_SCENARIOS = (pay_by_card, review_restore)
+
+
+@contextmanager
+def serve(shop: Market, contract: Contract, folder: Path) -> Iterator[Client]:
+    """Put a console in front of a shop, and stop both afterwards."""
+    pictures = PictureGroup(folder / "pictures").library
+    console = MarketConsole(shop, asset_folder(folder / "assets"), pictures=pictures)
+    try:
+        yield Client(contract, console)
+    finally:
+        pictures.stop()
+        console.stop()
+
+
+def test_every_operation_succeeds_as_documented(tmp_path: Path) -> None:
+    """The scenarios share one test, so that one process sees all of their calls."""
+    contract = Contract(document(secure=False))
+    for scenario in SCENARIOS:
+        shop = Bookshop(
+            shop=ShopConfig(url="https://shop.example"),
+            receivers=(CUSTOMERS,),
+            mail_link=lambda *args, **options: None,
+        )
+        with serve(shop, contract, tmp_path / scenario.__name__) as call:
+            scenario(call, shop)
+    for scenario in STRIPE_SCENARIOS:
+        with FakeStripe() as stripe:
+            shop = RecoveredShop(stripe)
+            with serve(shop, contract, tmp_path / scenario.__name__) as call:
+                scenario(call, shop)
+
+    assert contract.operations.keys() - contract.succeeded == set(TESTED_ELSEWHERE), (
+        "Each operation must be either in a scenario or in TESTED_ELSEWHERE."
+    )
+
+
+def test_the_named_tests_exist() -> None:
+    for name in TESTED_ELSEWHERE.values():
+        assert resolve_name(name).__name__.startswith("test_")
