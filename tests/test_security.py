@@ -1,4 +1,4 @@
-"""Each row of the table in ``docs/security.md`` names tests that exist.
+"""Each row of the table in ``SECURITY.md`` names tests that exist.
 
 The page states each claim, and this file lists the tests that prove it. After a change
 here, run with ``CARTNET_REWRITE=1`` to regenerate the table's last column.
@@ -15,7 +15,7 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 TOP = Path(__file__).resolve().parent.parent
-PAGE = TOP / "docs" / "security.md"
+PAGE = TOP / "SECURITY.md"
 
 EVIDENCE = {
     # TLS and peer identity
@@ -217,7 +217,7 @@ def evidence(line: int) -> Iterator[tuple[str, str]]:
 def cell(line: int) -> str:
     """Return the last table cell of a row, with links to its evidence."""
     return ", ".join(
-        f"ruff's `{name}`" if file == "ruff" else f"[{name}](../tests/{file})"
+        f"ruff's `{name}`" if file == "ruff" else f"[{name}](tests/{file})"
         for file, name in evidence(line)
     )
 
