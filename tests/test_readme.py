@@ -13,6 +13,8 @@ from cartnet.replication.rpc.requests import decode_request
 from cartnet.shop.assembly.definitions import CALL_TABLE, decode_arguments
 
 TOP = Path(__file__).resolve().parent.parent
+TOP_PAGES = ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md")
+MANUAL = sorted((TOP / "docs").glob("*.md"))
 
 
 def fenced(text: str, language: str) -> list[str]:
@@ -34,10 +36,10 @@ def resolve(named: str) -> Path:
 
 
 class ReadmeTests(SynchronousTestCase):
-    """Checks of the README and the pages under ``docs/``."""
+    """Checks of the pages at the top of the repository and under ``docs/``."""
 
     def documents(self) -> list[Path]:
-        return [TOP / "README.md", *sorted((TOP / "docs").glob("*.md"))]
+        return [*(TOP / name for name in TOP_PAGES), *MANUAL]
 
     def test_commands(self) -> None:
         """The README's test command is the one that CI runs."""
@@ -78,7 +80,19 @@ class ReadmeTests(SynchronousTestCase):
     def test_index(self) -> None:
         """The manual's index links to every page that is not a list of moved topics."""
         index = (TOP / "docs" / "README.md").read_text("utf-8")
-        pages = {path.name for path in self.documents()}
+        pages = {path.name for path in MANUAL}
 
         unlisted = pages - set(re.findall(r"\]\(([\w.-]+)\)", index))
         self.assertEqual(unlisted, {"README.md", "operations.md"})
+
+    def test_links_to_index(self) -> None:
+        """Every page links to the manual's index."""
+        index = TOP / "docs" / "README.md"
+        for path in self.documents():
+            link = f"]({index.relative_to(path.parent)})"
+            self.assertTrue(path == index or link in path.read_text("utf-8"), path)
+
+    def test_changelog(self) -> None:
+        """The changelog begins with the package's version."""
+        text = (TOP / "CHANGELOG.md").read_text("utf-8")
+        self.assertEqual(re.findall(r"(?m)^## (.+)$", text)[0], cartnet.__version__)
