@@ -15,15 +15,22 @@ from twisted.trial.unittest import SynchronousTestCase
 TOP = Path(__file__).resolve().parent.parent
 
 
+def read_pins(name: str) -> dict[str, str]:
+    """Return the versions in a list under ``.ci``. Each needs hashes and no URL."""
+    text = (TOP / ".ci" / name).read_text("utf-8")
+    assert "://" not in text
+    pinned = {}
+    for line in text.replace("\\\n", "").splitlines():
+        pin = re.fullmatch(r"([\w.-]+)==(\S+) .*--hash=sha256:\w{64}", line)
+        assert pin is not None, line
+        pinned[pin[1]] = pin[2]
+    return pinned
+
+
 class DeploymentTests(SynchronousTestCase):
     def test_pinned(self) -> None:
         """Each dependency is pinned to a valid version, with hashes and no URL."""
-        text = (TOP / ".ci" / "requirements.txt").read_text("utf-8")
-        pinned = {}
-        for line in text.replace("\\\n", "").splitlines():
-            pin = re.fullmatch(r"([\w.-]+)==(\S+) .*--hash=sha256:\w{64}", line)
-            assert pin is not None, line
-            pinned[pin[1]] = pin[2]
+        pinned = read_pins("requirements.txt")
         project = tomllib.loads((TOP / "pyproject.toml").read_text("utf-8"))
         required = (
             project["project"]["dependencies"] + project["build-system"]["requires"]
@@ -33,7 +40,13 @@ class DeploymentTests(SynchronousTestCase):
         for each in map(Requirement, required):
             if each.name != "cartnet":
                 self.assertIn(pinned[canonicalize_name(each.name)], each.specifier)
-        self.assertNotIn("://", text)
+
+    def test_manual_is_pinned_separately(self) -> None:
+        """The manual's generator is pinned, and ``.ci/run`` does not install it."""
+        project = tomllib.loads((TOP / "pyproject.toml").read_text("utf-8"))
+        for each in map(Requirement, project["dependency-groups"]["manual"]):
+            self.assertIn(read_pins("manual.txt")[each.name], each.specifier)
+            self.assertNotIn(each.name, read_pins("requirements.txt"))
 
     def test_upper_bounds(self) -> None:
         """A new installation gets no untested major release of Twisted or stripe."""
