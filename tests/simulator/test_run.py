@@ -17,7 +17,7 @@ from cartnet.verification.simulator.checks import convergence
 from cartnet.verification.simulator.options import FAULTS, draw
 from cartnet.verification.simulator.run import Simulation
 from cartnet.verification.workload.findings import GuaranteeViolation, LivenessTimeout
-from tests.released import RELEASES, source
+from tests.released import LATEST, RELEASES, source
 from tests.simulator.assertions import assert_clean, assert_reached
 from tests.simulator.processes import output_of
 from tests.simulator.profiles import DEFAULTS, ScriptedRun
@@ -104,6 +104,25 @@ class RunTests(SynchronousTestCase):
                 users=1,
                 think_seconds=0.2,
             )
+
+    def test_upgrade_crashes_end_with_the_bootstrap_faults(self) -> None:
+        """A crash that an upgrade has scheduled does not strike after the healing."""
+        options = replace(DEFAULTS, faults_while_forming=True, former=source(LATEST))
+        run = Simulation(1, options)
+        to_upgrade = ["s1r0", "s1r1", "s1r2"]
+
+        def inject_faults(seconds: float, pause_seconds: float) -> None:
+            run.cluster.run_for(seconds)
+            while to_upgrade:
+                name = to_upgrade.pop()
+                run.rollout.methods["down for a long time"](name)
+                run.rollout._processes.crash_before(name, lambda sql: True)
+
+        self.patch(run, "_inject_faults", inject_faults)
+
+        outcome = run.run(0.05)
+
+        self.assertEqual(outcome.status, 0, outcome.error)
 
     def test_waits_for_unflushed_hold(self) -> None:
         """A run waits for a stock hold to end even if it was not flushed yet."""

@@ -271,6 +271,8 @@ class Simulation:
         cluster.start()
         if self._options.faults_while_forming:
             self._inject_faults(BOOTSTRAP_FAULTS_SECONDS, BOOTSTRAP_PAUSE_SECONDS)
+            if self.rollout is not None:
+                self.rollout.disarm()
             self.nemesis.heal()
         self._wait_until(
             "the groups bootstrap", BOOTSTRAP_SECONDS_MAX, self._leaderless_groups

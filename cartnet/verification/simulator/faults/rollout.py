@@ -86,10 +86,14 @@ class Rollout:
         for _, action, name in due:
             action(name)
 
+    def disarm(self) -> None:
+        """Cancel the scheduled crashes that have not happened yet."""
+        self._processes.disarm()
+
     def end(self) -> None:
         """Install the new release on all remaining hosts. The caller restarts them."""
         self._due.clear()
-        self._processes.disarm()
+        self.disarm()
         for name in self._cluster.topology.names:
             if name in self._cluster.old_hosts:
                 self._install_new_release(name)
