@@ -12,7 +12,7 @@ from cartnet.ops.errors import ToolError
 from cartnet.ops.operator_login import OperatorPassword
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.tools.http_client import ConsoleSession
-from cartnet.web.files.sample import SAMPLE, SampleStatus
+from cartnet.web.files.sample.handlers import SAMPLE, SampleStatus
 
 if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration

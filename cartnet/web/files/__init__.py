@@ -9,8 +9,7 @@ Read in this order::
     download_audit.py    writes the staff's downloads to the audit log
     catalogue.py         imports and exports the catalogue
     plan_runners.py      reads large files and workbooks in a child process
-    sample.py            loads and removes the sample catalogue
-    sample_items.py      the items of the sample catalogue
+    sample/              loads and removes the sample catalogue
     csv_format.py        writes CSV files for spreadsheet programs
     order_export.py      streams orders as a CSV file
     order_rows.py        formats orders as CSV rows

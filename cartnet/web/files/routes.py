@@ -22,7 +22,7 @@ from cartnet.web.files import books_export
 from cartnet.web.files import upload_limits as uploads
 from cartnet.web.files.csv_format import DECIMALS, SEPARATORS
 from cartnet.web.files.redirect_plan import RedirectReport
-from cartnet.web.files.sample import SAMPLE, SampleStatus
+from cartnet.web.files.sample.handlers import SAMPLE, SampleStatus
 from cartnet.web.files.shipment_rows import ShipmentReport
 from cartnet.web.files.tax_plan import TaxTableReport
 

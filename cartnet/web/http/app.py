@@ -39,7 +39,7 @@ from cartnet.web.files.order_export import FILTERS, generate_orders
 from cartnet.web.files.order_totals import TOTALS_FILES
 from cartnet.web.files.pictures import PictureHandlers
 from cartnet.web.files.redirects import RedirectFileHandlers
-from cartnet.web.files.sample import SAMPLE, SampleHandlers
+from cartnet.web.files.sample.handlers import SAMPLE, SampleHandlers
 from cartnet.web.files.shipment_upload import ShipmentUpload
 from cartnet.web.files.tax_table import TaxTableUpload
 from cartnet.web.http.connection_info import CONNECTION, describe_connection

@@ -15,7 +15,7 @@ from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.search.calls import FindItemsArgs
 from cartnet.shop.search.forgiving import search
 from cartnet.shop.search.updates import searched_text
-from cartnet.web.files.sample_items import sample_items
+from cartnet.web.files.sample.items import sample_items
 from tests.shop.search.memory_index import MemoryIndex
 from tests.shop.search.sample_queries import NONSENSE, NOT_SOLD, QUERIES
 

@@ -11,8 +11,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.resources import resource
 from cartnet.shop.api.errors import still_upgrading
-from cartnet.web.files.sample import SAMPLE
-from cartnet.web.files.sample_items import sample_items
+from cartnet.web.files.sample.handlers import SAMPLE
+from cartnet.web.files.sample.items import sample_items
 from tests.shop.pictures.replicas import PictureGroup
 from tests.web.http_harness import ConsoleHarness, asset_folder
 

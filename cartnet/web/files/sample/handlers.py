@@ -15,7 +15,7 @@ from cartnet.shop.catalogue.calls import CHANGE_ITEM, GET_ITEMS, REMOVE_ITEM
 from cartnet.shop.catalogue.results import DescribedItems, Item
 from cartnet.shop.pictures.names import is_intact
 from cartnet.web.files.catalogue import require_catalogue_permission
-from cartnet.web.files.sample_items import sample_extras, sample_items
+from cartnet.web.files.sample.items import sample_extras, sample_items
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import reject_cross_origin
 from cartnet.web.http.responses import respond

@@ -1,0 +1,7 @@
+"""The sample catalogue, for trying out a new shop.
+
+Read in this order::
+
+    handlers.py    loads and removes the sample catalogue
+    items.py       the items of the sample catalogue
+"""
