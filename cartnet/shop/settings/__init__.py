@@ -11,6 +11,7 @@ Read in this order::
     validation.py      merges changes into the settings, and validates the result
     seller_fields.py   checks the address fields and the IBAN for e-invoices
     stripe_amounts.py  Stripe's currencies, minor units and minimum charges
+    sample.py          the settings of a trial shop
     payment_details.py  finds changes to where customers send their money
     tables.py          the row that stores the settings
     commands.py        the command that saves them

@@ -1,0 +1,28 @@
+"""The settings that ``cartnet sample --shop`` saves.
+
+Nothing else records that they are samples. The setup guide recognises them by their
+values, so each is one that no real shop would choose.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from cartnet.shop.settings.model import (
+    OTHER_COUNTRIES,
+    STANDARD_CLASS,
+    PaymentMethod,
+    ShippingMethod,
+    TaxRate,
+)
+
+SAMPLE_CURRENCY: Final = "EUR"
+
+SAMPLE_SETTINGS: Final = {
+    "shipping_methods": (
+        ShippingMethod("delivery", "Delivery (sample)", 490, (OTHER_COUNTRIES,)),
+        ShippingMethod("pickup", "Pickup (sample)", 0, pickup=True),
+    ),
+    "tax_rates": (TaxRate(country="DE", tax_class=STANDARD_CLASS, rate="10"),),
+    "payment_methods": (PaymentMethod("on_delivery", "Pay on delivery (sample)"),),
+}
