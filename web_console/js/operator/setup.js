@@ -1,5 +1,6 @@
 // The setup guide of a new shop. It disappears when it is complete or dismissed.
 
+import { SAMPLE_CURRENCY, SAMPLE_SETTINGS } from "../../generated/constants.js";
 import { ApiError, api } from "../lib/api.js";
 import { copyButton } from "../lib/clipboard.js";
 import { h, isRendered, setChildren } from "../lib/dom.js";
@@ -109,12 +110,13 @@ export class SetupChecklist {
     this.#loadSummary();
     if (this.#settings === null || this.#summary === null) return;
     this.#sample.update(this.model, this.#summary);
+    const samples = findSamples(this.#settings);
     const links = [
       productsStep(this.model, this.#summary),
-      ...Object.entries(SETTINGS_STEPS).map(
-        ([section, [title, explanation, isDone]]) =>
-          !isDone(this.#settings) && [`#settings?show=${section}`, title, explanation],
-      ),
+      ...Object.entries(SETTINGS_STEPS).map(([section, [title, explanation, isDone]]) => {
+        const text = isDone(this.#settings) ? samples[section] : explanation;
+        return text && [`#settings?show=${section}`, title, text];
+      }),
     ].filter(Boolean);
     const signature = JSON.stringify([links, this.#hasMail]);
     if (signature === this.#shownSignature) return;
@@ -159,6 +161,25 @@ export class SetupChecklist {
     this.element.replaceChildren();
     document.getElementById("title").focus();
   }
+}
+
+/** Return an explanation for each section that still has a value from `cartnet sample --shop`. */
+function findSamples(settings) {
+  const find = (list, ...fields) =>
+    settings[list].find((entry) =>
+      SAMPLE_SETTINGS[list].some((sample) => fields.every((name) => entry[name] === sample[name])),
+    );
+  const shipping = find("shipping_methods", "name");
+  const tax = find("tax_rates", "country", "rate");
+  const payment = find("payment_methods", "name");
+  // The owner may want this currency too, so its step ends with the last of the other samples.
+  const currency = settings.currency === SAMPLE_CURRENCY && (shipping || tax || payment);
+  return {
+    currency: currency && `The sample chose ${SAMPLE_CURRENCY}. If that is right, go on.`,
+    shipping: shipping && `Rename or remove “${shipping.name}”.`,
+    tax: tax && `Replace the made-up rate of ${tax.rate} %.`,
+    payment: payment && `Rename or turn off “${payment.name}”.`,
+  };
 }
 
 /** Return the step for products as `[href, title, explanation]`, or null if it is done. */
