@@ -19,6 +19,12 @@ if TYPE_CHECKING:
 
 _RESPONSE_SECONDS: Final = 120.0
 
+_TRIAL_NOTE: Final = """\
+The shop now has a sale, and samples of shipping, tax and payment on delivery.
+The tax rate is made up: 10 % in Germany, and none elsewhere.
+Before you sell, replace these under Settings, and check the currency.
+A trial order that you ship gets a real invoice number."""
+
 
 def console_url(configuration: Configuration) -> str:
     """Return the URL of the web server that is configured for this machine."""
@@ -31,15 +37,19 @@ def console_url(configuration: Configuration) -> str:
     return endpoint.local_url(endpoint.port)
 
 
-async def run(reactor: Any, url: str, password: OperatorPassword, remove: bool) -> str:
-    """Load or remove the sample catalogue, and return a line that says what changed.
+async def run(
+    reactor: Any, url: str, password: OperatorPassword, remove: bool, shop: bool
+) -> str:
+    """Load or remove the sample catalogue, and return a text that says what changed.
 
+    :param shop: whether to add the sample settings and a sale.
     :raises ToolError: if that fails.
     """
     console = ConsoleSession(reactor, url, _RESPONSE_SECONDS)
+    path = f"{SAMPLE}?shop=true" if shop else SAMPLE
     try:
         await console.log_in(password)
-        response = await console.request("DELETE" if remove else "POST", SAMPLE)
+        response = await console.request("DELETE" if remove else "POST", path)
     except ApiError as error:
         raise ToolError(one_line(error.message)) from None
     except OSError as error:
@@ -49,6 +59,18 @@ async def run(reactor: Any, url: str, password: OperatorPassword, remove: bool) 
     finally:
         await console.close()
     status = msgspec.convert(response, SampleStatus)
+    if shop and not status.shop:
+        raise ToolError(
+            "The web server's release has no --shop, so it loaded only the products."
+            " Upgrade it, and run this command again."
+        )
+    text = _describe_items(status, console.url, remove)
+    if status.sale_ended:
+        return f"{text} and ended their sale; the settings stay until you replace them"
+    return f"{text}\n{_TRIAL_NOTE}" if shop else text
+
+
+def _describe_items(status: SampleStatus, url: str, remove: bool) -> str:
     count = status.removed if remove else status.added
     items = f"{count} sample item{'' if count == 1 else 's'}"
     if remove:
@@ -56,4 +78,4 @@ async def run(reactor: Any, url: str, password: OperatorPassword, remove: bool) 
     if not count:
         return "the sample catalogue is already loaded"
     replaced = ", which replace the demo items A, B and C" if status.removed else ""
-    return f"added {items} (counting variants){replaced}; the shop is at {console.url}/"
+    return f"added {items} (counting variants){replaced}; the shop is at {url}/"

@@ -18,7 +18,14 @@ def add_parser(commands: Subparsers) -> None:
         "products stay as they are. In a new shop, the sample replaces the demo "
         "items A, B and C.",
     )
-    parser.add_argument(
+    action = parser.add_mutually_exclusive_group()
+    action.add_argument(
+        "--shop",
+        action="store_true",
+        help="also give a new shop a currency, shipping, tax, payment on delivery and "
+        "a sale",
+    )
+    action.add_argument(
         "--remove", action="store_true", help="remove the sample catalogue instead"
     )
 
@@ -30,6 +37,8 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
     url = parsed.url or sample.console_url(configuration)
     password = operator_password(parsed.password_file, configuration, parsed.url)
-    job = partial(sample.run, url=url, password=password, remove=parsed.remove)
+    job = partial(
+        sample.run, url=url, password=password, remove=parsed.remove, shop=parsed.shop
+    )
     print(command_reactor.run_reactor(job))
     return 0

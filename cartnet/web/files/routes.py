@@ -309,11 +309,21 @@ FILE_ROUTES: Final = (
         tag="tax-table",
     ),
     *(
-        FileRoute(method, SAMPLE, f"{verb}_sample", summary, SampleStatus)
-        for method, verb, summary in (
-            ("get", "count", "Count the sample items that the shop has"),
-            ("post", "load", "Add the sample items that the shop does not have yet"),
-            ("delete", "remove", "Remove the sample catalogue's items"),
+        FileRoute(method, SAMPLE, f"{verb}_sample", summary, SampleStatus, query=query)
+        for method, verb, summary, query in (
+            ("get", "count", "Count the sample items that the shop has", {}),
+            (
+                "post",
+                "load",
+                "Add the sample items that the shop does not have yet",
+                {"shop": {**_FLAG, "description": "add sample settings and a sale"}},
+            ),
+            (
+                "delete",
+                "remove",
+                "Remove the sample catalogue's items, and end their sale",
+                {},
+            ),
         )
     ),
 )

@@ -4,4 +4,5 @@ Read in this order::
 
     handlers.py    loads and removes the sample catalogue
     items.py       the items of the sample catalogue
+    trial_shop.py  adds the sample settings and a sale
 """

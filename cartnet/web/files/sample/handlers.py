@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from io import BytesIO
 from typing import TYPE_CHECKING, Final
+from urllib.parse import parse_qsl
 
 import msgspec
+from msgspec import UNSET, UnsetType
 
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import use_language
@@ -15,6 +17,8 @@ from cartnet.shop.catalogue.calls import CHANGE_ITEM, GET_ITEMS, REMOVE_ITEM
 from cartnet.shop.catalogue.results import DescribedItems, Item
 from cartnet.shop.pictures.names import is_intact
 from cartnet.web.files.catalogue import require_catalogue_permission
+from cartnet.web.files.csv_format import parse_flag
+from cartnet.web.files.sample import trial_shop
 from cartnet.web.files.sample.items import sample_extras, sample_items
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import reject_cross_origin
@@ -37,11 +41,15 @@ class SampleStatus(msgspec.Struct, frozen=True):
 
     :ivar removed: The number of items that the request removed. Loading the sample can
         remove the demo items A, B and C.
+    :ivar shop: True if the request also set up the sample settings, and else absent.
+    :ivar sale_ended: True if the request ended the sample sale, and else absent.
     """
 
     items: int
     added: int = 0
     removed: int = 0
+    shop: bool | UnsetType = UNSET
+    sale_ended: bool | UnsetType = UNSET
 
 
 class SampleHandlers:
@@ -69,10 +77,18 @@ class SampleHandlers:
         return respond(request, msgspec.json.encode(SampleStatus(len(samples))))
 
     async def load(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        """Import the sample items in the shop's language, skipping ids in use."""
+        """Import the sample items in the shop's language, skipping ids in use.
+
+        With ``?shop=true``, also save the sample settings and start a sale. A request
+        that was interrupted can be repeated.
+        """
         from cartnet.importer.writer import CsvExport
 
         shop, taken, samples = await self._look_up(request)
+        # Unlike read_query, this ignores unknown parameters, as earlier releases did.
+        query = parse_qsl(request.uri.decode("latin-1").partition("?")[2])
+        if sets_up_shop := parse_flag(dict(query), "shop"):
+            await trial_shop.require_new_shop(shop)
         info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
         with use_language(info.language):
             missing = [item for item in sample_items() if item.id not in taken]
@@ -89,19 +105,24 @@ class SampleHandlers:
             # A shop that is being upgraded refuses the fields of format version 8. Its
             # sample items then go without those fields.
             await shop.call_all([CHANGE_ITEM(**each) for each in extras], waits=False)
-        status = SampleStatus(len(samples) + added, added, removed)
+        if sets_up_shop:
+            await trial_shop.save_settings(shop)
+            await trial_shop.start_sale(shop, samples + [item.id for item in missing])
+        count = len(samples) + added
+        status = SampleStatus(count, added, removed, shop=sets_up_shop or UNSET)
         return respond(request, msgspec.json.encode(status))
 
     async def remove(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        """Remove the sample items."""
+        """End the sample sale and remove the sample items. The settings stay."""
         shop, _taken, samples = await self._look_up(request)
+        sale_ended = await trial_shop.end_sale(shop)
         for item in samples:
             try:
                 await shop.send_raw(REMOVE_ITEM(item=item))
             except ApiError as error:
                 if error.code != "not_found":  # A retry finds the item gone.
                     raise
-        status = SampleStatus(0, removed=len(samples))
+        status = SampleStatus(0, removed=len(samples), sale_ended=sale_ended or UNSET)
         return respond(request, msgspec.json.encode(status))
 
     async def _look_up(

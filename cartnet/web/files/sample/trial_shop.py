@@ -1,0 +1,125 @@
+"""Gives a new shop the sample settings and a sale, for ``cartnet sample --shop``."""
+
+from __future__ import annotations
+
+import re
+from itertools import count
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.config.notifications import CUSTOMERS
+from cartnet.shop.assembly.shop_info import GET_SHOP
+from cartnet.shop.notifications.calls import LIST_RECEIVERS
+from cartnet.shop.orders.calls import FIND_ORDERS
+from cartnet.shop.sales.calls import LIST_SALES, PUT_SALE, REMOVE_SALE
+from cartnet.shop.settings.calls import CHANGE_SETTINGS, GET_SETTINGS
+from cartnet.shop.settings.sample import SAMPLE_CURRENCY, SAMPLE_SETTINGS
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from cartnet.shop.sales.results import ListedSale
+    from cartnet.shop.settings.model import Settings
+    from cartnet.web.files.shop_client import ShopClient
+
+_SALE_ITEMS: Final = frozenset(("sample-teapot", "sample-lamp", "sample-cactus"))
+_SALE_PERCENT: Final = "20"
+
+
+class _Services(msgspec.Struct, frozen=True):
+    """The part of a ``get_shop`` response that says which services are configured."""
+
+    mail: bool
+    stripe: bool
+
+
+async def require_new_shop(shop: ShopClient) -> None:
+    """Refuse a shop that may be in real use, or a user who may not set it up."""
+    if sign := await _find_sign_of_use(shop):
+        raise ApiError(
+            "conflict",
+            f"The sample settings are only for a new shop, and this one has {sign}."
+            " Nothing was changed. To load only the products, run cartnet sample"
+            " without --shop.",
+        )
+    await shop.send(LIST_SALES(), waits=False)  # Fails until an upgrade is complete.
+
+
+async def _find_sign_of_use(shop: ShopClient) -> str | None:
+    settings = await shop.send(GET_SETTINGS())
+    if (await shop.send(FIND_ORDERS(limit=1))).orders:
+        return "orders"
+    if settings.version and not _are_samples(settings):
+        return "saved settings"
+    if (settings.tax, settings.shipping, settings.payment) != (None, None, "none"):
+        return "tax, shipping or payment in the [shop] section of cartnet.ini"
+    services = await shop.send(GET_SHOP().decoded_as(_Services))
+    if services.stripe:
+        return "a [stripe] section in cartnet.ini"
+    receivers = (await shop.send(LIST_RECEIVERS())).receivers
+    if services.mail or any(each.name == CUSTOMERS for each in receivers):
+        return "a [mail] section in cartnet.ini"
+    return None
+
+
+def _are_samples(settings: Settings) -> bool:
+    """Return whether the only save so far was that of the sample settings."""
+    return settings.version == 1 and all(
+        getattr(settings, name) == value for name, value in SAMPLE_SETTINGS.items()
+    )
+
+
+async def save_settings(shop: ShopClient) -> None:
+    """Add the sample settings to those of the configuration file."""
+    settings = await shop.send(GET_SETTINGS())
+    changes: dict[str, Any] = {
+        "currency": settings.currency or SAMPLE_CURRENCY,
+        "decimals": settings.decimals,  # The owner's prices keep their meaning.
+        "ask": tuple(dict.fromkeys(("name", "email", *settings.ask))),
+        **SAMPLE_SETTINGS,
+    }
+    try:
+        await shop.send_raw(CHANGE_SETTINGS(expected_version=0, **changes), waits=False)
+    except ApiError:
+        # A retry or a second run conflicts with the first.
+        if not _are_samples(await shop.send(GET_SETTINGS())):
+            raise
+
+
+async def start_sale(shop: ShopClient, samples: Iterable[str]) -> None:
+    """Start a sale of some of these sample items, unless it is already running."""
+    sales = (await shop.send(LIST_SALES())).sales
+    items = sorted(_SALE_ITEMS.intersection(samples))
+    # A sale that names no items would reduce all of the owner's.
+    if items and not any(map(_is_running_sample, sales)):
+        taken = {each.sale for each in sales}  # Ended sales keep their names.
+        name = next(name for n in count(1) if (name := f"sample-{n}") not in taken)
+        sale = PUT_SALE(sale=name, percent=_SALE_PERCENT, items=tuple(items))
+        await shop.send_raw(sale, waits=False)
+
+
+async def end_sale(shop: ShopClient) -> bool:
+    """End the sample sale, and return whether it was running."""
+    sale = None
+    try:
+        sales = (await shop.send(LIST_SALES(), waits=False)).sales
+        if sale := next(filter(_is_running_sample, sales), None):
+            await shop.send_raw(REMOVE_SALE(sale=sale.sale))
+    except ApiError as error:
+        # A leader of an older release refuses the call as unknown.
+        predates_sales = error.code == "bad_request" or error.details.get("upgrading")
+        if not predates_sales and error.code != "conflict":  # A retry finds it ended.
+            raise
+    return sale is not None
+
+
+def _is_running_sample(sale: ListedSale) -> bool:
+    return bool(
+        re.fullmatch(r"sample-\d+", sale.sale)
+        and (sale.state, sale.percent) == ("running", _SALE_PERCENT)
+        and sale.items
+        and _SALE_ITEMS.issuperset(sale.items)
+        and not (sale.categories or sale.groups)
+    )

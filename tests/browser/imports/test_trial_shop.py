@@ -1,0 +1,103 @@
+"""``cartnet sample --shop``, as a visitor and the owner see it."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers
+from tests.browser.operator_page import open_page
+from tests.browser.shops import (
+    change_settings,
+    expect_totals,
+    fill_address,
+    open_guest_checkout,
+    shown_order,
+)
+from tests.fake_stripe.server import FakeStripe
+from tests.system.clusters import temporary_cluster
+
+pytestmark = pytest.mark.full
+
+ADDRESS = {"name": "Robin", "line1": "Weg 1", "postcode": "10115", "city": "Berlin"}
+
+
+@pytest.fixture
+def shop(tmp_path):
+    with temporary_cluster(tmp_path / "cluster", UNREPLICATED, console=True) as cluster:
+        cluster.start_all()
+        result = cluster.tool("sample", "--shop")
+        assert (result.returncode, result.stderr) == (0, "")
+        assert "The tax rate is made up" in result.stdout
+        with cluster.operator() as operator:
+            yield ShopHelper(cluster, operator)
+
+
+@pytest.fixture
+def browsers(chromium, shop):
+    with open_browsers(chromium, shop.cluster) as browsers:
+        yield browsers
+
+
+def test_a_visitor_sees_the_whole_shop(browsers, shop):
+    page = browsers.page()
+    page.goto("/")
+    for price in ("€46.40", "€58.00"):
+        expect(page.locator(".item", has_text="Teapot")).to_contain_text(price)
+
+    page = open_guest_checkout(browsers.page(), {"sample-teapot": 1})
+    expect(page.locator("#address-country")).to_have_value("DE")
+    fill_address(page, ADDRESS)
+    for method in ("Delivery", "Pay on delivery"):
+        expect(page.get_by_role("main")).to_contain_text(f"{method} (sample)")
+    expect_totals(
+        page,
+        {"Subtotal": "€46.40", "Shipping": "€4.90", "Total": "€51.30", "10": "€4.66"},
+    )
+    page.locator("#confirm").click()
+    assert shown_order(page, shop)["total"] == 5130
+
+
+def test_the_setup_guide_asks_for_the_owners_settings(browsers, shop):
+    assert "ended their sale" in shop.cluster.tool("sample", "--remove").stdout
+    shop.put_item("mug", "Mug")
+    change_settings(shop, {"name": "Mine"})
+    page = open_page(browsers, shop, "")
+    steps = ["details", "currency", "shipping", "tax", "customers pay", "legal pages"]
+    links = page.locator(".setup a")
+    expect(links).to_contain_text(steps)
+
+    post = {"id": "delivery", "name": "Post", "price": 490, "countries": ["DE"]}
+    for settings, done in (
+        ({"shipping_methods": [post]}, ["shipping"]),
+        ({"tax_rates": [{"country": "DE", "rate": "19"}]}, ["tax"]),
+        ({"payment_methods": [{"id": "on_delivery"}]}, ["customers pay", "currency"]),
+    ):
+        change_settings(shop, settings)
+        page.reload()
+        steps = [each for each in steps if each not in done]
+        expect(links).to_have_count(len(steps))
+        expect(links).to_contain_text(steps)
+
+
+@pytest.mark.parametrize("section", ["[mail]", "[stripe]"])
+def test_refuses_a_shop_with_a_service(tmp_path, section):
+    with FakeStripe() as stripe:
+        # Nothing sends mail, so any port of the test's own will do.
+        port = stripe.url.rpartition(":")[2]
+        extra = {
+            "[mail]": f"[mail]\nserver = 127.0.0.1\nport = {port}\nfrom = a@b.test\n",
+            "[stripe]": f"[shop]\nurl = http://localhost\n{stripe.ini}",
+        }[section]
+        with temporary_cluster(
+            tmp_path / "cluster", UNREPLICATED, console=True, extra=extra
+        ) as cluster:
+            cluster.start_all()
+            result = cluster.tool("sample", "--shop")
+
+            assert (result.returncode, result.stdout) == (1, "")
+            assert f"has a {section} section" in result.stderr
+            with cluster.operator() as operator:
+                assert len(operator.call("get_inventory")["items"]) == 3
+                assert operator.call("get_settings")["version"] == 0
+                assert operator.call("list_sales")["sales"] == []
