@@ -5,9 +5,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import msgspec
-from msgspec.structs import replace
-
-from cartnet.shop.settings.sample import SAMPLE_SETTINGS
 
 if TYPE_CHECKING:
     from cartnet.shop.settings.model import Settings
@@ -22,11 +19,6 @@ class DetailChange(msgspec.Struct, frozen=True):
 
 
 def compare(before: Settings, after: Settings) -> tuple[DetailChange, ...]:
-    is_new_shop = not before.version and not before.has_unpaid_orders
-    if is_new_shop and after.payment_methods == SAMPLE_SETTINGS["payment_methods"]:
-        # The sample method names no account. A notice about it would alarm an owner who
-        # connects a mail server later, and never entered any payment details.
-        after = replace(after, payment_methods=())
     old, new = _details(before), _details(after)
     pairs = (DetailChange(n, old.get(n) or "", new.get(n) or "") for n in old | new)
     return tuple(each for each in pairs if each.old != each.new)

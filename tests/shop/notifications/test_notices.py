@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 
-import msgspec
 import pytest
 from cryptography.hazmat.primitives.hashes import SHA1
 from cryptography.hazmat.primitives.twofactor.totp import TOTP
@@ -21,7 +20,6 @@ from cartnet.shop.machines.owner_notices import OwnerNoticeRow
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mails.notice_mail import notice_mail
 from cartnet.shop.notifications.notice_job import NoticeJob, Owner
-from cartnet.shop.settings.sample import SAMPLE_SETTINGS
 from tests.shop import market
 from tests.shop.market import PASSWORD, Market
 
@@ -116,22 +114,6 @@ def test_other_changes_and_rejected_ones_send_nothing(shop):
         shop.ask("remove_token", shop.operator, name="till")
     shop.wait(shop.store.propose(SetOperatorPassword("hash")))
     assert shop.mails() == shop.audited() == []
-
-
-@pytest.mark.full
-@pytest.mark.parametrize(
-    ("earlier", "besides", "mails"),
-    [
-        ({}, {}, 0),
-        ({}, {"payment_text": "Pay Eve"}, 1),
-        ({"name": "Ann's"}, {}, 1),
-    ],
-)
-def test_sample_settings_alarm_nobody_and_hide_nothing(shop, earlier, besides, mails):
-    if earlier:
-        shop.change_settings(**earlier)
-    shop.change_settings(**msgspec.to_builtins(SAMPLE_SETTINGS), **besides)
-    assert len(shop.mails()) == mails
 
 
 def test_a_thief_gets_no_link_and_no_paragraph(shop):
