@@ -22,7 +22,8 @@ _RESPONSE_SECONDS: Final = 120.0
 _TRIAL_NOTE: Final = """\
 The shop now has a sale, and samples of shipping, tax and payment on delivery.
 The tax rate is made up: 10 % in Germany, and none elsewhere.
-Before you sell, replace these under Settings, and check the currency.
+Before you sell, end the sale with `cartnet sample --remove`.
+Then replace the other samples under Settings, and check the currency.
 A trial order that you ship gets a real invoice number."""
 
 

@@ -69,6 +69,7 @@ def test_the_setup_guide_asks_for_the_owners_settings(browsers, shop):
 
     post = {"id": "delivery", "name": "Post", "price": 490, "countries": ["DE"]}
     for settings, done in (
+        ({"shipping_methods": [{**post, "countries": ["*"]}]}, []),
         ({"shipping_methods": [post]}, ["shipping"]),
         ({"tax_rates": [{"country": "DE", "rate": "19"}]}, ["tax"]),
         ({"payment_methods": [{"id": "on_delivery"}]}, ["customers pay", "currency"]),

@@ -165,20 +165,26 @@ export class SetupChecklist {
 
 /** Return an explanation for each section that still has a value from `cartnet sample --shop`. */
 function findSamples(settings) {
-  const find = (list, ...fields) =>
-    settings[list].find((entry) =>
-      SAMPLE_SETTINGS[list].some((sample) => fields.every((name) => entry[name] === sample[name])),
-    );
-  const shipping = find("shipping_methods", "name");
-  const tax = find("tax_rates", "country", "rate");
-  const payment = find("payment_methods", "name");
+  const find = (list, fields, samples = SAMPLE_SETTINGS[list]) => {
+    const values = (entry) => JSON.stringify(entry, fields);
+    return settings[list].find((entry) => samples.map(values).includes(values(entry)));
+  };
+  // Under another name, the sample's delivery would still go everywhere for its low price.
+  const deliveries = SAMPLE_SETTINGS.shipping_methods.filter((method) => !method.pickup);
+  const shipping =
+    find("shipping_methods", ["name"]) ??
+    find("shipping_methods", ["id", "price", "countries"], deliveries);
+  const tax = find("tax_rates", ["country", "rate"]);
+  const payment = find("payment_methods", ["name"]);
   // The owner may want this currency too, so its step ends with the last of the other samples.
   const currency = settings.currency === SAMPLE_CURRENCY && (shipping || tax || payment);
   return {
-    currency: currency && `The sample chose ${SAMPLE_CURRENCY}. If that is right, go on.`,
-    shipping: shipping && `Rename or remove “${shipping.name}”.`,
+    currency: currency && `Prices are in ${SAMPLE_CURRENCY}. If that is wrong, change it first.`,
+    shipping: shipping && `Replace “${shipping.name}”, and set your own countries and prices.`,
     tax: tax && `Replace the made-up rate of ${tax.rate} %.`,
-    payment: payment && `Rename or turn off “${payment.name}”.`,
+    payment:
+      payment &&
+      `Anyone can order without paying first. Turn off “${payment.name}”, or rename it to keep it.`,
   };
 }
 

@@ -41,8 +41,8 @@ class SampleStatus(msgspec.Struct, frozen=True):
 
     :ivar removed: The number of items that the request removed. Loading the sample can
         remove the demo items A, B and C.
-    :ivar shop: True if the request also set up the sample settings, and else absent.
-    :ivar sale_ended: True if the request ended the sample sale, and else absent.
+    :ivar shop: True if the request also set up the sample settings, otherwise absent.
+    :ivar sale_ended: True if the request ended the sample sale, otherwise absent.
     """
 
     items: int
@@ -86,7 +86,8 @@ class SampleHandlers:
 
         shop, taken, samples = await self._look_up(request)
         # Unlike read_query, this ignores unknown parameters, as earlier releases did.
-        query = parse_qsl(request.uri.decode("latin-1").partition("?")[2])
+        text = request.uri.decode("latin-1").partition("?")[2]
+        query = parse_qsl(text, keep_blank_values=True)
         if sets_up_shop := parse_flag(dict(query), "shop"):
             await trial_shop.require_new_shop(shop)
         info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
