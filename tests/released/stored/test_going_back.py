@@ -156,7 +156,9 @@ def test_killed_at_each_step(cluster, orders):
         assert process.wait(CONDITION_SECONDS_MAX) == -signal.SIGKILL
         assert copies(cluster) == [f"{COPY_NAME}.part"]
     cluster.start("all")
-    eventually((cluster.folder / "db" / COPY_NAME).exists, "the copy exists")
+    eventually(
+        (cluster.folder / "db" / COPY_NAME).exists, "the copy exists", pause=0.02
+    )
     cluster.kill("all")
     for _ in range(2):
         cluster.start_all()

@@ -147,7 +147,11 @@ def test_kill_at_ten_moments(tmp_path: Path) -> None:
                 shop.importer.kill()
 
             def kill_leader_while_merging() -> None:
-                eventually(lambda: shop.job()["state"] != "staging", "it is committed")
+                eventually(
+                    lambda: shop.job()["state"] != "staging",
+                    "it is committed",
+                    pause=0.02,
+                )
                 shop.kill_leader()
 
             assert shop.run_import(1, {}) == (0, [])

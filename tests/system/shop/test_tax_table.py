@@ -30,7 +30,11 @@ def test_overlapping_uploads_survive_a_failover(tmp_path):
                 pool.submit(upload_tax_table, cluster, shop.session, file)
                 for file in FILES
             ]
-            eventually(lambda: "stage_tax_rates" in cluster.logs(), "a part is staged")
+            eventually(
+                lambda: "stage_tax_rates" in cluster.logs(),
+                "a part is staged",
+                pause=0.02,
+            )
             cluster.kill(leader)
             assert not any(each.done() for each in uploads)
             for each in uploads:
