@@ -38,7 +38,7 @@ Next:
 - Point {domain} to the shop, and open ports 80 and 443.
 - Log in at https://{domain}/operator. The password is under [operator] in
   {file}.
-- Fill in the bucket, [mail] and [alerts] in that file, and restart. Then test them:
+- Fill in the bucket, [mail] and [alerts] in that file. Test them before you restart:
   {doctor}"""
 
 _KEEP_A_COPY: Final = """

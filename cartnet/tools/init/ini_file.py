@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 _TEMPLATE: Final = """\
 # The configuration of {domain}. docs/configuration.md lists all keys.
-# After a change, run: systemctl restart cartnet
+# Check each change with cartnet doctor, and then run: systemctl restart cartnet
 #
 # Keep a private, current copy of this file OFF THE SERVER, such as in a password
 # manager. If the server is lost, the off-site backup cannot be read without it.
