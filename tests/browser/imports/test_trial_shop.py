@@ -16,6 +16,7 @@ from tests.browser.shops import (
 )
 from tests.fake_stripe.server import FakeStripe
 from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
 
 pytestmark = pytest.mark.full
 
@@ -79,6 +80,25 @@ def test_the_setup_guide_asks_for_the_owners_settings(browsers, shop):
         steps = [each for each in steps if each not in done]
         expect(links).to_have_count(len(steps))
         expect(links).to_contain_text(steps)
+
+
+def test_a_new_shop_at_the_same_address_gets_no_currency_warning(browsers, shop):
+    stored = "() => JSON.parse(localStorage.getItem('cartnet.currency'))"
+    page = open_page(browsers, shop, "items")
+    assert (
+        eventually(lambda: page.evaluate(stored), "it is stored")["currency"] == "EUR"
+    )
+    new = {**shop.operator.call("get_shop"), "currency": None, "settings_version": 0}
+    page.route("**/api/v1/shop", lambda route: route.fulfill(json=new))
+
+    page.reload()
+
+    notice = page.locator("#currency")
+    eventually(
+        lambda: notice.text_content() or not page.evaluate(stored)["currency"],
+        "the page has compared the currencies",
+    )
+    expect(notice).to_be_empty()
 
 
 @pytest.mark.parametrize("section", ["[mail]", "[stripe]"])

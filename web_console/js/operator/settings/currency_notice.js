@@ -11,13 +11,16 @@ const EXAMPLE_PRICE = 1250;
 export async function showCurrencyNotice(shop, element) {
   await shop.ready;
   if (shop.info === null) return;
-  const now = { currency: shop.info.currency, decimals: shop.info.decimals };
+  const { currency, decimals, settings_version } = shop.info;
+  const now = { currency, decimals, isSaved: settings_version > 0 };
   const before = readStored("currency", now);
   const accept = () => {
     writeStored("currency", now);
     element.replaceChildren();
   };
-  if (!changesPrices(before, now)) {
+  // Saved settings never disappear, so this is a new shop at the address of a trial.
+  const isOtherShop = before.isSaved && !now.isSaved;
+  if (isOtherShop || !changesPrices(before, now)) {
     accept();
     return;
   }
