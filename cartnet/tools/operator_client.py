@@ -330,8 +330,8 @@ def operator_password(
         hint = ""
         if given is None and isinstance(error, FileNotFoundError):
             hint = (
-                " this file is created on one host when a new shop first "
-                "starts, and no backup has it: cartnet ctl "
+                " has the shop started, and is this its folder? The file is created on "
+                "one host at the first start, and no backup has it: cartnet ctl "
                 "reset-operator-password creates a new password;"
             )
         raise ToolError(

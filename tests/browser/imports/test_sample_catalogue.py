@@ -12,7 +12,7 @@ from tests.browser.operator_page import dialog, open_page, open_view
 def test_one_click_loads_it(browsers: Browsers, shop: ShopHelper) -> None:
     page = open_page(browsers, shop, "")
     notice = page.get_by_role("region", name="Sample catalogue")
-    expect(notice).to_contain_text("replaces the demo products A, B and C")
+    expect(notice).to_contain_text("replaces any demo products")
     assert violations(page) == []
     notice.get_by_role("button", name="Load sample catalogue").click()
     notice.get_by_role("link", name="View shop").wait_for()

@@ -259,7 +259,7 @@ function importInvitation() {
         "p",
         { class: "muted" },
         "Drop a spreadsheet or an export from another shop here. You can preview the changes " +
-          "before you import. The import replaces the demo products A, B and C.",
+          "before you import. The import replaces any demo products.",
       ),
     ],
   });

@@ -62,7 +62,7 @@ export class SampleCatalogue {
         ]
       : [
           "Try your shop with a sample catalogue",
-          "It adds 16 products with pictures, and replaces the demo products A, B and C.",
+          "It adds 16 products with pictures, and replaces any demo products.",
           "Load sample catalogue",
         ];
     setText(this.title, title);
