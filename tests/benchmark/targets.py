@@ -1,4 +1,4 @@
-"""Compare with the latest release: ``python -m tests.benchmark.targets``.
+"""Compare with an earlier release: ``python -m tests.benchmark.targets``.
 
 The two versions run alternately in the demo's layout: twelve replicas and the web
 server in one process. In each round, each version starts once, on fresh data, and runs
