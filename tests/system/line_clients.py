@@ -13,9 +13,6 @@ RESPONSE_SECONDS_MAX = 60.0
 TOKENS: set[str] = set()
 """Every session token seen in a response, so that tests can check for leaks."""
 
-_KEEP_TOKEN_BYTES = re.sub(rb"[^\w-]", b" ", bytes(range(256)))
-"""A translation table that turns all other bytes into spaces."""
-
 
 def tokens_in(content: bytes) -> set[str]:
     """Return the known tokens whose secret part occurs in ``content``.
@@ -26,8 +23,7 @@ def tokens_in(content: bytes) -> set[str]:
     lengths = set(map(len, by_secret))
     return {
         by_secret[part]
-        for run in set(content.translate(_KEEP_TOKEN_BYTES).split())
-        if len(run) >= 20
+        for run in re.findall(rb"[\w-]{20,}", content)
         for length in lengths
         for start in range(len(run) - length + 1)
         if (part := run[start : start + length]) in by_secret
