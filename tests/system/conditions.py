@@ -14,6 +14,9 @@ CONDITION_SECONDS_MAX = 90.0
 POLL_SECONDS = 0.02
 POLL_SECONDS_MAX = 0.1
 
+BACKOFF_FRACTION = 0.05
+"""The share of the time waited so far that is added to each pause."""
+
 
 def eventually(
     condition: Callable[[], T | None], description: str, pause: float | None = None
@@ -32,5 +35,5 @@ def eventually(
         assert waited < CONDITION_SECONDS_MAX, (
             f"timed out after {CONDITION_SECONDS_MAX} s waiting for: {description}"
         )
-        backoff = min(POLL_SECONDS + waited / 20, POLL_SECONDS_MAX)
+        backoff = min(POLL_SECONDS + BACKOFF_FRACTION * waited, POLL_SECONDS_MAX)
         time.sleep(backoff if pause is None else pause)

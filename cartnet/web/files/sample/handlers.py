@@ -85,7 +85,7 @@ class SampleHandlers:
         from cartnet.importer.writer import CsvExport
 
         shop, taken, samples = await self._look_up(request)
-        # Unlike read_query, this ignores unknown parameters, as earlier releases did.
+        # Older clients may send unknown parameters, which read_query would reject.
         text = request.uri.decode("latin-1").partition("?")[2]
         query = parse_qsl(text, keep_blank_values=True)
         if sets_up_shop := parse_flag(dict(query), "shop"):

@@ -83,7 +83,7 @@ async def save_settings(shop: ShopClient) -> None:
     try:
         await shop.send_raw(CHANGE_SETTINGS(expected_version=0, **changes), waits=False)
     except ApiError:
-        # A retry or a second run conflicts with the first.
+        # If an earlier attempt has saved the samples, this save fails harmlessly.
         if not _are_samples(await shop.send(GET_SETTINGS())):
             raise
 

@@ -18,7 +18,7 @@ export async function showCurrencyNotice(shop, element) {
     writeStored("currency", now);
     element.replaceChildren();
   };
-  // Saved settings never disappear, so this is a new shop at the address of a trial.
+  // If the saved settings are gone, a new shop has replaced a trial at the same address.
   const isOtherShop = before.isSaved && !now.isSaved;
   if (isOtherShop || !changesPrices(before, now)) {
     accept();
