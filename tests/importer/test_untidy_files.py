@@ -161,6 +161,7 @@ def test_any_html_becomes_valid_text(pieces: list[str]) -> None:
     assert plain_line("".join(pieces)).isprintable()
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     "piece", ["<a ", "<!--", "</", "<![", '<a b="', "&#1", "<a b=c "]
 )

@@ -9,8 +9,8 @@ from tests.simulator.mutants.plans import PLANS, PROFILES
 from tests.simulator.mutants.search import MUTANTS, run, search
 from tests.simulator.profiles import NotReached, ScriptedRun, scripted
 
-STANDARD = {"M1", "M8", "M9", "M18", "M31", "M127"}
-"""A quick sample: commits, checkouts, digests, logs, keys and members."""
+STANDARD = {"M1"}
+"""Enough to show that the simulator can still catch a mutant."""
 
 
 @pytest.mark.standard

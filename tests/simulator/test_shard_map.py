@@ -251,7 +251,6 @@ class AddedShardTests(ShopTestCase):
         self.assert_served("lb2")
         self.assertIsNone(self.error("create_guest", via="lb2"))
 
-    @pytest.mark.standard
     def test_feed_waits_until_the_shard_is_declared_lost(self) -> None:
         self.assertEqual(self.error("lose_shard", name="s2"), "conflict")
         self.shop.kill("s2r0")

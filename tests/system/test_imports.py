@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.benchmark import layouts
@@ -82,7 +81,6 @@ class ImportTests(SynchronousTestCase):
 
         self.assertEqual(found, OWN)
 
-    @pytest.mark.standard
     def test_started_shop_has_imported_no_heavy_module(self) -> None:
         with layouts.configured(layouts.ONE_SERVER) as cluster:
             cluster.environment["PYTHONPROFILEIMPORTTIME"] = "1"

@@ -85,6 +85,7 @@ class SimulateTests(SynchronousTestCase):
             summarize(outcomes, 1.0, Path("a folder"))
         self.assertIn("--upgrade-from 'a folder' --trace", out.getvalue())
 
+    @pytest.mark.full
     def test_killed(self) -> None:
         """Killing the command leaves no worker processes behind."""
         seeds = ("--seeds", "1..1000", "--jobs", "2")

@@ -201,7 +201,6 @@ def test_sale_price_untracked_stock_and_category(
     assert not {"compare_at_price", "track_stock"} & {*saved}
 
 
-@pytest.mark.standard
 def test_import_export_and_reset(browsers: Browsers, shop: ShopHelper) -> None:
     """An import is previewed, replaces the demo items, and can be exported again.
 

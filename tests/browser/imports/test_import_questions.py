@@ -57,7 +57,6 @@ def test_page_asks_before_using_another_currency(
     assert euro_shop.price("page-ink") == 900
 
 
-@pytest.mark.standard
 @pytest.mark.parametrize("route", ["balancer", "console"])
 def test_command_line_uses_the_shops_currency(
     route: str, euro_shop: ShopHelper
@@ -160,7 +159,6 @@ def test_page_skips_bad_rows_with_one_click(
     assert euro_shop.price("page-jug") == 1200
 
 
-@pytest.mark.standard
 def test_command_line_skips_bad_rows(euro_shop: ShopHelper) -> None:
     cluster = euro_shop.cluster
     (cluster.folder / "bad.csv").write_text(BAD_ROWS.format("command"))

@@ -9,7 +9,6 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
-import pytest
 from msgspec.structs import replace
 
 from cartnet.base.i18n import use_language
@@ -20,8 +19,6 @@ from cartnet.shop.settings.model import PaymentMethod
 from tests.browser.browsers import Browsers
 from tests.browser.orders.test_invoices import IMPORT
 from tests.shop.documents.samples import CREDIT_NOTE, INVOICE, SAMPLES, SELLER
-
-pytestmark = pytest.mark.standard
 
 LANGUAGES = ("en", "de", "es", "fr", "de-CH", "en-GB")
 LATE = 1_798_759_800

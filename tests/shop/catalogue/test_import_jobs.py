@@ -117,6 +117,7 @@ def test_jobs_look_like_imports_in_one_entry(group, monkeypatch, seed):
     )
 
 
+@pytest.mark.full
 def test_no_step_costs_more_in_a_larger_catalogue():
     """That includes the removed items that a small catalogue has replaced."""
     costs = []

@@ -42,7 +42,6 @@ def wait_for_log(cluster: ProcessCluster, text: str) -> None:
     eventually(lambda: text in cluster.logs(), text)
 
 
-@pytest.mark.standard
 def test_clients(cluster: ProcessCluster) -> None:
     """Clients that offer ALPN and trust only the root can use both ports."""
     cluster.start_all()
