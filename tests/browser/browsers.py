@@ -79,6 +79,9 @@ class Browsers:
 
     def close(self) -> None:
         for context in self._contexts:
+            for page in context.pages:
+                # A handler that is still running would raise in the next test.
+                page.unroute_all(behavior="ignoreErrors")
             context.close()
 
     def check(self) -> None:

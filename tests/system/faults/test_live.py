@@ -115,12 +115,12 @@ class LiveCheckTests(SynchronousTestCase):
             done = cluster.tool(
                 "check",
                 "--live",
-                *("--seconds", "3", "--users", "2", "--seed", "5"),
+                *("--seconds", "15", "--users", "2", "--seed", "5"),
                 *("--report", "report.html", "--history", "history.jsonl"),
             )
             self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
             lines = done.stdout.splitlines()
-            self.assertIn("at test: 3 s, 2 users, seed 5, ", lines[0])
+            self.assertIn("at test: 15 s, 2 users, seed 5, ", lines[0])
             self.assertEqual(lines[-1], "clean")
             for guarantee in ("S1", "S2", "S5", "S6", "S8", "S9", "S10", "L1"):
                 (line,) = [each for each in lines if each.startswith(f"{guarantee} ")]
