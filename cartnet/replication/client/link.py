@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Protocol
 import msgspec
 from twisted.internet.defer import Deferred
 
-from cartnet.base.limits import CALLS_PER_LINK_MAX, CONNECT_SECONDS_MAX
+from cartnet.base.limits import CALLS_PER_LINK_MAX, HELLO_SECONDS_MAX
 from cartnet.replication.rpc.replies import BadReply, decode_reply
 
 if TYPE_CHECKING:
@@ -100,7 +100,9 @@ class Link:
         self._dialing = dialing = self._dial(
             self.member, self._on_line, self._on_closed
         )
-        dialing.addTimeout(CONNECT_SECONDS_MAX, self._clock)
+        # A slow handshake gets time to finish. Starting it again would add to the load
+        # that made it slow, until no handshake finished at all.
+        dialing.addTimeout(HELLO_SECONDS_MAX, self._clock)
         dialing.addCallbacks(self._on_connected, self._on_connect_failed)
 
     def _on_connected(self, connection: OutboundConnection) -> None:

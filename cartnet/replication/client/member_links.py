@@ -10,6 +10,7 @@ import msgspec
 from twisted.internet.defer import Deferred
 
 from cartnet.base.limits import (
+    CONNECT_SECONDS_MAX,
     LEADER_SEARCH_SECONDS_MAX,
     LEADER_SEARCH_SECONDS_MIN,
     SWEEP_SECONDS,
@@ -193,8 +194,12 @@ class MemberLinks:
         return waiter.ready
 
     def wait_for_member(self, link: Link, deadline: float) -> Deferred[bool]:
-        """Fire with True once ``link`` is connected, or False if connecting fails."""
-        waiter = _LinkWaiter(deadline)
+        """Fire with True once ``link`` is connected, or False if connecting fails.
+
+        The wait ends after ``CONNECT_SECONDS_MAX``, because the member may be hung. Its
+        handshake continues, for the benefit of later calls.
+        """
+        waiter = _LinkWaiter(min(deadline, self._clock.seconds() + CONNECT_SECONDS_MAX))
         if link.connected or self._stopped:
             waiter.ready.callback(link.connected)
             return waiter.ready

@@ -9,10 +9,13 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CALLS_PER_LINK_MAX,
+    CONNECT_SECONDS_MAX,
     RESPONSE_GRACE_SECONDS,
     SWEEP_SECONDS,
 )
 from cartnet.replication.client.group import CALLS_PER_GROUP_MAX, GroupClient
+from cartnet.verification.simulator.network import NetworkLink
+from cartnet.verification.simulator.world import World
 from tests.replication.client.scripted import ScriptedGroup, error, ok
 
 
@@ -59,6 +62,17 @@ class LeaderSearchTests(GroupClientTestCase):
             self.lead(leader)
             self.assertEqual(self.call(self.group.client()), {"by": leader})
         self.assertEqual([len(member.requests) for member in self.members], [1, 1, 1])
+
+    def test_slow_handshake_is_not_restarted(self) -> None:
+        """A leader is reached although connecting takes more than a second."""
+        group = ScriptedGroup(world=World(1, lambda: NetworkLink(delay_min=0.27)))
+        group.lead(0)
+        group.members[0].answer = lambda request: ok(by=0)
+
+        reply = group.run(group.client().call("checkout", {}, resend=True))
+
+        self.assertEqual(msgspec.json.decode(reply), {"by": 0})
+        self.assertEqual(len(group.members[0].connections), 1)
 
     def test_stays_with_leader(self) -> None:
         """Later calls go straight to the known leader, on the same connection."""
@@ -411,6 +425,21 @@ class MemberTests(GroupClientTestCase):
 
         self.assertEqual(caught.exception.code, "timeout")
         self.assertLess(self.clock.seconds(), 0.7)
+
+    def test_member_that_hangs_in_the_handshake(self) -> None:
+        """The call soon gives up, and a later one uses the same connection."""
+        member = self.members[2]
+        member.answer = lambda request: ok(replica="s1r2")
+        member.host.pause()
+        with self.assertRaises(ApiError) as caught:
+            self.call_member("s1r2", timeout=10)
+
+        self.assertEqual(caught.exception.code, "unavailable")
+        self.assertLess(self.clock.seconds(), CONNECT_SECONDS_MAX + 2 * SWEEP_SECONDS)
+
+        member.host.resume()
+        self.assertEqual(self.call_member("s1r2"), {"replica": "s1r2"})
+        self.assertEqual(len(member.connections), 1)
 
     def test_unknown_member(self) -> None:
         """An unknown name raises KeyError."""

@@ -91,6 +91,7 @@ class Credentials:
             "privateKey": private,
             "extraCertChain": intermediates,
         }
+        self._creators: dict[str | None, _ConnectionCreator] = {}
 
     def _renew(self) -> None:
         """Reload the certificate, key and CA files if they have changed.
@@ -113,7 +114,14 @@ class Credentials:
         return self._connection_creator(None)
 
     def _connection_creator(self, dialled: str | None) -> _ConnectionCreator:
+        # Building a context is slow, and a replica that is down is dialled many times
+        # a second.
         self._renew()
+        if dialled not in self._creators:
+            self._creators[dialled] = self._new_creator(dialled)
+        return self._creators[dialled]
+
+    def _new_creator(self, dialled: str | None) -> _ConnectionCreator:
         options = CertificateOptions(**self._own, raiseMinimumTo=TLSVersion.TLSv1_2)
         context = options.getContext()
         verify_peers(context, self._authorities, dialled)

@@ -189,6 +189,22 @@ class TlsTests(ReplicaPortCase):
         own.server_options()
         self.assertNotEqual(own._own["certificate"], old)
 
+    def test_context_is_shared_until_renewal(self) -> None:
+        own = self.credentials("s1r0", "required")
+        first, second = (
+            own.server_options().serverConnectionForTLS(None) for _ in "12"
+        )
+        for name in ("s1r0.pem", "s1r0-key.pem"):
+            (self.folder / name).unlink()
+        certificates.create_missing(self.folder, "demo", ["s1r0"], 90)
+        renewed = own.server_options().serverConnectionForTLS(None)
+
+        self.assertIs(first.get_context(), second.get_context())
+        self.assertNotEqual(
+            first.get_certificate(as_cryptography=True),
+            renewed.get_certificate(as_cryptography=True),
+        )
+
     async def test_traffic_is_encrypted(self) -> None:
         """The relay sees no plain text of the handshake."""
         await self.open("required")
