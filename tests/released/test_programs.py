@@ -27,7 +27,7 @@ from tests.released.conversation import (
 from tests.released.corrections import CORRECTED, add_ignored_weight, hide_staff
 from tests.released.player import Player, play, play_both
 
-STANDARD = {"0.7.0/selling", "0.1.0/http"}
+STANDARD = {"0.7.0/selling"}
 """The conversations of the standard tier."""
 
 

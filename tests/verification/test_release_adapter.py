@@ -23,8 +23,10 @@ CHECKS = {
 """A sample of checks that read Raft's state, wrap a replica's methods or read files."""
 
 
-@pytest.mark.standard
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.full
+@pytest.mark.parametrize(
+    "release", [*RELEASES[:-1], pytest.param(RELEASES[-1], marks=pytest.mark.standard)]
+)
 def test_checks_run_on_a_cluster_of_only_old_replicas(release: str) -> None:
     simulation = Simulation(1, replace(DEFAULTS, former=source(release)))
     cluster = simulation.cluster

@@ -344,6 +344,7 @@ class CommandTests(CheckCase):
         self.assertTrue(any("and 80 more" in line for line in lines))
 
 
+@pytest.mark.full
 class DamageTests(CheckCase):
     def test_row_altered(self) -> None:
         """A changed row is detected by that replica's digest."""

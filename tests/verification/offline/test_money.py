@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from typing_extensions import override
 
 from tests.verification.offline.test_check import CheckCase
@@ -16,6 +17,7 @@ FIRST_REFUND = "(SELECT MIN(refund) FROM refunds)"
 FIRST_RESTOCK = "(SELECT MIN(refund) FROM partial_returns)"
 
 
+@pytest.mark.full
 class MoneyFilesTests(CheckCase):
     """Each test damages the files of a shop with settings, codes and refunds."""
 

@@ -60,6 +60,7 @@ def shopping(tmp_path: Path) -> Iterator[ConsoleHarness]:
 
 
 @linux_only
+@pytest.mark.full
 @pytest.mark.parametrize("case", HUGE)
 def test_console_answers_400(case: str, shopping: ConsoleHarness) -> None:
     data, reason = HUGE[case]
