@@ -113,7 +113,9 @@ LISTENER_SWEEP_SECONDS: Final = 0.25
 """The interval between checks for expired connections, lines and requests."""
 
 CONNECT_SECONDS_MAX: Final = 1.0
-"""The timeout for connecting to a peer."""
+"""The timeout for a TCP connection to a replica. A call to one member also waits at
+most this long for its link.
+"""
 
 UNACKNOWLEDGED_SECONDS_MAX: Final = 2.0
 """The ``TCP_USER_TIMEOUT`` of outgoing connections (RFC 5482, Linux only): a connection

@@ -278,6 +278,7 @@ class GroupClient:
         """Send a call to one member, whether or not it leads, without retrying.
 
         :param timeout: total seconds allowed for connecting and for the reply.
+            Connecting gets at most ``CONNECT_SECONDS_MAX`` of them.
         :raises ApiError: the member's own error; ``unavailable`` if it cannot be
             reached; ``timeout`` if it did not reply.
         :raises KeyError: the group never had a member of this name.

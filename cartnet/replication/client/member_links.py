@@ -196,8 +196,9 @@ class MemberLinks:
     def wait_for_member(self, link: Link, deadline: float) -> Deferred[bool]:
         """Fire with True once ``link`` is connected, or False if connecting fails.
 
-        The wait ends after ``CONNECT_SECONDS_MAX``, because the member may be hung. Its
-        handshake continues, for the benefit of later calls.
+        Also fire with False at the deadline, or after ``CONNECT_SECONDS_MAX`` if that
+        is sooner, because the member may be hung. The handshake continues, so that
+        later calls can use the link.
         """
         waiter = _LinkWaiter(min(deadline, self._clock.seconds() + CONNECT_SECONDS_MAX))
         if link.connected or self._stopped:
