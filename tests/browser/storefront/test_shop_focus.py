@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from playwright.sync_api import Browser, Page, expect
+from playwright.sync_api import Browser, Locator, Page, expect
 
 from tests.browser.browsers import UNREPLICATED, Browsers, ShopHelper, open_browsers
 from tests.browser.shops import (
@@ -37,8 +37,12 @@ def browsers(chromium: Browser, own_shop: ShopHelper) -> Iterator[Browsers]:
         yield browsers
 
 
-def press(page: Page, name: str) -> None:
-    page.get_by_role("button", name=name).last.press("Enter")
+def press(parent: Page | Locator, name: str) -> None:
+    """Press a button with the keyboard, once it is visible.
+
+    ``Locator.press`` does not wait for that, but only visible buttons have their role.
+    """
+    parent.get_by_role("button", name=name).last.press("Enter")
 
 
 def expect_heading_focused(page: Page, name: str) -> None:
@@ -61,11 +65,11 @@ def test_removing_sold_out_lines(browsers: Browsers, own_shop: ShopHelper) -> No
         own_shop.put_item(name, name, stock=0)
 
     page.goto("/#/cart")
-    page.locator("#cart .line-note").get_by_label("Remove Cup").press("Enter")
+    press(page.locator("#cart .line-note"), "Remove Cup")
     expect(page.locator(".line-buy").get_by_label("Remove Jug")).to_be_focused()
 
     page.goto("/#/checkout")
-    page.locator(".review").get_by_label("Remove Jug").press("Enter")
+    press(page.locator(".review"), "Remove Jug")
     expect_heading_focused(page, "Your cart is empty")
 
 
