@@ -73,6 +73,22 @@ def test_removing_sold_out_lines(browsers: Browsers, own_shop: ShopHelper) -> No
     expect_heading_focused(page, "Your cart is empty")
 
 
+def test_a_redrawn_review_keeps_the_focus(
+    browsers: Browsers, own_shop: ShopHelper
+) -> None:
+    for name in ("Bowl", "Plate"):
+        own_shop.put_item(name, name)
+    page = open_guest_checkout(browsers.page(), {"Bowl": 1, "Plate": 1})
+    own_shop.put_item("Plate", "Plate", stock=0)
+    remove = page.get_by_role("button", name="Remove Plate")
+    remove.focus()
+
+    own_shop.put_item("Bowl", "Bowl", stock=0)
+
+    expect(page.get_by_role("button", name="Remove Bowl")).to_be_visible()
+    expect(remove).to_be_focused()
+
+
 def test_dismissing_an_error(browsers: Browsers, own_shop: ShopHelper) -> None:
     own_shop.put_item("Pot", "Pot")
     page = browsers.page()

@@ -372,6 +372,7 @@ export function lineNotes(shop, line, nextFocus) {
       {
         type: "button",
         class: "link-button small",
+        "data-focus": `${message} ${line.item}`,
         "aria-label": interpolate(ariaMessage, values),
         onclick: () => {
           nextFocus.focus({ preventScroll: true });
