@@ -260,9 +260,11 @@ def test_pickup(browsers: Browsers, shop: ShopHelper) -> None:
             "add_to_cart", {"item": shop.put_item("CUP", "Cup"), "quantity": 1}
         )
         choices = {"shipping_method": "shop", "payment_method": "on_delivery"}
-        order = customer.call("checkout", choices)
+        order = customer.call("checkout", {**choices, "contact": {"name": "Robin"}})
     page = open_order(browsers, shop, order)
     expect(page.locator(".slip")).to_contain_text("The customer collects this order")
+    expect(card(page, "Customer")).to_contain_text("Robin")
+    expect(page.get_by_role("button", name="Copy address")).to_have_count(0)
     click_action(page, "Mark as ready to collect")
     expect(card(page, "History")).to_contain_text("Ready to collect")
     click_action(page, "Mark as collected …")

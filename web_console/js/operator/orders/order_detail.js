@@ -410,7 +410,7 @@ export class OrderDetail {
           ),
         name && h("p", { class: "order-name", dir: "auto" }, name),
         address && h("p", { class: "typed", dir: "auto" }, address),
-        postalAddress && h("div", {}, copyButton(postalAddress, "Copy address")),
+        address && h("div", {}, copyButton(postalAddress, "Copy address")),
         email &&
           h("p", {}, h("a", { href: `mailto:${encodeURIComponent(email)}` }, h("bdi", {}, email))),
         phone &&
