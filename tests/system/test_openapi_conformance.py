@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
 import sysconfig
@@ -17,6 +18,8 @@ SMALL = {"lb": 1, "s1": 1, "it": 1}
 ANN = {"username": "ann", "password": "correct horse"}
 SHOPPING = "^/api/v1/(account|cart|checkout|orders|session)"
 """The paths that customers use. The operator's run covers all others."""
+
+HOOKS = Path(__file__).with_name("schemathesis_hooks.py")
 
 RUN_TIMEOUT_SECONDS = 1800
 """The operator's run takes over ten minutes on a busy machine."""
@@ -66,6 +69,7 @@ class OpenApiConformanceTests(SynchronousTestCase):
                 *options,
             ],
             cwd=cluster.folder,
+            env={**os.environ, "SCHEMATHESIS_HOOKS": str(HOOKS)},
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,

@@ -1,0 +1,26 @@
+"""A hook for the Schemathesis command that ``test_openapi_conformance.py`` runs."""
+
+from __future__ import annotations
+
+from urllib.parse import unquote
+
+import jsonschema_rs
+import schemathesis
+
+
+@schemathesis.hook
+def filter_case(context: schemathesis.HookContext, case: schemathesis.Case) -> bool:
+    """Discard a request that is meant to be valid, but whose path is not.
+
+    Schemathesis percent-decodes a generated value before it encodes it. The valid id
+    ``a%ab`` then ends in U+FFFD, and the shop is right to refuse it.
+    """
+    if case.meta is None or not case.meta.generation.mode.is_positive:
+        return True
+    for parameter in case.operation.path_parameters:
+        schema = parameter.definition["schema"]
+        value = case.path_parameters.get(parameter.name)
+        is_encoded = schema.get("type") == "string" and "%" in str(value)
+        if is_encoded and not jsonschema_rs.is_valid(schema, unquote(value)):
+            return False
+    return True
