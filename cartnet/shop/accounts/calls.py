@@ -73,6 +73,7 @@ LoginCode = Annotated[
     str,
     msgspec.Meta(
         max_length=64,
+        pattern=r"\A[^\x00]*\Z",
         description="a string with an authenticator app's code or a recovery code",
     ),
 ]

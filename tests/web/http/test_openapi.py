@@ -6,6 +6,7 @@ import re
 from pathlib import Path
 from typing import Any
 
+import jsonschema_rs
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.shop.assembly.definitions import CALLS
@@ -155,6 +156,15 @@ class DocumentTests(SynchronousTestCase):
         } - NOT_BY_HTTP
 
         self.assertEqual(sorted(route.call.name for route in ROUTES), sorted(calls))
+
+    def test_a_code_with_nul_is_invalid(self) -> None:
+        """The API refuses NUL in any string, so the schema of a code must, too."""
+        for path in ("/session", "/account/totp/disable"):
+            body = self.operations["POST", f"{PREFIX}{path}"]["requestBody"]
+            schema = body["content"]["application/json"]["schema"]
+            code = schema["properties"]["code"]
+            self.assertTrue(jsonschema_rs.is_valid(code, "123 456"))
+            self.assertFalse(jsonschema_rs.is_valid(code, "123\0"))
 
     def test_every_operation_responds_as_documented(self) -> None:
         """Every operation responds with its documented status, headers and body.
