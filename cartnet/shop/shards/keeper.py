@@ -173,6 +173,8 @@ class MapKeeper:
             await self._announce(self.clients[INVENTORY], name, group_id)
             if row.epoch:
                 await self._release_names(self.clients[name], row.epoch)
+            if row not in await self._read(self._deadline()):
+                return  # A repeated add-shard may have corrected the addresses.
             epoch = self._later_epoch(row, shard)
             command = UpdateShard(name, row.state, row.addresses, group_id, epoch)
             await self.propose(command, self._deadline())
