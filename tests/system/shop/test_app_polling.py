@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager, suppress
 from http.client import HTTPException, HTTPSConnection
 from itertools import count
+from socket import socket
 
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
@@ -40,10 +41,13 @@ class App:
 
     def request(self, method, path, body=None):
         def attempt():
-            link = HTTPSConnection(
-                "localhost", self._port, context=self._tls, timeout=30
-            )
+            link = HTTPSConnection("localhost", self._port, context=self._tls)
+            # Wrap the socket before it connects. Older Pythons leak one that the
+            # server has already reset.
+            link.sock = self._tls.wrap_socket(socket(), server_hostname="localhost")
+            link.sock.settimeout(30)
             with closing(link), suppress(OSError, HTTPException):
+                link.sock.connect(("127.0.0.1", self._port))
                 content = body and json.dumps(body)
                 link.request(method, f"/wp-json/wc/v3/{path}", content, self._headers)
                 response = link.getresponse()
