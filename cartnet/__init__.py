@@ -19,4 +19,4 @@ Each package may import only those below it::
     base/          errors, limits, versions, logs and the environment's interfaces
 """
 
-__version__ = "0.8.0"
+__version__ = "0.9.0"

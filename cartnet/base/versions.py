@@ -43,12 +43,15 @@ V8: Final = 8
 V9: Final = 9
 """Adds the columns, tables and commands of release 0.8.0."""
 
-RELEASES: Final = {V7: "0.6.0", V8: "0.7.0", V9: "0.8.0"}
+V10: Final = 10
+"""Adds the columns, tables and commands of release 0.9.0."""
+
+RELEASES: Final = {V7: "0.6.0", V8: "0.7.0", V9: "0.8.0", V10: "0.9.0"}
 """The release that introduced each format version. Only the versions that a shop can
 require all its processes to support are listed.
 """
 
-NEWEST: Final = V9
+NEWEST: Final = V10
 """The newest format version that this release supports. Every database file that a
 replica opens is marked with this version.
 """

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.released import source
+from tests.released import BEFORE_V9, source
 from tests.system.clusters import temporary_cluster
 from tests.system.line_clients import ErrorResponse
 from tests.system.second_factor import (
@@ -43,7 +43,7 @@ def test_a_code_works_once_among_processes(tmp_path: Path, engine: str) -> None:
 def test_an_older_process_opens_no_more_sessions(tmp_path: Path, engine: str) -> None:
     process = partial(temporary_cluster, groups={"lb": 1}, console=True, engine=engine)
     with process(tmp_path / "old") as old, process(tmp_path / "new") as new:
-        old.environment = {"PYTHONPATH": str(source("0.7.0"))}
+        old.environment = {"PYTHONPATH": str(source(BEFORE_V9))}
         old.start_all()
         password = old.operator_password()
         new.start_all()

@@ -28,9 +28,12 @@ BEFORE_V7: Final = "0.5.0"
 BEFORE_V8: Final = "0.6.0"
 """The last release without the features of format version 8, such as the books."""
 
-LATEST: Final = "0.7.0"
-RELEASES: Final = (FIRST, BEFORE_V7, BEFORE_V8, LATEST)
-FORMATS: Final = {FIRST: 2, BEFORE_V7: 6, BEFORE_V8: 7, LATEST: 8}
+BEFORE_V9: Final = "0.7.0"
+"""The last release without the features of format version 9, such as dated sales."""
+
+LATEST: Final = "0.8.0"
+RELEASES: Final = (FIRST, BEFORE_V7, BEFORE_V8, BEFORE_V9, LATEST)
+FORMATS: Final = {FIRST: 2, BEFORE_V7: 6, BEFORE_V8: 7, BEFORE_V9: 8, LATEST: 9}
 """The newest format version (:mod:`cartnet.base.versions`) of each release."""
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.released import source
+from tests.released import BEFORE_V9, source
 from tests.system.clusters import temporary_cluster
 from tests.system.customers import RetryingClient
 from tests.system.line_clients import ErrorResponse, LineClient
@@ -52,7 +52,7 @@ NEW_TOTAL = 1296
 
 
 def start(cluster, host, *, is_old=False):
-    cluster.environment = {"PYTHONPATH": str(source("0.7.0"))} if is_old else {}
+    cluster.environment = {"PYTHONPATH": str(source(BEFORE_V9))} if is_old else {}
     options = [f"--replica={cluster.members(group)[host]}" for group in cluster.groups]
     cluster.start(f"host{host}", *options, "--admin", "none")
 

@@ -6,7 +6,7 @@ import pytest
 
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.world import EPOCH
-from tests.released import LATEST, source
+from tests.released import BEFORE_V9, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.profiles import ScriptedRun, scripted
 from tests.simulator.test_payments import BUSY_SHOP
@@ -37,7 +37,7 @@ def test_features_arrive_by_a_rolling_upgrade() -> None:
     assert_reached(
         *ORDERS,
         minutes=0.25,
-        former=source(LATEST),
+        former=source(BEFORE_V9),
         faults=("reset",),
         sizes=SIZES,
         offers=True,

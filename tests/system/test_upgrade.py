@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 import cartnet
 from cartnet import __version__
 from cartnet.base import versions
-from tests.released import BEFORE_V7, BEFORE_V8, FIRST, LATEST, source
+from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, FIRST, LATEST, source
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
@@ -38,6 +38,9 @@ class RollingTests(SynchronousTestCase):
 
     def test_any_order_from_before_version_8(self) -> None:
         self._upgrade_from(BEFORE_V8)
+
+    def test_any_order_from_before_version_9(self) -> None:
+        self._upgrade_from(BEFORE_V9)
 
     def test_any_order_from_the_latest_release(self) -> None:
         self._upgrade_from(LATEST)

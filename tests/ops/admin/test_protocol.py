@@ -35,7 +35,7 @@ from cartnet.ops.admin.session import ADMIN_FAILURE_SECONDS, ADMIN_FAILURES_BEFO
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
-GREETING = "cartnet 0.8.0, cluster demo: 6 replicas here; help lists the commands\n> "
+GREETING = "cartnet 0.9.0, cluster demo: 6 replicas here; help lists the commands\n> "
 LOOPBACK = IPv4Address("TCP", "127.0.0.1", 40_000)
 REMOTE = IPv4Address("TCP", "192.0.2.7", 40_000)
 
@@ -104,7 +104,7 @@ class ReplicaCommands(AdminTests):
         """``list`` prints one aligned line per replica, with no role for a dead one."""
         self.type("kill s1r1")
 
-        log = "term=3 commit=120 applied=118  version=9\n"
+        log = "term=3 commit=120 applied=118  version=10\n"
         self.assertEqual(
             self.type("list"),
             f"lb0   127.0.0.1:8005  alive  leader    {log}"
@@ -132,7 +132,7 @@ class ReplicaCommands(AdminTests):
             "  role=leader term=3 leader=s1r0\n"
             "  log first=1 last=121 commit=120 applied=118\n"
             "  digest=5e5e5e5e5e5e5e5e... after 64\n"
-            "  version=9\n"
+            "  version=10\n"
             "  up 90 s, writes=12 p50=2.25 ms p99=8 ms\n"
             "  peer s1r1 match=119 lag=2\n"
             "  peer s1r2 match=119 lag=2\n"

@@ -15,7 +15,7 @@ import pytest
 
 from cartnet.verification.simulator.release import load
 from tests import TIMES
-from tests.released import BEFORE_V8, LATEST, source
+from tests.released import BEFORE_V8, BEFORE_V9, source
 from tests.released.logs.customers import Customers
 from tests.released.logs.groups import Groups, released_commands
 from tests.released.logs.mixed_group import MixedGroup, machine_for
@@ -24,7 +24,7 @@ from tests.released.logs.version_8 import Version8Customers, Version8Staff
 
 ACTORS: Final = {
     BEFORE_V8: (Staff, Customers),
-    LATEST: (Version8Staff, Version8Customers),
+    BEFORE_V9: (Version8Staff, Version8Customers),
 }
 
 pytestmark = pytest.mark.parametrize("release", ACTORS)

@@ -18,7 +18,7 @@ from uuid import uuid4
 from typing_extensions import override
 
 from tests.postgres.server import Server
-from tests.released import BEFORE_V7, BEFORE_V8, LATEST, clock, source
+from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, clock, source
 from tests.released.files import reserved_ports, send_with_retry
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import (
@@ -30,7 +30,7 @@ from tests.system.clusters import (
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.shop.test_receivers import ScriptedWebhook
 
-STORED_RELEASES: Final = (BEFORE_V7, BEFORE_V8, LATEST)
+STORED_RELEASES: Final = (BEFORE_V7, BEFORE_V8, BEFORE_V9)
 OPERATOR_PASSWORD: Final = "of the operator"
 GROUPS: Final = {"lb": 1, "s1": 4, "s2": 1, "it": 3}
 """Shard s1 has three members at a time: s1r3 replaces s1r0."""

@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from tests.postgres.server import Server
-from tests.released import BEFORE_V7, BEFORE_V8, LATEST, extract, source
+from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, extract, source
 from tests.released.stored.record import Record
 from tests.released.stored.shop import STORED_RELEASES, Shop, shop_in
 from tests.system.clusters import BOOKS_WARNINGS
@@ -29,11 +29,12 @@ Rows = dict[tuple[str, str], list[dict[str, Any]]]
 TABLES_MODULE = {
     BEFORE_V7: "shop.state",
     BEFORE_V8: "shop.machines.tables",
-    LATEST: "shop.assembly.machines",
+    BEFORE_V9: "shop.assembly.machines",
 }
 
 LATEST_IS_STANDARD = pytest.mark.parametrize(
-    "release", [BEFORE_V7, BEFORE_V8, pytest.param(LATEST, marks=pytest.mark.standard)]
+    "release",
+    [BEFORE_V7, BEFORE_V8, pytest.param(BEFORE_V9, marks=pytest.mark.standard)],
 )
 
 CHANGED_BY_OPENING = {"machine", "sessions", "receivers", "finished_orders"}
@@ -177,7 +178,7 @@ def test_postgresql_database(
 
 @pytest.mark.parametrize(
     ("release", "kind"),
-    [*[(release, "backup") for release in STORED_RELEASES], (LATEST, "offsite")],
+    [*[(release, "backup") for release in STORED_RELEASES], (BEFORE_V9, "offsite")],
 )
 def test_backup(kind: str, stored: Path, empty_shop: Shop) -> None:
     """An old backup restores into either engine with the release's own results.

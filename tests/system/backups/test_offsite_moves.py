@@ -13,7 +13,7 @@ from itertools import count
 
 import pytest
 
-from tests.released import LATEST, source
+from tests.released import BEFORE_V9, source
 from tests.system.backups.test_offsite import (
     ONE_SERVER,
     OPERATOR,
@@ -163,11 +163,11 @@ def test_three_hosts_stop_in_turn(tmp_path, hosts):
         assert "2 orders" in old.tool("backup", "--verify", address).stdout
 
 
-def test_a_stop_waits_for_the_upload_of_the_last_release(tmp_path):
+def test_a_stop_waits_for_the_upload_of_a_release_before_version_9(tmp_path):
     address, extra = folder_settings(tmp_path)
     extra = extra.replace("seconds = 1\n", "seconds = 4\n")
     with shop(tmp_path / "old", extra, {"lb": 1, "s1": 1, "it": 1}) as old:
-        old.environment = {"PYTHONPATH": str(source(LATEST))}
+        old.environment = {"PYTHONPATH": str(source(BEFORE_V9))}
         old.start_replica("it0")
         old.environment = {}
         old.start("new", "--replica=lb0", "--replica=s1r0", "--admin", "none")

@@ -10,7 +10,7 @@ import pytest
 
 from cartnet.ops.rehearsal import MARKER, NOTICE
 from tests.fake_stripe.server import WEBHOOK_SECRET
-from tests.released import LATEST, source
+from tests.released import BEFORE_V9, source
 from tests.system.backups.test_offsite import ENCRYPTION_KEY, folder_settings
 from tests.system.backups.test_offsite_moves import wait_for_chains
 from tests.system.clusters import ProcessCluster, temporary_cluster
@@ -235,7 +235,7 @@ def test_real_and_older_processes_refuse_the_data(cluster, request, engine):
         cluster.stop()
         assert "belongs to a rehearsal" in cluster.failed_start()
 
-    cluster.environment = {"PYTHONPATH": str(source(LATEST))}
+    cluster.environment = {"PYTHONPATH": str(source(BEFORE_V9))}
     cluster.start("old", "--data=copy")
     refusal = "waiting for the database" if engine else "0.8.0"
     eventually(lambda: refusal in (folder / "old.err").read_text(), "a refusal")

@@ -9,7 +9,7 @@ from http.client import HTTPConnection
 
 import pytest
 
-from tests.released import source
+from tests.released import BEFORE_V9, source
 from tests.system.bookkeeping import OPERATOR, run_tool, running
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
@@ -114,7 +114,7 @@ def test_an_older_web_server_must_stop_first(tmp_path):
         replicas = [f"--replica={name}" for name in cluster.addresses]
         cluster.start("replicas", *replicas, "--console", "none")
         cluster.wait_until_upgraded()
-        cluster.environment = {"PYTHONPATH": str(source("0.7.0"))}
+        cluster.environment = {"PYTHONPATH": str(source(BEFORE_V9))}
         cluster.start("old", "--role", "console", "--admin", "none")
         cluster.wait_for_output("old", "serving after")
         with cluster.operator() as operator:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.released import source
+from tests.released import BEFORE_V9, source
 from tests.system.clusters import free_ports, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.line_clients import ErrorResponse
@@ -53,7 +53,7 @@ def test_an_older_web_server_must_stop_and_cannot_return(tmp_path: Path) -> None
         replicas = [f"--replica={name}" for name in cluster.addresses]
         cluster.start("replicas", *replicas, "--console", "none")
         cluster.wait_until_upgraded()
-        cluster.environment = {"PYTHONPATH": str(source("0.7.0"))}
+        cluster.environment = {"PYTHONPATH": str(source(BEFORE_V9))}
         old = ("old", "--role", "console", "--admin", "none")
         cluster.start(*old)
         cluster.wait_for_output("old", "serving after")
