@@ -15,7 +15,7 @@ from werkzeug.routing import Rule
 
 from tests.postgres.server import BIN, Server, running
 
-pytest_plugins = ["tests.tiers"]
+pytest_plugins = ["tests.strict_warnings", "tests.tiers"]
 
 GC_THRESHOLD_OBJECTS = 20_000
 """As in a real process. With the default, collections take a twentieth of the time."""
@@ -53,6 +53,12 @@ def _signals() -> None:
     if signal.getsignal(signal.SIGHUP) is signal.SIG_IGN:
         # Handlers are not inherited, so children get the default action.
         signal.signal(signal.SIGHUP, lambda number, frame: None)
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _pytest_options() -> None:
+    """Keep this run's options from a pytest that a test starts with other plugins."""
+    os.environ.pop("PYTEST_ADDOPTS", None)
 
 
 @pytest.fixture(scope="session", autouse=True)
