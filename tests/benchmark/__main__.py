@@ -16,7 +16,7 @@ from tests.benchmark.figures import Table
 from tests.benchmark.load import Timing
 from tests.benchmark.postgresql import PostgreSQL
 from tests.benchmark.processes import describe_machine
-from tests.benchmark.shop import HERE, Shop, ShopOnPostgreSQL, source_tree
+from tests.benchmark.shop import HERE, BenchmarkShop, ShopOnPostgreSQL, source_tree
 from tests.benchmark.work import Sizes, System
 from tests.postgres import server
 from tests.released import LATEST
@@ -88,10 +88,10 @@ def create_systems(options: argparse.Namespace, folders: ExitStack) -> Iterator[
 
     sizes = Sizes(options.users, options.items, options.lines, options.rows)
     wanted = {row.work.kind for row in rates.chosen(options.only)}
-    shop = Shop(folder(), sizes, "cartnet", HERE)
+    shop = BenchmarkShop(folder(), sizes, "cartnet", HERE)
     yield shop
     if options.against:
-        yield Shop(folder(), sizes, "the other version", options.against)
+        yield BenchmarkShop(folder(), sizes, "the other version", options.against)
     if options.on_postgresql and wanted:
         yield ShopOnPostgreSQL(folders.enter_context(server.folder()), shop)
     if options.alone:
@@ -114,11 +114,11 @@ def measure(options: argparse.Namespace, systems: list[System], table: Table) ->
         rates.run_round(rates.chosen(options.only), in_order, timing, table)
         for name, (title, event) in events.ROWS.items():
             for system in in_order:
-                if name in options.only and isinstance(system, Shop):
+                if name in options.only and isinstance(system, BenchmarkShop):
                     table.add(title, system.name, event(system, timing))
     title = f"SIGKILL of the leader to the next add, {options.kills} kills"
     for system in systems:
-        if "failover" in options.only and isinstance(system, Shop | Etcd):
+        if "failover" in options.only and isinstance(system, BenchmarkShop | Etcd):
             table.add(title, system.name, events.failover(system, options.kills))
 
 

@@ -29,7 +29,7 @@ from tests.benchmark.figures import Figure, Table
 from tests.benchmark.load import Connection, Timing, quantile
 from tests.benchmark.shop import (
     HERE,
-    Shop,
+    BenchmarkShop,
     pids,
     port,
     requests,
@@ -115,7 +115,7 @@ def peak_memory(cluster: ProcessCluster) -> Iterator[Figure]:
         yield Figure(f"peak MiB, {kind}", peak, "<= 300")
 
 
-def measure_import(shop: Shop, cluster: ProcessCluster) -> Iterator[Figure]:
+def measure_import(shop: BenchmarkShop, cluster: ProcessCluster) -> Iterator[Figure]:
     """Import the catalogue, and wait until it is merged and can be searched."""
     count, path = shop.sizes.items, cluster.folder / "catalogue.csv"
     write_catalogue(path, count)
@@ -195,7 +195,7 @@ def measure_pages(console: int, seed: int) -> Iterator[Figure]:
 
 
 def measure_loads(
-    shop: Shop, cluster: ProcessCluster, timing: Timing
+    shop: BenchmarkShop, cluster: ProcessCluster, timing: Timing
 ) -> Iterator[Figure]:
     all_items = shop.sizes
     for choice, sizes in (("popular", SIZES), ("any", all_items)):
@@ -224,7 +224,7 @@ def main() -> None:
         shops = []
         for count in options.items:
             folder = Path(stack.enter_context(TemporaryDirectory()))
-            shop = Shop(folder, SIZES, f"{count:,} items", HERE)
+            shop = BenchmarkShop(folder, SIZES, f"{count:,} items", HERE)
             shop.sizes = replace(SIZES, items=count)
             cluster = stack.enter_context(shop.copied())
             shops.append((shop, cluster))

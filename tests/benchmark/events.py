@@ -15,7 +15,7 @@ from tests.benchmark import processes
 from tests.benchmark.etcd import Etcd
 from tests.benchmark.figures import Figure
 from tests.benchmark.load import Connection, Timing, quantile
-from tests.benchmark.shop import HERE, Shop, pids, port, wait_until_settled
+from tests.benchmark.shop import HERE, BenchmarkShop, pids, port, wait_until_settled
 from tests.benchmark.work import Work
 from tests.system.clusters import FOUR_GROUPS, ProcessCluster
 from tests.system.conditions import eventually
@@ -29,13 +29,13 @@ DURATION_FACTOR: Final = 4
 """Rare or small effects are measured for this many times the length of a load."""
 
 
-def failover(system: Shop | Etcd, kills: int) -> Iterator[Figure]:
+def failover(system: BenchmarkShop | Etcd, kills: int) -> Iterator[Figure]:
     took = list(system.fail_over(kills))
     yield Figure("p50 ms", quantile(took, 0.5), "<= 50")
     yield Figure("p99 ms", quantile(took, 0.99), "<= 300")
 
 
-def stall(shop: Shop, timing: Timing) -> Iterator[Figure]:
+def stall(shop: BenchmarkShop, timing: Timing) -> Iterator[Figure]:
     """Measure event loop stalls by pinging the leader while it handles adds."""
     seconds = DURATION_FACTOR * timing.seconds
 
@@ -80,7 +80,7 @@ def wait_until_follows(cluster: ProcessCluster, name: str, group: str) -> None:
     eventually(follows, f"{name} has caught up", pause=0)
 
 
-def snapshot(shop: Shop, timing: Timing) -> Iterator[Figure]:
+def snapshot(shop: BenchmarkShop, timing: Timing) -> Iterator[Figure]:
     """Measure rebuilding a follower whose file was deleted, under a load of adds."""
 
     def bring_back(cluster: ProcessCluster, name: str) -> None:
@@ -105,7 +105,7 @@ def snapshot(shop: Shop, timing: Timing) -> Iterator[Figure]:
     )
 
 
-def rolling(shop: Shop, _: Timing) -> Iterator[Figure]:
+def rolling(shop: BenchmarkShop, _: Timing) -> Iterator[Figure]:
     """Restart each process in turn, while one user on each shard places orders."""
     finished = Event()
     calls = ("add_to_cart", {"item": "A", "quantity": 1}), ("checkout", {})
@@ -142,7 +142,7 @@ def rolling(shop: Shop, _: Timing) -> Iterator[Figure]:
     yield Figure("longest call, s", max(longest), "<= 0.2")
 
 
-def start(shop: Shop, _: Timing) -> Iterator[Figure]:
+def start(shop: BenchmarkShop, _: Timing) -> Iterator[Figure]:
     with (
         shop.empty(FOUR_GROUPS) as cluster,
         RetryingClient("first", cluster.balancers) as first,
@@ -161,7 +161,7 @@ def start(shop: Shop, _: Timing) -> Iterator[Figure]:
                 cluster.kill(*cluster.processes)
 
 
-def idle(shop: Shop, timing: Timing) -> Iterator[Figure]:
+def idle(shop: BenchmarkShop, timing: Timing) -> Iterator[Figure]:
     with shop.empty(FOUR_GROUPS, console=True) as cluster:
         cluster.start_all()
         cluster.wait_for_output("all", "console  http")
@@ -172,7 +172,7 @@ def idle(shop: Shop, timing: Timing) -> Iterator[Figure]:
         yield Figure("MiB", processes.mebibytes(*pids(cluster)))
 
 
-def websockets(shop: Shop, timing: Timing) -> Iterator[Figure]:
+def websockets(shop: BenchmarkShop, timing: Timing) -> Iterator[Figure]:
     """Measure 999 watchers: a console allows 1,000 and the operator needs one."""
     watchers, seconds = 999, DURATION_FACTOR * timing.seconds
     script = str(HERE / "examples" / "watchers.py")

@@ -20,7 +20,7 @@ from tempfile import TemporaryDirectory
 from tests.benchmark import processes
 from tests.benchmark.figures import Figure, Table
 from tests.benchmark.load import Clients, Timing
-from tests.benchmark.shop import HERE, STEPS, Shop, port
+from tests.benchmark.shop import HERE, STEPS, BenchmarkShop, port
 from tests.benchmark.work import Sizes, Work
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import eventually
@@ -87,7 +87,9 @@ def main() -> None:
         loads, clusters = {}, {}
         for name, extra in ("with", minio.settings()), ("without", ""):
             Path(folder, name).mkdir()
-            shop = Shop(Path(folder, name), Sizes(), name, HERE, replicas=1, others=1)
+            shop = BenchmarkShop(
+                Path(folder, name), Sizes(), name, HERE, replicas=1, others=1
+            )
             cluster = clusters[name] = stack.enter_context(shop.copied())
             cluster.configure(extra=extra)
             shop.start(together=True)

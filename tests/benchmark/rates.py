@@ -9,7 +9,7 @@ from typing import Final
 
 from tests.benchmark.figures import Figure, Table
 from tests.benchmark.load import Load, Timing, quantile
-from tests.benchmark.shop import Shop
+from tests.benchmark.shop import BenchmarkShop
 from tests.benchmark.work import System, Work
 
 
@@ -96,7 +96,7 @@ def run_round(
             work = row.work
             if work.kind not in system.workloads:
                 continue
-            if not isinstance(system, Shop):
+            if not isinstance(system, BenchmarkShop):
                 # These rows share one measurement.
                 work = replace(work, balancer=False, http=False)
             if row.share:

@@ -21,7 +21,7 @@ from typing import Final
 from tests.benchmark import processes
 from tests.benchmark.figures import Figure, Table
 from tests.benchmark.load import Timing
-from tests.benchmark.shop import HERE, Shop, port, source_tree
+from tests.benchmark.shop import HERE, BenchmarkShop, port, source_tree
 from tests.benchmark.work import Sizes, Work
 from tests.released import LATEST
 
@@ -29,7 +29,7 @@ CONNECTIONS_PER_SHARD: Final = 32
 USERS_PER_SHARD: Final = 256
 
 
-def measure(shop: Shop, timing: Timing) -> Iterator[Figure]:
+def measure(shop: BenchmarkShop, timing: Timing) -> Iterator[Figure]:
     work = Work("order", CONNECTIONS_PER_SHARD * shop.sizes.shards)
     with (
         shop.fresh() as cluster,
@@ -79,7 +79,7 @@ def main() -> None:
             sizes = Sizes(users=USERS_PER_SHARD * count, lines=0, shards=count)
             for name, source in sources.items():
                 folder = Path(stack.enter_context(TemporaryDirectory()))
-                shops.append(Shop(folder, sizes, name, source, replicas=1))
+                shops.append(BenchmarkShop(folder, sizes, name, source, replicas=1))
         for shop in options.repeats * shops:
             table.add(f"{shop.sizes.shards} shards", shop.name, measure(shop, timing))
 

@@ -162,7 +162,7 @@ def checked_cluster(cluster: ProcessCluster) -> Iterator[ProcessCluster]:
     assert not troubles, troubles
 
 
-class Shop:
+class BenchmarkShop:
     """A checkout's balancers, shards and inventory, with one process per replica.
 
     Implements :class:`~tests.benchmark.work.System`.
@@ -348,7 +348,7 @@ class ShopOnPostgreSQL:
 
     workloads = ("add", "read", "order", "sale")
 
-    def __init__(self, folder: Path, shop: Shop) -> None:
+    def __init__(self, folder: Path, shop: BenchmarkShop) -> None:
         self.name = f"{shop.name} on PostgreSQL"
         self._shop, self._nodes = shop, Nodes(folder)
         with self._nodes.filling() as primary, shop.copied() as cluster:

@@ -41,7 +41,7 @@ SETTLE_SECONDS = 1.5
 """Long enough for every replica to apply its entries and to flush them."""
 
 
-class Shop:
+class MeteredShop:
     """A simulated shop that awaits payment, with its customers and a web server."""
 
     def __init__(self, logs: Path) -> None:
@@ -158,7 +158,7 @@ class Shop:
         return [counts[column] for column in COLUMNS]
 
 
-def measure_all(shop: Shop) -> dict[str, list[int]]:
+def measure_all(shop: MeteredShop) -> dict[str, list[int]]:
     """Take the least of three runs, because a timer can be due at the same instant."""
 
     def least(operations, **options) -> list[int]:
@@ -196,7 +196,7 @@ def parse_budget(text: str) -> dict[str, list[int]]:
 def test_work_stays_within_the_budget(tmp_path, monkeypatch):
     # The operator's view polls the admin ports, which simulated replicas do not have.
     monkeypatch.setattr(ClusterObserver, "start", lambda self: None)
-    shop = Shop(tmp_path)
+    shop = MeteredShop(tmp_path)
     counts = measure_all(shop)
     shop.stop()
 

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from tests.simulator.test_shard_map import BALANCERS, Shop, ShopTestCase
+from tests.simulator.test_shard_map import BALANCERS, GrowingShop, ShopTestCase
 
 PASSWORD = "a good password"
 
 
 class DeadShardTests(ShopTestCase):
     def setUp(self) -> None:
-        self.start(Shop())
+        self.start(GrowingShop())
         self.add()
         self.guest, self.order = self.order_on_s2()
 

@@ -12,7 +12,7 @@ from cartnet.shop.customers import guest_orders
 from cartnet.shop.customers import handlers as release_handlers
 from cartnet.verification.simulator.release import load
 from tests.released import BEFORE_V8, source
-from tests.simulator.test_shard_map import BALANCERS, Shop, ShopTestCase
+from tests.simulator.test_shard_map import BALANCERS, GrowingShop, ShopTestCase
 
 OLD, NEW = "the old password", "the new password"
 ANN = "ann@example.com"  # The directory has only a hash of such a name.
@@ -44,7 +44,7 @@ class LostShardTestCase(ShopTestCase):
 
 class LostShardTests(LostShardTestCase):
     def setUp(self) -> None:
-        self.start(Shop())
+        self.start(GrowingShop())
         self.add()
         self.ann = self.register_on_s2(ANN)
 
@@ -166,7 +166,7 @@ class LostShardTests(LostShardTestCase):
 class OlderReleaseTests(LostShardTestCase):
     def test_names_are_taken_only_after_the_upgrade(self) -> None:
         """An older balancer would send the name's logins to the old shard for ever."""
-        shop = Shop(old_release=load(source(BEFORE_V8)))
+        shop = GrowingShop(old_release=load(source(BEFORE_V8)))
         shop.old_hosts.update(BALANCERS)
         self.start(shop)
         self.add()

@@ -34,7 +34,7 @@ NEW = f"{OLD}[shard:s2]\nreplicas = {ADDRESS}\n"
 BALANCERS = ("lb0", "lb1", "lb2")
 
 
-class Shop(SimulatedCluster):
+class GrowingShop(SimulatedCluster):
     """A shop with the shard s1. Only the host of s2r0 has a section for s2."""
 
     def __init__(self, **options: Any) -> None:
@@ -60,7 +60,7 @@ class Shop(SimulatedCluster):
 
 
 class ShopTestCase(SynchronousTestCase):
-    def start(self, shop: Shop) -> None:
+    def start(self, shop: GrowingShop) -> None:
         self.shop, self.numbers = shop, count()
         shop.start(*shop.first)
         self.client = group_clients(
@@ -140,7 +140,7 @@ class ShopTestCase(SynchronousTestCase):
 
 class JoiningTests(ShopTestCase):
     def setUp(self) -> None:
-        self.start(Shop())
+        self.start(GrowingShop())
 
     def test_shard_gets_no_users_until_it_responds(self) -> None:
         """A mistyped address can be corrected."""
@@ -235,7 +235,7 @@ class AddedShardTests(ShopTestCase):
     """The shard s2 has an order, and no balancer's configuration names it."""
 
     def setUp(self) -> None:
-        self.start(Shop())
+        self.start(GrowingShop())
         self.add()
         self.session, self.order = self.order_on_s2()
         self.until(lambda: self.feed() == [self.order])
@@ -340,7 +340,7 @@ class AddedShardTests(ShopTestCase):
 
 class OlderReleaseTests(ShopTestCase):
     def test_shard_is_added_only_after_the_upgrade(self) -> None:
-        shop = Shop(old_release=load(source("0.5.0")))
+        shop = GrowingShop(old_release=load(source("0.5.0")))
         shop.old_hosts.update(["lb2", "it2"])
         self.start(shop)
         shop.start("s2r0")

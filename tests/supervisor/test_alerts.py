@@ -28,7 +28,7 @@ from tests.shop.memory import MemoryGroup, counting_bytes, memory_seams
 BEGUN, ENDED = "Problem: a replica is not working", "Resolved: a replica is not working"
 
 
-class Shop:
+class AlertingShop:
     """An inventory in memory, a scripted cluster, and the mails and pings sent."""
 
     def __init__(self, version=versions.NEWEST, url=None):
@@ -112,7 +112,7 @@ class Shop:
 
 @pytest.fixture
 def shop():
-    shop = Shop()
+    shop = AlertingShop()
     yield shop
     shop.job.on_step_down()
     assert shop.clock.getDelayedCalls() == []
@@ -231,7 +231,7 @@ def test_store_that_cannot_be_read_stops_the_pings(shop):
 
 
 def test_older_format_is_not_written_to():
-    shop = Shop(versions.V7)
+    shop = AlertingShop(versions.V7)
     shop.dead, entries = {"s1r1"}, len(shop.group.entries)
     assert shop.run(4) == ([BEGUN], 0)
     assert len(shop.group.entries) == entries
@@ -283,7 +283,7 @@ UNREACHABLE, DISK = "customers cannot reach the shop", "a disk is filling up"
 
 
 def test_url_is_a_problem_once_it_has_worked_under_any_leader():
-    shop = Shop(url="https://127.0.0.1:1")
+    shop = AlertingShop(url="https://127.0.0.1:1")
     shop.url_failure = "connection refused"
     assert shop.run(5) == ([], 5)
     shop.url_failure, entries = None, len(shop.group.entries)
@@ -301,7 +301,7 @@ def test_url_is_a_problem_once_it_has_worked_under_any_leader():
 
 
 def test_url_is_remembered_in_memory_during_an_upgrade():
-    shop = Shop(versions.V8, "https://127.0.0.1:1")
+    shop = AlertingShop(versions.V8, "https://127.0.0.1:1")
     entries = len(shop.group.entries)
     assert shop.run(2) == ([], 2)
     assert len(shop.group.entries) == entries

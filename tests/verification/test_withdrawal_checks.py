@@ -3,12 +3,12 @@
 from cartnet.shop.notifications.errors import MailRejected
 from cartnet.verification import withdrawal_checks
 from cartnet.verification.report import ReportSection
-from tests.shop.withdrawals.conftest import Shop
+from tests.shop.withdrawals.conftest import WithdrawalShop
 from tests.verification.test_books_checks import replayed
 
 
 def test_only_a_forgotten_acknowledgement_is_wrong():
-    shop = Shop()
+    shop = WithdrawalShop()
     shop.replies["bob@example.com"] = MailRejected("unknown", permanent=True)
     shop.withdraw()
     shop.withdraw(email="bob@example.com")

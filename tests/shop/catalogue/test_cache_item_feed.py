@@ -36,7 +36,7 @@ class Watcher:
         self.items |= dict.fromkeys(event.removed)
 
 
-class Shop:
+class CachedCatalogue:
     def __init__(self):
         self.clock, inventory = Clock(), Mock()
         self.cache = CatalogueCache(inventory)
@@ -59,7 +59,7 @@ class Shop:
 
 def test_a_crowd_gets_few_events_and_is_at_most_half_a_second_behind():
     """The stock changes 40 times in 5 s."""
-    shop = Shop()
+    shop = CachedCatalogue()
     crowd = shop.watch(1_000, "lamp")
 
     for stock in reversed(range(40)):
@@ -73,7 +73,7 @@ def test_a_crowd_gets_few_events_and_is_at_most_half_a_second_behind():
 
 def test_a_few_watchers_see_the_stock_at_once():
     """Neither carts nor the watchers of other items count towards the limit."""
-    shop = Shop()
+    shop = CachedCatalogue()
     shop.watch(100, "lamp")
     shop.tracker.add(Interest(["mug"], Mock(), ignore_stock=True))
     few = shop.watch(IMMEDIATE_WATCHERS_MAX, "mug", "lamp")
@@ -86,7 +86,7 @@ def test_a_few_watchers_see_the_stock_at_once():
 
 @pytest.mark.parametrize("lamp", [replace(LAMP, price=500, stock=1), None])
 def test_a_crowd_sees_other_changes_at_once(lamp):
-    shop = Shop()
+    shop = CachedCatalogue()
     crowd = shop.watch(100, "lamp")
 
     if lamp:

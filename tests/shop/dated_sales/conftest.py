@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.shop.dated_sales.shop import Shop
+from tests.shop.dated_sales.shop import HatShop
 
 
 @pytest.fixture
-def shop() -> Shop:
-    return Shop()
+def shop() -> HatShop:
+    return HatShop()

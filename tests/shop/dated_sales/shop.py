@@ -17,7 +17,7 @@ from tests.shop.log_fixture import LogFixture
 DAY = 86_400
 
 
-class Shop(LogFixture):
+class HatShop(LogFixture):
     """The demo items, and a hat for 10.00."""
 
     def __init__(self, version=versions.NEWEST):

@@ -13,7 +13,7 @@ from cartnet.shop.catalogue import price_history, view
 from cartnet.shop.catalogue.commands import RemoveItem, StagedItem
 from cartnet.shop.catalogue.sale_prices import Schedule
 from cartnet.shop.sales import rules as sales
-from tests.shop.dated_sales.shop import DAY, Shop
+from tests.shop.dated_sales.shop import DAY, HatShop
 
 
 @pytest.fixture
@@ -125,7 +125,7 @@ def test_changing_the_setting_makes_subscribers_reload(shop):
 
 
 def test_recording_begins_with_the_first_change_of_a_price():
-    shop = Shop()
+    shop = HatShop()
     shop.edit(brand="Acme")
     assert shop.read(sales.list_all).recorded_since is None
     shop.edit(price=900)
@@ -135,7 +135,7 @@ def test_recording_begins_with_the_first_change_of_a_price():
 
 
 def test_version_8_records_nothing():
-    shop = Shop(versions.V8)
+    shop = HatShop(versions.V8)
     shop.edit(price=900)
     shop.commit_job(StagedItem("hat", price=800))
     assert (shop.row().price_history, shop.replica.rows("sales")) == (None, [])

@@ -24,7 +24,7 @@ from tests.shop import market
 from tests.shop.market import PASSWORD, Market
 
 
-class Shop(Market):
+class NoticeShop(Market):
     """:ivar replies: The mail server's next errors, or Deferreds to stall it."""
 
     def __init__(self, events, has_owner=True, version=versions.NEWEST):
@@ -67,7 +67,7 @@ class Shop(Market):
 def shop(request, monkeypatch):
     events = []
     monkeypatch.setattr(market, "quiet", lambda: Logger(observer=events.append))
-    shop = Shop(events, **getattr(request, "param", {}))
+    shop = NoticeShop(events, **getattr(request, "param", {}))
     yield shop
     shop.job.on_step_down()
     shop.stop()

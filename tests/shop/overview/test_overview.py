@@ -23,7 +23,7 @@ BERLIN = ZoneInfo("Europe/Berlin")
 METHODS = [{"id": "bank_transfer", "days": 14}, {"id": "on_delivery"}]
 
 
-class Shop(Market):
+class BerlinShop(Market):
     """A shop in Berlin whose item A costs 10.00, with a customer on each shard."""
 
     def __init__(self) -> None:
@@ -74,7 +74,7 @@ class Shop(Market):
 
 
 @pytest.fixture
-def shop(monkeypatch: pytest.MonkeyPatch) -> Iterator[Shop]:
+def shop(monkeypatch: pytest.MonkeyPatch) -> Iterator[BerlinShop]:
     def with_true_wall_clock(clock: Any, token_bytes: Any) -> Any:
         environment = memory.memory_seams(clock, token_bytes)
         return dataclasses.replace(
@@ -82,12 +82,12 @@ def shop(monkeypatch: pytest.MonkeyPatch) -> Iterator[Shop]:
         )
 
     monkeypatch.setattr(market_module, "memory_seams", with_true_wall_clock)
-    started = Shop()
+    started = BerlinShop()
     yield started
     started.stop()
 
 
-def test_only_paid_orders_are_sales(shop: Shop) -> None:
+def test_only_paid_orders_are_sales(shop: BerlinShop) -> None:
     """Unpaid and cancelled orders do not count, and refunds are subtracted."""
     shop.configure(payment_methods=METHODS)
     unpaid, paid, refunded, cancelled = [
@@ -113,7 +113,7 @@ def test_only_paid_orders_are_sales(shop: Shop) -> None:
     assert shop.counts() == (2, 0, 1)
 
 
-def test_days_follow_the_time_zone(shop: Shop) -> None:
+def test_days_follow_the_time_zone(shop: BerlinShop) -> None:
     """A day ends at local midnight, also when it has only 23 hours."""
     for day, hour, minute in ((30, 23, 58), (31, 0, 1), (31, 23, 58)):
         shop.move_to(datetime(2024, 3, day, hour, minute, tzinfo=BERLIN))
@@ -132,7 +132,7 @@ def test_days_follow_the_time_zone(shop: Shop) -> None:
     assert len(shop.staff("find_orders", **period)["orders"]) == 2
 
 
-def test_saved_settings(shop: Shop) -> None:
+def test_saved_settings(shop: BerlinShop) -> None:
     """Currencies stay apart, and the saved time zone replaces the file's."""
     shop.order(shop.ann)
     shop.configure(currency="JPY", timezone="Asia/Tokyo")
@@ -148,7 +148,7 @@ def test_saved_settings(shop: Shop) -> None:
 
 @pytest.mark.parametrize("part_size", [1, 2, 3, 4])
 def test_sales_in_parts(
-    shop: Shop, monkeypatch: pytest.MonkeyPatch, part_size: int
+    shop: BerlinShop, monkeypatch: pytest.MonkeyPatch, part_size: int
 ) -> None:
     """Each order counts once, even if a part ends among the orders of one second."""
     monkeypatch.setattr(queries, "ORDERS_PER_PART", part_size)
@@ -160,7 +160,9 @@ def test_sales_in_parts(
     assert shop.sales() == [("EUR", "2023-11-14", 6, 6000, 0)]
 
 
-def test_counts_stop_at_the_limit(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_counts_stop_at_the_limit(
+    shop: BerlinShop, monkeypatch: pytest.MonkeyPatch
+) -> None:
     for module in (queries, routes):
         monkeypatch.setattr(module, "ORDERS_COUNTED_MAX", 3)
     for customer in (shop.ann, shop.ann, shop.bob, shop.bob):
@@ -169,7 +171,7 @@ def test_counts_stop_at_the_limit(shop: Shop, monkeypatch: pytest.MonkeyPatch) -
     assert shop.counts() == (3, 0, 0)
 
 
-def test_low_stock(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_low_stock(shop: BerlinShop, monkeypatch: pytest.MonkeyPatch) -> None:
     """The threshold is inclusive, the emptiest come first, and hidden items are out."""
     monkeypatch.setattr(routes, "LOW_ITEMS_LISTED_MAX", 2)
     for item, stock in {"B": 3, "C": 4, "D": 0, "E": 2}.items():
@@ -187,7 +189,7 @@ def test_low_stock(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
     }
 
 
-def test_cost_does_not_grow_with_old_orders(shop: Shop) -> None:
+def test_cost_does_not_grow_with_old_orders(shop: BerlinShop) -> None:
     """SQLite runs as many instructions with 20,000 old orders as with 2,000."""
     shop.order(shop.ann)
     cursor = shop.groups["s1"].members["s1r0"].cursor
@@ -215,7 +217,7 @@ def test_cost_does_not_grow_with_old_orders(shop: Shop) -> None:
     assert instructions_after_adding(range(102_000, 120_000)) < 1.1 * few
 
 
-def test_refusals(shop: Shop) -> None:
+def test_refusals(shop: BerlinShop) -> None:
     def code(session: str | None, **args: Any) -> str:
         with pytest.raises(ApiError) as refused:
             shop.ask("get_overview", session, **args)

@@ -14,7 +14,7 @@ from cartnet.shop.product_ids import job, machine, queries
 from cartnet.shop.product_ids.calls import PageProductsArgs
 from cartnet.shop.restores.commands import ReportRecovery
 from cartnet.shop.restores.rules import new_review
-from tests.shop.dated_sales.shop import Shop
+from tests.shop.dated_sales.shop import HatShop
 
 PRODUCTS = ("simple", "variable", "variation")
 
@@ -45,7 +45,7 @@ def rows(shop, types=PRODUCTS, **filters):
     ],
 )
 def test_a_change_modifies_only_its_products(change, modified):
-    shop = Shop()
+    shop = HatShop()
     shop.put("S", 5, group="Shirt")
     shop.put("L", 6, group="Shirt")
     catch_up(shop)
@@ -77,7 +77,7 @@ def change_at_random(shop, random):
 def test_index_matches_the_catalogue_despite_late_steps(monkeypatch, seed):
     monkeypatch.setattr(job, "STEP_ITEMS", 2)
     monkeypatch.setattr(job, "_CHANGES_MAX", 2)
-    shop, random, steps, ids = Shop(), Random(seed), [], {}
+    shop, random, steps, ids = HatShop(), Random(seed), [], {}
     for _ in range(15):
         for _ in range(5):
             change_at_random(shop, random)
@@ -101,7 +101,7 @@ def test_index_matches_the_catalogue_despite_late_steps(monkeypatch, seed):
 
 
 def test_a_scan_of_the_items_shows_what_customers_see():
-    shop = Shop()
+    shop = HatShop()
     shop.edit("B", hidden=True)
     shop.sale(items=("hat",))
     page = shop.read(lambda tables: rules.list_page(tables, "A", 999, as_shown=True))
@@ -112,7 +112,7 @@ def test_no_id_is_reused_after_restoring_a_backup_that_begins_no_review():
     """A backup of 0.7.0 has no ids, and is restored in a format without reviews."""
     ids = []
     for restored_at in (None, 2_000_000, 2_000_060):
-        shop = Shop()
+        shop = HatShop()
         if restored_at:
             shop.index = index_after_gap(shop.index, restored_at)
         catch_up(shop)
@@ -121,7 +121,7 @@ def test_no_id_is_reused_after_restoring_a_backup_that_begins_no_review():
 
 
 def test_a_restore_from_before_the_first_scan_modifies_every_product(monkeypatch):
-    shop = Shop()
+    shop = HatShop()
     connected = shop.time
     monkeypatch.setattr(machine, "connected_at", lambda _: connected)
     shop.time += 1000

@@ -13,7 +13,7 @@ OWNER = "owner@shop.example"
 ADA = "ada@example.com"
 
 
-class Shop(Market):
+class WithdrawalShop(Market):
     """Records the mails that its server accepts.
 
     :ivar replies: By recipient, an error to raise or a Deferred to wait for.
@@ -75,6 +75,6 @@ class Shop(Market):
 
 @pytest.fixture
 def shop():
-    shop = Shop()
+    shop = WithdrawalShop()
     yield shop
     shop.stop()

@@ -28,7 +28,13 @@ from tests.system.line_clients import ErrorResponse
 from tests.system.probes import request
 from tests.system.shop.test_mail import SMALL, engine, mail_section, place_orders, smtp
 from tests.system.shop.test_receivers import SECRET
-from tests.system.shop.test_stripe import OPERATOR, Shop, configure, press_pay, stripe
+from tests.system.shop.test_stripe import (
+    OPERATOR,
+    StripeShop,
+    configure,
+    press_pay,
+    stripe,
+)
 from tests.system.test_problems import listed, start, wait_seconds
 
 __all__ = ["engine", "hosts", "smtp", "stripe"]
@@ -111,7 +117,7 @@ def test_beside_a_live_shop(tmp_path, request, engine, stripe, smtp, outside):
         with (live.folder / "cartnet.ini").open("a") as file:
             file.write(mail_section(smtp.port))
         live.start_all()
-        with closing(Shop(live, withdrawal=True)) as shop:
+        with closing(StripeShop(live, withdrawal=True)) as shop:
             shop.ada.call("change_account", {"email": ADA, "password": PASSWORD})
             paid, unpaid = shop.checkout(), shop.checkout()
             press_pay(shop.page_of(paid))

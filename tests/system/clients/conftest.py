@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.system.clients.shop import CLIENTS, Receiver, Shop
+from tests.system.clients.shop import CLIENTS, AppShop, Receiver
 from tests.system.clusters import temporary_cluster
 from tests.system.customers import RetryingClient
 from tests.system.https import certify, endpoint
@@ -16,7 +16,7 @@ from tests.system.https import certify, endpoint
 @pytest.fixture(scope="module", params=["replicas", "postgresql"])
 def shop(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[Shop]:
+) -> Iterator[AppShop]:
     assert (CLIENTS / "installed").exists(), "Run .ci/clients/install first."
     folder = tmp_path_factory.mktemp("clients")
     groups, engine = {"lb": 1, "s1": 1, "s2": 1, "it": 1}, ""
@@ -39,7 +39,7 @@ def shop(
         ):
             ann.sign_up()
             bob.sign_up()
-            yield Shop(cluster, operator, [ann, bob])
+            yield AppShop(cluster, operator, [ann, bob])
 
 
 @pytest.fixture

@@ -50,7 +50,7 @@ ADDRESS = {
 }
 
 
-class Shop:
+class AppShop:
     """A running shop with three items, two customers and one app key."""
 
     def __init__(

@@ -7,18 +7,18 @@ from typing import Any
 
 import pytest
 
-from tests.system.clients.shop import Receiver, Shop
+from tests.system.clients.shop import AppShop, Receiver
 
 
-def run(shop: Shop, name: str, hook: str, **context: Any) -> Any:
+def run(shop: AppShop, name: str, hook: str, **context: Any) -> Any:
     return shop.drive("activepieces.cjs", name=name, hook=hook, context=context)
 
 
-def act(shop: Shop, action: str, **values: Any) -> Any:
+def act(shop: AppShop, action: str, **values: Any) -> Any:
     return run(shop, action, "run", propsValue=values)
 
 
-def test_order_actions(shop: Shop) -> None:
+def test_order_actions(shop: AppShop) -> None:
     number = shop.buy_and_refund()["number"]
 
     found = act(
@@ -36,7 +36,7 @@ def test_order_actions(shop: Shop) -> None:
     assert order["payment_method"] in [each["id"] for each in gateways]
 
 
-def test_product_actions(shop: Shop) -> None:
+def test_product_actions(shop: AppShop) -> None:
     new = {"name": "Mug", "sku": "MUG", "regular_price": "9", "description": "Blue."}
     mug = act(shop, "create_product", **new)["id"]
     act(shop, "Update Product", id=mug, sale_price=7.5)
@@ -57,7 +57,7 @@ def test_product_actions(shop: Shop) -> None:
 @pytest.mark.parametrize(
     ("event", "status"), [("created", "processing"), ("updated", "completed")]
 )
-def test_triggers(shop: Shop, receiver: Receiver, event: str, status: str) -> None:
+def test_triggers(shop: AppShop, receiver: Receiver, event: str, status: str) -> None:
     trigger = f"$woocommerce_trigger_order_{event}"
     run(shop, trigger, "onEnable", webhookUrl=receiver.url)
     order = shop.buy()

@@ -10,13 +10,13 @@ from typing import Any
 
 import jsonschema_rs
 
-from tests.system.clients.shop import CLIENTS, Shop
+from tests.system.clients.shop import CLIENTS, AppShop
 
 ORDERS = 103
 """More than one page."""
 
 
-def airbyte(shop: Shop, command: str, **files: Any) -> dict[str, list[Any]]:
+def airbyte(shop: AppShop, command: str, **files: Any) -> dict[str, list[Any]]:
     """Run the source with JSON files as options, and return its messages by kind."""
     files["config"] = {
         "shop": shop.url.removeprefix("https://"),
@@ -36,7 +36,7 @@ def airbyte(shop: Shop, command: str, **files: Any) -> dict[str, list[Any]]:
     return messages
 
 
-def read(shop: Shop, streams: list[Any], state: list[Any]) -> tuple[Any, list[Any]]:
+def read(shop: AppShop, streams: list[Any], state: list[Any]) -> tuple[Any, list[Any]]:
     """Return the records by stream, and the states that the source reported."""
     configured = [
         {
@@ -53,7 +53,7 @@ def read(shop: Shop, streams: list[Any], state: list[Any]) -> tuple[Any, list[An
     return records, messages["state"]
 
 
-def test_sync(shop: Shop) -> None:
+def test_sync(shop: AppShop) -> None:
     # The source trusts only certifi's bundle, so it gets a copy with the test's root.
     [certifi] = CLIENTS.glob("lib/*/site-packages/certifi")
     shutil.copytree(certifi, shop.folder / "certifi")

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from tests.system.clients.shop import Receiver, Shop
+from tests.system.clients.shop import AppShop, Receiver
 
 TRACKING = "00340434161094015902"
 
@@ -17,7 +17,7 @@ TRACKING = "00340434161094015902"
 class Client:
     """Sends requests through one of the clients, and keeps the last headers."""
 
-    def __init__(self, shop: Shop, driver: str) -> None:
+    def __init__(self, shop: AppShop, driver: str) -> None:
         self._shop = shop
         self.driver = driver
         self.headers: dict[str, str] = {}
@@ -33,7 +33,7 @@ class Client:
 
 
 @pytest.fixture(params=["official.py", "official.cjs"])
-def woo(request: pytest.FixtureRequest, shop: Shop) -> Client:
+def woo(request: pytest.FixtureRequest, shop: AppShop) -> Client:
     return Client(shop, request.param)
 
 
@@ -43,7 +43,7 @@ def test_connection_check(woo: Client) -> None:
     assert woo("get", "orders", expect=400, per_page=101)["data"]["status"] == 400
 
 
-def test_label_tool(shop: Shop, woo: Client) -> None:
+def test_label_tool(shop: AppShop, woo: Client) -> None:
     ready, unpaid = shop.buy(), shop.buy("bank_transfer")
     path = f"orders/{ready['number']}"
 
@@ -65,7 +65,7 @@ def test_label_tool(shop: Shop, woo: Client) -> None:
     assert "error" in woo("post", "orders/batch", batch)["update"][0]
 
 
-def test_writing_back_what_was_read(shop: Shop, woo: Client) -> None:
+def test_writing_back_what_was_read(shop: AppShop, woo: Client) -> None:
     path = f"orders/{shop.buy()['number']}"
     order = woo("put", path, woo("get", path) | {"status": "cancelled"})
     assert order["status"] == "cancelled"
@@ -75,7 +75,7 @@ def test_writing_back_what_was_read(shop: Shop, woo: Client) -> None:
     assert (product["stock_quantity"], product["price"]) == (800, "11.90")
 
 
-def test_stock_tool(shop: Shop, woo: Client) -> None:
+def test_stock_tool(shop: AppShop, woo: Client) -> None:
     sku = woo.driver
     new = {"name": "Mug", "sku": sku, "regular_price": "12.5000"}
     mug = woo("post", "products", new, expect=201)
@@ -91,7 +91,7 @@ def test_stock_tool(shop: Shop, woo: Client) -> None:
     assert shop.call("get_item", {"item": "CAP-M"})["stock"] == 0
 
 
-def test_signed_webhook(shop: Shop, woo: Client, receiver: Receiver) -> None:
+def test_signed_webhook(shop: AppShop, woo: Client, receiver: Receiver) -> None:
     new = {"topic": "order.created", "delivery_url": receiver.url, "secret": "sesame"}
     webhook = woo("post", "webhooks", new, expect=201)
     number = shop.buy()["number"]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from tests.system.clients.shop import CLIENTS, SETTINGS, Shop
+from tests.system.clients.shop import CLIENTS, SETTINGS, AppShop
 from tests.system.https import curl
 
 PROGRAMS = CLIENTS / "node_modules" / ".bin"
@@ -23,7 +23,7 @@ order.lines.length;
 """
 
 
-def test_responses_have_the_generated_types(shop: Shop) -> None:
+def test_responses_have_the_generated_types(shop: AppShop) -> None:
     shop.buy()
     order = shop.buy_and_refund()
     shop.call("mark_order", {"order": order["id"], "delivery": "shipped"})

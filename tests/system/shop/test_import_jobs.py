@@ -61,7 +61,7 @@ def start_import(cluster: ProcessCluster, *arguments: str) -> subprocess.Popen[s
     )
 
 
-class Shop:
+class RelayedShop:
     """A cluster whose imports pass through a relay, which acts at chosen moments."""
 
     def __init__(self, cluster: ProcessCluster) -> None:
@@ -140,7 +140,7 @@ def test_kill_at_ten_moments(tmp_path: Path) -> None:
     with temporary_cluster(tmp_path / "shop", {"lb": 1, "s1": 1, "it": 3}) as cluster:
         cluster.start_each()
         cluster.wait_until_upgraded()
-        shop = Shop(cluster)
+        shop = RelayedShop(cluster)
         with shop.operator, cluster.crowd(2) as crowd:
 
             def kill_importer() -> None:
@@ -190,7 +190,10 @@ def test_waiting_interrupting_and_exporting(tmp_path: Path) -> None:
     with temporary_cluster(tmp_path / "shop", groups, console=True) as cluster:
         cluster.start_all()
         cluster.wait_until_upgraded()
-        shop, url = Shop(cluster), f"--url=http://127.0.0.1:{cluster.console_port}"
+        shop, url = (
+            RelayedShop(cluster),
+            f"--url=http://127.0.0.1:{cluster.console_port}",
+        )
         with shop.operator as operator:
             operator.call("begin_import", {"batch": "other"})
             for options, interrupts in (([], True), ([url], True), ([url], False)):

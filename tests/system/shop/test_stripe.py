@@ -47,7 +47,7 @@ def configure(cluster, stripe):
     return url
 
 
-class Shop:
+class StripeShop:
     """The operator and one customer of a shop that takes cards."""
 
     def __init__(self, cluster, **settings):
@@ -109,7 +109,7 @@ def test_pay_refund_and_pay_twice(tmp_path, stripe, engine):
         stripe.shop_url = url = configure(cluster, stripe)
         stripe.account.has_managed_payments = True
         cluster.start_all()
-        with closing(Shop(cluster)) as shop:
+        with closing(StripeShop(cluster)) as shop:
             order = shop.checkout()
             page = shop.page_of(order)
             assert press_pay(page) == f"{url}/#/orders/{order}?paid=1"
@@ -149,7 +149,7 @@ def test_a_test_payment_after_the_switch_to_a_live_key(tmp_path, stripe, engine)
         stripe.secret_key = TEST_KEY
         stripe.shop_url = configure(cluster, stripe)
         cluster.start_all()
-        with closing(Shop(cluster)) as shop:
+        with closing(StripeShop(cluster)) as shop:
             trial = shop.checkout()
             press_pay(shop.page_of(trial))
             shop.wait_for_status(trial, "placed")
@@ -189,7 +189,7 @@ def test_leaders_die_while_webhooks_are_lost_and_shuffled(tmp_path, stripe, engi
         cluster.start("console", "--role", "console", "--admin", "none")
         cluster.start_each()
         cluster.wait_for_output("console", "serving after")
-        with closing(Shop(cluster, payment_minutes=1)) as shop:
+        with closing(StripeShop(cluster, payment_minutes=1)) as shop:
             abandoned = shop.checkout()
             abandoned_page = shop.page_of(abandoned)
             orders = [shop.checkout() for _ in range(6)]
@@ -226,7 +226,7 @@ def test_a_silent_stripe_delays_neither_sales_nor_a_stop(tmp_path, stripe):
     with temporary_cluster(tmp_path / "shop", SMALL) as cluster:
         configure(cluster, stripe)
         cluster.start_all()
-        with closing(Shop(cluster)) as shop:
+        with closing(StripeShop(cluster)) as shop:
             order = shop.checkout()
             shop.page_of(order)
 
@@ -242,7 +242,7 @@ def test_a_restored_shop_finds_the_money_that_it_forgot(tmp_path, stripe):
     with temporary_cluster(tmp_path / "before", SMALL) as before:
         url = configure(before, stripe)
         before.start_all()
-        with closing(Shop(before)) as shop:
+        with closing(StripeShop(before)) as shop:
             kept = shop.checkout()
             assert before.tool("backup", backup).returncode == 0
             stripe.shop_url = url

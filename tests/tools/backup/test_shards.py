@@ -26,7 +26,7 @@ from tests.tools.backup.test_restore import NOW, elsewhere
 from tests.verification.offline.cluster_files import ADDED_SHARD, ClusterFiles, topology
 
 
-class Shop:
+class TwoShardShop:
     """A shop whose configuration has s1 and s2."""
 
     def __init__(self, folder: Path) -> None:
@@ -73,13 +73,13 @@ def checked(configuration: Configuration) -> str:
 
 
 @pytest.fixture
-def shop(tmp_path: Path) -> Iterator[Shop]:
-    shop = Shop(tmp_path)
+def shop(tmp_path: Path) -> Iterator[TwoShardShop]:
+    shop = TwoShardShop(tmp_path)
     yield shop
     shop.files.close()
 
 
-def test_restore_in_place(shop: Shop) -> None:
+def test_restore_in_place(shop: TwoShardShop) -> None:
     """The map supplies the addresses of a shard that the configuration lacks."""
     shop.add_shard("closed")
     assert shop.back_up() == []
@@ -93,7 +93,7 @@ def test_restore_in_place(shop: Shop) -> None:
 
 
 @pytest.mark.full
-def test_restore_elsewhere(shop: Shop) -> None:
+def test_restore_elsewhere(shop: TwoShardShop) -> None:
     """No address of the original shop remains in the map of a rehearsal."""
     shop.add_shard()
     shop.files.groups["lb"].propose(AddShard("s4", "127.0.0.1:9105"))
@@ -114,7 +114,7 @@ def test_restore_elsewhere(shop: Shop) -> None:
 
 
 @pytest.mark.full
-def test_backup_from_before_the_map(shop: Shop) -> None:
+def test_backup_from_before_the_map(shop: TwoShardShop) -> None:
     """More shards start empty, and a later shard's old files are never reused."""
     shop.back_up()
     shop.target.data.mkdir()
@@ -133,7 +133,7 @@ def test_backup_from_before_the_map(shop: Shop) -> None:
 
 
 @pytest.mark.full
-def test_files_of_an_added_shard_are_gone(shop: Shop) -> None:
+def test_files_of_an_added_shard_are_gone(shop: TwoShardShop) -> None:
     shop.add_shard()
     shop.delete("s3r*")
 
@@ -142,7 +142,7 @@ def test_files_of_an_added_shard_are_gone(shop: Shop) -> None:
     assert "s3 has lost its majority" in checked(shop.source)
 
 
-def test_lost_shard(shop: Shop) -> None:
+def test_lost_shard(shop: TwoShardShop) -> None:
     """The backup, its verification and the restore all say what is missing."""
     shop.add_shard("lost")
     shop.delete("s3r[12]*")
@@ -159,7 +159,7 @@ def test_lost_shard(shop: Shop) -> None:
 
 
 @pytest.mark.full
-def test_rejoining_shard_is_included(shop: Shop) -> None:
+def test_rejoining_shard_is_included(shop: TwoShardShop) -> None:
     """A lost shard that is opened again has customers while it is still joining."""
     shop.add_shard("lost", "open")
     assert shop.back_up() == []
@@ -168,7 +168,7 @@ def test_rejoining_shard_is_included(shop: Shop) -> None:
     assert shop.restored_map()["s3"][0] == "joining"
 
 
-def test_files_of_a_shard_that_is_not_added(shop: Shop) -> None:
+def test_files_of_a_shard_that_is_not_added(shop: TwoShardShop) -> None:
     shop.add_shard()
     (shop.source.data / "s4r0.db").touch()
 
@@ -176,7 +176,7 @@ def test_files_of_a_shard_that_is_not_added(shop: Shop) -> None:
         shop.back_up()
 
 
-def test_section_of_a_shard_that_is_not_added(shop: Shop) -> None:
+def test_section_of_a_shard_that_is_not_added(shop: TwoShardShop) -> None:
     shop.add_shard()
     prepared = group_of_addresses("s4", "shard", ("127.0.0.1:4",))
     shop.source = replace(shop.source, topology=topology().with_group(prepared))
@@ -184,7 +184,7 @@ def test_section_of_a_shard_that_is_not_added(shop: Shop) -> None:
     assert shop.back_up() == []
 
 
-def test_recover_and_list_an_added_shard(shop: Shop) -> None:
+def test_recover_and_list_an_added_shard(shop: TwoShardShop) -> None:
     shop.add_shard()
     shop.delete("s3r[01]*")
 

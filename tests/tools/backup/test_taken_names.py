@@ -11,7 +11,7 @@ from cartnet.shop.checkout.commands import FinishCheckout
 from cartnet.shop.customers.commands import RaiseEpoch, ReleaseName
 from cartnet.shop.shards.commands import SetShardState, UpdateShard
 from cartnet.shop.shards.tables import State
-from tests.tools.backup.test_shards import Shop, checked
+from tests.tools.backup.test_shards import TwoShardShop, checked
 from tests.verification.offline.cluster_files import ADDED_SHARD, ClusterFiles, topology
 
 
@@ -40,7 +40,7 @@ def take_dans_name(files: ClusterFiles, state: State) -> None:
 @pytest.mark.parametrize("state", ["lost", "joining", "open"])
 @pytest.mark.full
 def test_check_backup_and_restore(tmp_path: Path, state: State) -> None:
-    shop = Shop(tmp_path)
+    shop = TwoShardShop(tmp_path)
     take_dans_name(shop.files, state)
     shop.back_up()
 
@@ -54,7 +54,7 @@ def test_check_backup_and_restore(tmp_path: Path, state: State) -> None:
 
 
 def test_check_reports_a_name_that_an_open_shard_has_kept(tmp_path: Path) -> None:
-    shop = Shop(tmp_path)
+    shop = TwoShardShop(tmp_path)
     take_dans_name(shop.files, "joining")
     opening = UpdateShard("s3", "joining", ADDED_SHARD.replicas_setting, "id-of-s3", 1)
     shop.files.groups["lb"].propose(opening)

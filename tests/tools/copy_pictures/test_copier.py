@@ -20,7 +20,7 @@ def copy(name):
     return f"{32 * name[0]}.jpg"
 
 
-class Shop:
+class PictureServers:
     """The shop and the old server. Names with the same initial have the same bytes."""
 
     def __init__(self, market):
@@ -66,7 +66,7 @@ class Shop:
 @pytest.fixture
 def shop():
     market = Market()
-    yield Shop(market)
+    yield PictureServers(market)
     market.stop()
 
 

@@ -29,7 +29,7 @@ ID,Type,SKU,Name,Published,Regular price,Tax status,Tax class,Parent
 """
 
 
-class Shop:
+class CatalogueOwner:
     """A shop's catalogue, as its owner uses it over HTTP."""
 
     def __init__(self, console: ConsoleHarness) -> None:
@@ -63,9 +63,9 @@ class Shop:
 
 
 @pytest.fixture
-def shop(tmp_path: Path) -> Iterator[Shop]:
+def shop(tmp_path: Path) -> Iterator[CatalogueOwner]:
     console = ConsoleHarness(asset_folder(tmp_path / "assets"))
-    shop = Shop(console)
+    shop = CatalogueOwner(console)
     shop.send(POTTERY)
     yield shop
     console.stop()

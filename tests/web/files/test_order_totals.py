@@ -17,7 +17,7 @@ from tests.shop.books.bookshop import ADDRESS, Bookshop
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
 
-class Shop(Bookshop):
+class TotalsShop(Bookshop):
     def place(self, email, user=None, *, pays=True):
         """Order three mugs and two books, for 81.58 with shipping."""
         session = (
@@ -56,7 +56,7 @@ class Shop(Bookshop):
 @pytest.fixture
 def shop(monkeypatch):
     monkeypatch.setattr(order_export, "ORDERS_PER_EXPORT_PAGE", 2)
-    shop = Shop()
+    shop = TotalsShop()
     lines = [{"item": "mug", "quantity": 1}]
     order = shop.place("Ada@example.com")
     shop.ask("refund_order", shop.operator, order=order, lines=lines, key="k")

@@ -149,7 +149,7 @@ def test_order_of_an_early_release():
         assert reason_not_to_ship(msgspec.structs.replace(order, **hold))
 
 
-class Shop(ConsoleHarness):
+class ShippingDesk(ConsoleHarness):
     """A shop whose files are handled by staff who have only the right ``orders``."""
 
     def open(self):
@@ -214,7 +214,7 @@ class Shop(ConsoleHarness):
 
 @pytest.fixture
 def shop(tmp_path):
-    harness = Shop(asset_folder(tmp_path))
+    harness = ShippingDesk(asset_folder(tmp_path))
     harness.open()
     yield harness
     harness.stop()

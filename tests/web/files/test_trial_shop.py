@@ -18,7 +18,7 @@ SET_UP = f"{SAMPLE}?shop=true"
 ON_SALE = ["sample-cactus", "sample-lamp", "sample-teapot"]
 
 
-class Shop(ConsoleHarness):
+class TrialConsole(ConsoleHarness):
     def __init__(self, folder, from_file):
         self.folder = folder
         self.library = PictureGroup(folder / "pictures").library
@@ -65,7 +65,7 @@ class Shop(ConsoleHarness):
 
 @pytest.fixture
 def shop(request, tmp_path):
-    shop = Shop(tmp_path, getattr(request, "param", {}))
+    shop = TrialConsole(tmp_path, getattr(request, "param", {}))
     yield shop
     shop.stop()
     shop.library.stop()
