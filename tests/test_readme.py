@@ -11,8 +11,8 @@ from twisted.trial.unittest import SynchronousTestCase
 import cartnet
 from cartnet.replication.rpc.requests import decode_request
 from cartnet.shop.assembly.definitions import CALL_TABLE, decode_arguments
+from tests.repository import TOP
 
-TOP = Path(__file__).resolve().parent.parent
 TOP_PAGES = ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md")
 MANUAL = sorted((TOP / "docs").glob("*.md"))
 

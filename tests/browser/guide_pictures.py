@@ -12,19 +12,11 @@ from playwright.sync_api import Locator, Page, expect, sync_playwright
 
 from tests.browser.browsers import UNREPLICATED, open_browsers
 from tests.browser.conftest import launch
-from tests.browser.console.test_operator_orders import click_action
-from tests.browser.console.test_operator_refunds import confirm
-from tests.browser.console.test_operator_settings import (
-    add_method,
-    click,
-    field,
-    fill,
-    save,
-    section,
-)
+from tests.browser.german_shop import confirm
 from tests.browser.operator_page import add_chip, choose_files, dialog, open_view
-from tests.browser.orders.test_books import download
+from tests.browser.order_pages import click_action, download
 from tests.browser.readme_pictures import FOLDER
+from tests.browser.settings_page import add_method, click, field, fill, save, section
 from tests.browser.shops import BERLIN, fill_address, open_guest_checkout
 from tests.system.clusters import temporary_cluster
 

@@ -27,6 +27,8 @@ SHOP_VIEWS = (
 CLUSTER_VIEWS = ("overview", "replicas", "charts", "timeline")
 VIEWS = (*SHOP_VIEWS, *CLUSTER_VIEWS)
 
+UPGRADING = {"code": "unavailable", "message": "wait", "details": {"upgrading": True}}
+
 
 def log_in_operator(page: Page, shop: ShopHelper) -> None:
     """Log the page's browser context in as the operator, through the API."""

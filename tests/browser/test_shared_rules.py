@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from tests.browser.browsers import Browsers
-from tests.browser.storefront.test_server_pages import IMPORT
+from tests.browser.storefront.steps import IMPORT
 from tests.shared_rules import RULES
 
 

@@ -7,7 +7,7 @@ import pytest
 from cartnet.config.configuration import parse
 from cartnet.config.printer import to_ini
 from cartnet.config.sections import ConfigurationError
-from tests.config.test_configuration import GROUPS
+from tests.config.samples import GROUPS
 
 SECTION = f"{GROUPS}[backup]\n"
 KEY = "ab" * 32

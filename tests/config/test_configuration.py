@@ -17,15 +17,7 @@ from cartnet.config.notifications import Mail
 from cartnet.config.printer import to_ini
 from cartnet.config.sections import SECRET_KEYS, ConfigurationError, read_ini
 from cartnet.replication.cluster.tls_settings import TlsSettings
-
-GROUPS = """
-[balancer]
-replicas = 127.0.0.1:8005
-[shard:s1]
-replicas = 127.0.0.1:5005 127.0.0.1:5006
-[inventory]
-replicas = 127.0.0.1:7105
-"""
+from tests.config.samples import GROUPS
 
 
 class AcceptedTests(SynchronousTestCase):

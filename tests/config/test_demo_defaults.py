@@ -11,7 +11,7 @@ from cartnet.config.configuration import load, parse
 from cartnet.config.sections import ConfigurationError
 from cartnet.tap import Options
 from cartnet.tools.main import main
-from tests.config.test_configuration import GROUPS
+from tests.config.samples import GROUPS
 
 DEMO = load(resource("cartnet.ini"))
 MAIL = "[mail]\nserver = 127.0.0.1\nfrom = shop@example\n"

@@ -11,7 +11,7 @@ from cartnet.base.resources import resource
 from cartnet.config.configuration import load, parse
 from cartnet.config.printer import to_ini
 from cartnet.config.sections import ConfigurationError
-from tests.config.test_configuration import GROUPS
+from tests.config.samples import GROUPS
 
 SHOP = f"# Café\n{GROUPS}[shop]\nname = Café\naddress = Hauptgasse 1\n  8001 Zürich\n"
 

@@ -8,7 +8,7 @@ from cartnet.base.currencies import Currency, format_amount
 from cartnet.config.configuration import parse
 from cartnet.config.printer import to_ini
 from cartnet.config.sections import ConfigurationError
-from tests.config.test_configuration import GROUPS
+from tests.config.samples import GROUPS
 
 FULL_SECTION = """
 [console]

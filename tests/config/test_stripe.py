@@ -7,7 +7,7 @@ import pytest
 from cartnet.config.configuration import parse
 from cartnet.config.printer import to_ini
 from cartnet.config.sections import ConfigurationError
-from tests.config.test_configuration import GROUPS
+from tests.config.samples import GROUPS
 
 SHOP = f"{GROUPS}[shop]\nurl = https://shop.example\n"
 VARIABLES = {"STRIPE_SECRET_KEY": "sk_live_abc", "STRIPE_WEBHOOK_SECRET": "whsec_abc"}

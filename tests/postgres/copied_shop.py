@@ -18,6 +18,8 @@ from cartnet.verification.offline import check
 from tests.replication.storage.doubles import sqlite
 from tests.verification.offline.cluster_files import ClusterFiles, topology
 
+GROUPS = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
+
 
 class CopiedShop:
     """A stopped cluster's files, a database, and a directory to copy back into.

@@ -26,11 +26,11 @@ from cartnet.shop.orders.commands import CancelOrder, MarkOrder
 from cartnet.shop.orders.results import Order
 from cartnet.tools.backup.working_copy import tables_of
 from tests.postgres.shop import TOPOLOGY, LoggedInCustomer
-from tests.postgres.test_orders import concurrently
-from tests.postgres.test_terms_and_refunds import (
+from tests.postgres.two_processes import (
     WITH_CODE,
     TwoProcessTestCase,
     check_out,
+    concurrently,
     put_code,
 )
 

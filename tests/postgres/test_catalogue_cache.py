@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from tests.postgres.test_readiness import process
+from tests.postgres.processes import process
 from tests.system.customers import RetryingClient
 from tests.system.line_clients import LineClient
-from tests.system.shop.test_large_catalogue import (
+from tests.system.shop.large_catalogue import (
     error_code,
     import_items,
     read_until,

@@ -42,7 +42,7 @@ from cartnet.verification.offline import check
 from tests.postgres.copied_shop import CopiedShop
 from tests.replication.storage.doubles import sqlite
 from tests.system.clusters import free_ports
-from tests.tools.backup.test_taken_names import take_dans_name
+from tests.tools.backup.shops import take_dans_name
 from tests.verification.offline.cluster_files import ADDED_SHARD, topology
 from tests.verification.offline.trade import add_trade
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from tests.postgres.copied_orders import events
 from tests.released.files import PORTS, unpack
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
-from tests.system.customers import RetryingClient
 
 GROUPS = {"lb": 1, "s1": 3, "s2": 1, "it": 1}
 
@@ -23,18 +23,6 @@ def check(cluster: ProcessCluster, *options: str) -> str:
     checked = cluster.tool("check", *options)
     assert checked.stdout.endswith("\nclean\n"), checked.stdout
     return checked.stdout
-
-
-def events(operator: RetryingClient, after: str = "") -> list[tuple[str, str]]:
-    """Return the cursor and the order id of each event after a cursor."""
-    found: list[tuple[str, str]] = []
-    while True:
-        args = {"limit": 1_000, **({"after": after} if after else {})}
-        page = operator.call("list_order_events", args)["events"]
-        if not page:
-            return found
-        found += [(event["cursor"], event["order"]["id"]) for event in page]
-        after = found[-1][0]
 
 
 def test_carts_sessions_and_keys_survive_both_copies(

@@ -26,15 +26,20 @@ from cartnet.shop.payments.commands import (
 from cartnet.shop.payments.stripe import tasks
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.refunds.commands import RefundOrder, UpdateDispute, UpdateShippingHold
-from tests.postgres import test_terms_and_refunds as terms
+from tests.postgres.two_processes import (
+    GERMAN_SHOP,
+    TwoProcessTestCase,
+    check_out,
+    save,
+)
 
 
-class DisputeTests(terms.TwoProcessTestCase):
+class DisputeTests(TwoProcessTestCase):
     async def place(self) -> Any:
         await self.open()
-        await self.inventory.propose(terms.save(terms.GERMAN_SHOP))
+        await self.inventory.propose(save(GERMAN_SHOP))
         (self.shopper,) = await self.shoppers(1)
-        return await terms.check_out(self.shopper, Choice("DE"))
+        return await check_out(self.shopper, Choice("DE"))
 
     async def report(self, order: Any, *commands: Any) -> Any:
         """Apply some commands in both processes at once, and return the order."""

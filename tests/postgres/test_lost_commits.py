@@ -4,48 +4,28 @@ from __future__ import annotations
 
 import os
 import shutil
-from collections.abc import Iterator
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
 import pytest
 from twisted.internet.defer import Deferred, gatherResults
-from twisted.trial.unittest import TestCase
 
 from cartnet.base import versions
 from cartnet.base.limits import ORDER_NUMBERS_SKIPPED_MIN, ORDERS_PER_DAY_MAX
 from cartnet.config.configuration import Configuration
-from cartnet.config.shop import Terms
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue import view
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import ConfirmPayment
-from cartnet.shop.orders.results import Order
 from cartnet.tools.backup.copy import into_files
-from tests.postgres.server import pair
+from tests.postgres.server_pair import Sale, ServerPairTestCase, sell
 from tests.postgres.shop import DatabaseShop
-from tests.postgres.test_books import draw_numbers, write_invoices
+from tests.postgres.whole_process import draw_numbers, write_invoices
 from tests.system.conditions import eventually
 from tests.tools.backup.small_disk import quiet
 from tests.verification.offline.cluster_files import topology
-
-
-@dataclass(frozen=True)
-class Sale:
-    """An order, with the feed position and catalogue revision right after it."""
-
-    order: Order
-    place: int
-    revision: int
-
-
-async def sell(shop: DatabaseShop) -> Sale:
-    order = await (await shop.new_customer()).order()
-    read = shop.groups["it"].read
-    return Sale(order, await read(feed_offsets.last_offset), await read(view.revision))
 
 
 async def next_invoice_number(shop: DatabaseShop) -> str:
@@ -53,32 +33,6 @@ async def next_invoice_number(shop: DatabaseShop) -> str:
     finish = await draw_numbers(shop)
     await shop.groups["s1"].propose(finish)
     return finish.numbers[-1].number
-
-
-class ServerPairTestCase(TestCase):
-    """Each test has its own servers. The shop keeps running while they change."""
-
-    @pytest.fixture(autouse=True)
-    def _servers(self, server: object) -> Iterator[None]:
-        """Request ``server`` only so that the test is skipped without PostgreSQL."""
-        with pair() as (self.first, self.second):
-            self.first.database("shop")
-            hosts = f"127.0.0.1:{self.first.port},127.0.0.1:{self.second.port}"
-            self.engine = f"postgresql://postgres@{hosts}/shop"
-            yield
-
-    async def shop(self, **options: bool) -> DatabaseShop:
-        shop = DatabaseShop(self.engine, Terms(payment_seconds=3_600), **options)
-        self.addCleanup(shop.pool.stop)
-        await shop.open()
-        return shop
-
-    def dump(self) -> None:
-        self.first.run("pg_dump", *self.first.target, "-Fc", "-f", "dump", "shop")
-
-    def restore_dump(self) -> None:
-        options = ("--clean", "--single-transaction", "-d", "shop")
-        self.first.run("pg_restore", *self.first.target, *options, "dump")
 
 
 class RestoreTests(ServerPairTestCase):

@@ -13,9 +13,9 @@ from cartnet.shop.catalogue import import_jobs, view
 from cartnet.shop.redirects import rules
 from cartnet.shop.redirects.commands import ClearRedirects
 from tests.postgres.shop import DatabaseShop
-from tests.shop.redirects.test_lookup import check_handles, handle_commands, put
+from tests.shop.redirects.handles import check_handles, handle_commands, put
 from tests.system.clusters import temporary_cluster
-from tests.system.hosts.test_moving import move_in
+from tests.system.hosts.old_shop import move_in
 
 
 def test_shopify_export_moves_in(tmp_path, engine):

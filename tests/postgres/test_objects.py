@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cartnet.shop.catalogue.tables import ImportedItemRow
-from tests.postgres.test_terms_and_refunds import TwoProcessTestCase
+from tests.postgres.two_processes import TwoProcessTestCase
 
 
 class LoadTests(TwoProcessTestCase):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from tests.shop.pictures.photos import small
-from tests.system.backups.test_offsite import (
+from tests.system.backups.offsite_shop import (
     buy,
     folder_settings,
     lag,

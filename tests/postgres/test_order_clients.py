@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.checkout.tables import OrderClientRow
-from tests.postgres.test_terms_and_refunds import TwoProcessTestCase
+from tests.postgres.two_processes import TwoProcessTestCase
 
 
 class OrderClientTests(TwoProcessTestCase):

@@ -13,7 +13,12 @@ from cartnet.shop.order_lists.calls import OrderKeysArgs
 from cartnet.shop.order_lists.queries import list_keys
 from cartnet.shop.pricing.results import Choice
 from tests.benchmark.order_list import LISTS
-from tests.postgres import test_terms_and_refunds as terms
+from tests.postgres.two_processes import (
+    GERMAN_SHOP,
+    TwoProcessTestCase,
+    check_out,
+    save,
+)
 from tests.shop.books.bookshop import Bookshop
 
 COPIES = (range(1, 10_000), range(10_000, 100_000))
@@ -85,11 +90,11 @@ def test_on_sqlite():
     assert_at_most_doubled(*costs)
 
 
-class OrderListCostTests(terms.TwoProcessTestCase):
+class OrderListCostTests(TwoProcessTestCase):
     async def test_on_postgresql(self):
         await self.open()
-        await self.inventory.propose(terms.save(terms.GERMAN_SHOP))
-        await terms.check_out((await self.shoppers(1))[0], Choice("DE"))
+        await self.inventory.propose(save(GERMAN_SHOP))
+        await check_out((await self.shoppers(1))[0], Choice("DE"))
         cursor, costs = self.connect(autocommit=True).cursor(), []
         cursor.execute("SET search_path = s1; UPDATE orders SET status = NULL")
         for copies in COPIES:

@@ -14,16 +14,21 @@ from cartnet.shop.order_lists.calls import OrderKeysArgs, Sort
 from cartnet.shop.orders import search
 from cartnet.shop.orders.commands import AnnotateOrder, ConfirmPayment, ShipOrder
 from cartnet.shop.pricing.results import Choice
-from tests.postgres import test_terms_and_refunds as terms
+from tests.postgres.two_processes import (
+    GERMAN_SHOP,
+    TwoProcessTestCase,
+    check_out,
+    save,
+)
 from tests.shop.order_lists.histories import checked_status, random_changes
 
 
-class OrderListTests(terms.TwoProcessTestCase):
+class OrderListTests(TwoProcessTestCase):
     async def place(self, count):
         await self.open()
-        await self.inventory.propose(terms.save(terms.GERMAN_SHOP))
+        await self.inventory.propose(save(GERMAN_SHOP))
         return [
-            await terms.check_out((await self.shoppers(1))[0], Choice("DE"))
+            await check_out((await self.shoppers(1))[0], Choice("DE"))
             for _ in range(count)
         ]
 

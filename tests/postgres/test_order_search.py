@@ -5,7 +5,12 @@ from __future__ import annotations
 from typing import Any
 
 from cartnet.base import versions
-from tests.postgres.test_books import DatabaseTestCase, Process, is_reactor_idle, until
+from tests.postgres.whole_process import (
+    DatabaseTestCase,
+    Process,
+    is_reactor_idle,
+    until,
+)
 from tests.shop.books.bookshop import GERMANY
 
 

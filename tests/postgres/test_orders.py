@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Coroutine, Iterable
 from functools import partial
 from typing import Any
 
 import pytest
-from twisted.internet.defer import Deferred, gatherResults
+from twisted.internet.defer import gatherResults
 from twisted.trial.unittest import TestCase
 
 from cartnet.config.shop import Terms
@@ -26,14 +25,11 @@ from cartnet.shop.orders.commands import (
 from cartnet.shop.orders.results import Order
 from tests.postgres.server import Server
 from tests.postgres.shop import DatabaseShop, record_round_trips
+from tests.postgres.two_processes import concurrently
 
 SHIPPING_AND_TAX = Terms(shipping=500, shipping_free_from=1_000, tax=770)
 
 PREPAYMENT = Terms(payment_seconds=3_600)
-
-
-def concurrently(coroutines: Iterable[Coroutine[Any, Any, Any]]) -> Deferred[list[Any]]:
-    return gatherResults([Deferred.fromCoroutine(each) for each in coroutines])
 
 
 class OrderTests(TestCase):

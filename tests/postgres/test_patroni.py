@@ -14,8 +14,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.postgres.processes import OPERATOR, processes
 from tests.postgres.server import Server, folder
-from tests.postgres.test_faults import OPERATOR, processes
 from tests.system.clusters import free_ports
 from tests.system.conditions import eventually
 from tests.system.shoppers import ShopperGroup

@@ -2,37 +2,21 @@
 
 from __future__ import annotations
 
-import shutil
-import subprocess
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import psycopg
 import pytest
 
-from tests.postgres import test_faults
-from tests.postgres.server import Server, folder
-from tests.system.clusters import free_ports
-from tests.system.conditions import eventually
+from tests.postgres.pooler import POOL_SIZE, pgbouncer
+from tests.postgres.processes import (
+    OPERATOR,
+    check_shopping_amid_faults,
+    check_webhook_failover,
+    processes,
+)
+from tests.postgres.server import Server
 from tests.system.shoppers import ShopperGroup
-
-POOL_SIZE = 4
-"""Fewer sessions than the processes have connections, so that they share them."""
-
-SETTINGS = """
-[databases]
-* = host=127.0.0.1 port={server} user=postgres
-[pgbouncer]
-listen_addr = 127.0.0.1
-listen_port = {port}
-unix_socket_dir =
-auth_type = any
-pool_mode = transaction
-default_pool_size = {size}
-server_round_robin = 1
-server_login_retry = 1
-"""
 
 LEFT_IN_SESSION = """
 SELECT (SELECT count(*) FROM pg_prepared_statements),
@@ -50,37 +34,10 @@ def pooled(server: Server, engine: str) -> Iterator[str]:
         yield address
 
 
-@contextmanager
-def pgbouncer(server: Server, engine: str) -> Iterator[str]:
-    """Run PgBouncer in front of a database, and provide its URL."""
-    program = shutil.which("pgbouncer") or shutil.which("pgbouncer", path="/usr/sbin")
-    if program is None:
-        pytest.skip("there is no PgBouncer here")
-    (port,) = free_ports(1)
-    address = engine.replace(f":{server.port}/", f":{port}/")
-
-    def is_up() -> bool:
-        with suppress(psycopg.OperationalError), psycopg.connect(address):
-            return True
-        return False
-
-    with folder() as path:
-        settings = path / "pgbouncer.ini"
-        settings.write_text(
-            SETTINGS.format(server=server.port, port=port, size=POOL_SIZE)
-        )
-        with subprocess.Popen([program, "-q", settings], user=server.user) as pooler:
-            try:
-                eventually(is_up, "PgBouncer answers")
-                yield address
-            finally:
-                pooler.kill()
-
-
 def test_shopping_leaves_no_session_state(tmp_path: Path, pooled: str) -> None:
     """No statements are mixed up, and nothing is left in the shared sessions."""
-    with test_faults.processes(tmp_path, pooled) as cluster:
-        crowd = ShopperGroup(cluster.balancers, test_faults.OPERATOR)
+    with processes(tmp_path, pooled) as cluster:
+        crowd = ShopperGroup(cluster.balancers, OPERATOR)
         crowd.open(4)
         try:
             for _ in range(3):
@@ -97,9 +54,9 @@ def test_shopping_leaves_no_session_state(tmp_path: Path, pooled: str) -> None:
 
 
 def test_faults_behind_the_pooler(tmp_path: Path, server: Server, pooled: str) -> None:
-    with test_faults.processes(tmp_path, pooled) as cluster:
-        test_faults.test_shopping_survives_faults(cluster, server)
+    with processes(tmp_path, pooled) as cluster:
+        check_shopping_amid_faults(cluster, server)
 
 
 def test_webhooks_behind_the_pooler(tmp_path: Path, pooled: str) -> None:
-    test_faults.test_webhook_delivery_fails_over(tmp_path, pooled)
+    check_webhook_failover(tmp_path, pooled)

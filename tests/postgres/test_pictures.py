@@ -17,7 +17,7 @@ from tests.shop.pictures.photos import decode, name_of, phone_photo, small
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.picture_client import download, request, upload
-from tests.tools.backup.test_pictures import add_pictured_items
+from tests.tools.backup.shops import add_pictured_items
 
 
 def test_console_loses_its_disk(tmp_path: Path, engine: str) -> None:

@@ -17,9 +17,9 @@ from cartnet.shop.pricing.results import Choice
 from cartnet.shop.sales.commands import PutSale
 from cartnet.shop.settings.model import Settings, TaxRate
 from cartnet.shop.tax_table.commands import StagedRate, StageTaxRates, SwitchTaxTable
+from tests.postgres.copied_shop import GROUPS
 from tests.postgres.shop import LoggedInCustomer, record_round_trips
-from tests.postgres.test_restore import GROUPS
-from tests.postgres.test_terms_and_refunds import TwoProcessTestCase, save
+from tests.postgres.two_processes import TwoProcessTestCase, save
 from tests.system.clusters import temporary_cluster
 from tests.system.customers import RetryingClient
 

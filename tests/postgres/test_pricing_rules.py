@@ -5,10 +5,9 @@ from __future__ import annotations
 from functools import partial
 
 from tests.shop.tax_table.ohio import SETTINGS
-from tests.system.bookkeeping import OPERATOR, running
+from tests.system.bookkeeping import OPERATOR, running, use_engine
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
-from tests.system.shop.test_books_accidents import use_engine
 
 PICKUP_ONLY = {
     "address": "1 High St\nColumbus 43215",

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing
 from http.client import HTTPConnection
 from pathlib import Path
 
@@ -11,25 +10,11 @@ import psycopg
 import pytest
 
 from cartnet.postgres import schema
+from tests.postgres.processes import process
 from tests.postgres.server import Server, pair
 from tests.postgres.shop import TOPOLOGY
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import eventually
-
-
-@contextmanager
-def process(folder: Path, engine: str, extra: str = "") -> Iterator[ProcessCluster]:
-    """Run a whole shop, with its console, in one process."""
-    cluster = ProcessCluster(
-        folder, {"lb": 1}, console=True, engine=engine, extra=extra
-    )
-    try:
-        cluster.start("all", "--role", "all")
-        cluster.wait_for_output("all", "serving after")
-        yield cluster
-        assert "Traceback" not in cluster.logs()
-    finally:
-        cluster.kill_all()
 
 
 def wait_for_readyz(cluster: ProcessCluster, status: int, text: str = "") -> None:

@@ -10,13 +10,11 @@ from pathlib import Path
 
 from cartnet.replication.storage import owner
 from cartnet.tools.backup import copy as copying
-from tests.postgres.copied_shop import CopiedShop
+from tests.postgres.copied_shop import GROUPS, CopiedShop
 from tests.replication.storage.doubles import sqlite
 from tests.system.clusters import temporary_cluster
 from tests.system.customers import RetryingClient
 from tests.tools.backup.small_disk import errors_until_space, quiet
-
-GROUPS = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
 
 
 def buy(customer: RetryingClient) -> str:

@@ -8,7 +8,7 @@ from cartnet.shop.machines.owner_notices import OwnerNoticeRow
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.restores import queries, rules
 from cartnet.shop.restores.commands import FinishRestoreReview, FollowRestoreReview
-from tests.postgres.test_lost_commits import ServerPairTestCase, sell
+from tests.postgres.server_pair import ServerPairTestCase, sell
 
 
 class ReviewTests(ServerPairTestCase):

@@ -6,12 +6,18 @@ from twisted.internet.defer import gatherResults
 
 from cartnet.shop.tax_table.commands import DiscardTaxRates, RemoveTaxTable
 from tests.importer.files import excel
-from tests.postgres.test_terms_and_refunds import TwoProcessTestCase
+from tests.postgres.two_processes import TwoProcessTestCase
 from tests.shop.tax_table.ohio import COLUMBUS, SETTINGS
-from tests.shop.tax_table.test_rules import stage, stored_batches, switch
-from tests.system.bookkeeping import OPERATOR, run_tool, running, upload_tax_table
+from tests.shop.tax_table.steps import stage, stored_batches, switch
+from tests.system.bookkeeping import (
+    OPERATOR,
+    moved,
+    run_tool,
+    running,
+    upload_tax_table,
+    use_engine,
+)
 from tests.system.clusters import temporary_cluster
-from tests.system.shop.test_books_accidents import moved, use_engine
 
 
 class BatchTests(TwoProcessTestCase):

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from cartnet.shop.notifications.commands import RecordMailFailure, UpdateSubscriber
+from tests.postgres.copied_orders import OrderDriver
 from tests.postgres.copied_shop import CopiedShop
-from tests.postgres.test_copy_orders import OrderDriver
 
 
 def test_mail_of_a_missing_event(shop: CopiedShop) -> None:

@@ -8,7 +8,7 @@ from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.orders.commands import ConfirmPayment
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.settings.model import PaymentMethod, Settings
-from tests.postgres.test_terms_and_refunds import TwoProcessTestCase, save
+from tests.postgres.two_processes import TwoProcessTestCase, save
 
 
 class UnpaidLimitTests(TwoProcessTestCase):

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
-from contextlib import ExitStack, closing, contextmanager, nullcontext
+from contextlib import ExitStack, closing, nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -13,18 +12,18 @@ import pytest
 
 from cartnet.base import versions
 from cartnet.verification.simulator.release import load
+from tests.postgres.pooler import POOL_SIZE, pgbouncer
 from tests.postgres.server import Server
-from tests.postgres.test_pgbouncer import POOL_SIZE, pgbouncer
 from tests.released import BEFORE_V7, LATEST, source
+from tests.released.operator_calls import PASSWORD, failure, operator_at
 from tests.released.stored.record import CONTACT
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
-from tests.system.faults.test_lost_files import files
-from tests.system.line_clients import ErrorResponse, LineClient, NoResponse
-from tests.system.shop.test_receivers import ScriptedWebhook
+from tests.system.faults.disks import files
+from tests.system.line_clients import LineClient, NoResponse
+from tests.system.webhooks import ScriptedWebhook
 
-PASSWORD = "of the operator"
 SETTINGS = f"""[operator]
 password = {PASSWORD}
 [timing]
@@ -52,21 +51,6 @@ def start_replicas(
 ) -> None:
     options = [f"--replica={each}" for each in replicas]
     start(cluster, name, *options, "--console", "none", release=release)
-
-
-@contextmanager
-def operator_at(address: str) -> Iterator[RetryingClient]:
-    with RetryingClient("operator", [address], PASSWORD) as operator:
-        operator.log_in()
-        yield operator
-
-
-def failure(address: str, call: str, args: Any, session: str = "") -> ErrorResponse:
-    """Make a call once, and return its error."""
-    fields = {"session": session} if session else {}
-    with LineClient(address) as line, pytest.raises(ErrorResponse) as raised:
-        line.call(call, args, key="failing", **fields)
-    return raised.value
 
 
 def blocker(address: str, operator: RetryingClient) -> str:

@@ -12,7 +12,7 @@ from playwright.sync_api import sync_playwright
 
 from tests.browser.conftest import CHROMIUM, launch
 from tests.released import BEFORE_V8, source
-from tests.released.test_older_processes import failure
+from tests.released.operator_calls import failure
 from tests.shop.books.bookshop import ADDRESS
 from tests.system.bookkeeping import OPERATOR, Bookkeeper, bookkeeper, running
 from tests.system.clusters import ProcessCluster, temporary_cluster

@@ -15,17 +15,16 @@ from typing import Any
 import pytest
 
 from tests.released import RELEASES, source
-from tests.released.comparison import Difference, differences
 from tests.released.conversation import (
     ADDED_BY,
     Request,
     conversations_of,
-    has_outcome,
     parse,
     read,
 )
-from tests.released.corrections import CORRECTED, add_ignored_weight, hide_staff
-from tests.released.player import Player, play, play_both
+from tests.released.corrections import hide_staff
+from tests.released.player import Player, play
+from tests.released.verdict import compare
 
 STANDARD = {"0.7.0/selling"}
 """The conversations of the standard tier."""
@@ -84,18 +83,3 @@ def without_expected_message(request: Request) -> Request:
     return (
         replace(request, ends=request.ends.partition(" ")[0]) if is_command else request
     )
-
-
-def compare(release: Player, today: Player, requests: list[Request]) -> None:
-    """Fail unless the differences are exactly the known corrections."""
-    found: list[Difference] = []
-    for request, released, current in play_both(release, today, requests):
-        assert has_outcome(released[0], request.ends), (request.place, released[0])
-        is_export = "export_guest" in request.text or "guests/export" in request.text
-        corrected = hide_staff(released[1], current[1], for_customer=is_export)
-        if request.text == "$ cartnet export-catalog":
-            corrected = add_ignored_weight(corrected)
-        found += differences(request.text, corrected, current[1])
-    texts = {request.text for request in requests}
-    expected = {each for each in CORRECTED[release.version] if each.request in texts}
-    assert not set(found) ^ expected, "\n".join(map(str, set(found) ^ expected))

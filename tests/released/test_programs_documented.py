@@ -7,15 +7,16 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
 from cartnet.web.http.routes import ROUTES
 from tests.released import source
 from tests.released.comparison import differences
-from tests.web import test_documented
+from tests.web.documented_examples import DocumentedExamples, normalise
 
 
-class ReleasedPageTests(test_documented.DocumentedTests):
+class ReleasedPageTests(DocumentedExamples, SynchronousTestCase):
     """Responses contain everything that the page shows, and may contain more."""
 
     @property
@@ -25,8 +26,8 @@ class ReleasedPageTests(test_documented.DocumentedTests):
     @override
     def compare(self, got: Any, shown: str, where: str) -> None:
         expected = msgspec.json.decode(shown) if shown else ""
-        released = test_documented.normalise(expected, expected)
-        today = test_documented.normalise(got, expected)
+        released = normalise(expected, expected)
+        today = normalise(got, expected)
         self.assertEqual(list(differences(where, released, today)), [])
 
     @override

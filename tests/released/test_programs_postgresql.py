@@ -11,7 +11,7 @@ from tests.postgres.server import Server
 from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9
 from tests.released.conversation import FOLDER, read
 from tests.released.player import Player
-from tests.released.test_programs import compare
+from tests.released.verdict import compare
 
 
 @pytest.mark.parametrize(

@@ -11,8 +11,8 @@ import pytest
 
 from tests.fake_stripe.server import FakeStripe
 from tests.released import BEFORE_V8, BEFORE_V9, LATEST
-from tests.released.test_older_processes import failure, operator_at
-from tests.released.test_rolling import SETTINGS, Rollout
+from tests.released.operator_calls import failure, operator_at
+from tests.released.rollout import SETTINGS, Rollout
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import PASSWORD, RetryingClient

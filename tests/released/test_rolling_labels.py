@@ -8,7 +8,7 @@ from http.client import HTTPConnection
 
 import pytest
 
-from tests.released.test_rolling_sales import (
+from tests.released.rolling_shop import (
     OLD_TOTAL,
     OPERATOR,
     PASSWORD,
@@ -20,7 +20,7 @@ from tests.released.test_rolling_sales import (
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
-from tests.web.feeds.test_feed import parse
+from tests.web.feeds.reader import parse
 from tests.web.woocommerce.app_fixture import basic
 
 SHIPMENTS = "/api/v1/shipments.csv"

@@ -4,34 +4,19 @@ from __future__ import annotations
 
 import pytest
 
-from tests.released import BEFORE_V9, source
+from tests.released.rolling_shop import (
+    CHECKOUT,
+    GROUND,
+    OLD_TOTAL,
+    OPERATOR,
+    as_operator,
+    open_old_shop,
+    replace,
+    sell,
+)
 from tests.system.clusters import temporary_cluster
-from tests.system.customers import RetryingClient
 from tests.system.line_clients import ErrorResponse, LineClient
 
-PASSWORD = "of the operator"
-OPERATOR = f"[operator]\npassword = {PASSWORD}\n"
-GROUND = {"id": "ground", "name": "Ground", "countries": ["US"], "price": 800}
-SETTINGS = {
-    "expected_version": 0,
-    "country": "US",
-    "region": "OH",
-    "currency": "USD",
-    "ask": [],
-    "prices_include_tax": False,
-    "tax_rates": [{"country": "US", "region": "OH", "class": "standard", "rate": "5"}],
-    "shipping_methods": [GROUND],
-    "payment_methods": [{"id": "on_delivery"}],
-}
-ADDRESS = {
-    "name": "A customer",
-    "line1": "1 High Street",
-    "city": "Columbus",
-    "region": "OH",
-    "postcode": "43215",
-    "country": "US",
-}
-CHECKOUT = {"address": ADDRESS, "contact": {"email": "guest@example.org"}}
 LOCAL_RATE = {"country": "US", "region": "OH", "postcodes": ["43215"], "rate": "8"}
 NEW_FEATURES = {
     "change_item": {"item": "A", "extra_categories": ["Gifts"]},
@@ -45,50 +30,8 @@ NEW_FEATURES = {
         "shipping_methods": [{**GROUND, "excluded_regions": ["US-HI"]}],
     },
 }
-OLD_TOTAL = 1890
-"""An item for 10.00 and shipping for 8.00, plus 5 %."""
 NEW_TOTAL = 1296
 """The item for 4.00 after the sale and the code, and the shipping, plus 8 %."""
-
-
-def start(cluster, host, *, is_old=False):
-    cluster.environment = {"PYTHONPATH": str(source(BEFORE_V9))} if is_old else {}
-    options = [f"--replica={cluster.members(group)[host]}" for group in cluster.groups]
-    cluster.start(f"host{host}", *options, "--admin", "none")
-
-
-def replace(cluster, host):
-    cluster.stop(f"host{host}")
-    start(cluster, host)
-    cluster.wait_until_serving()
-
-
-def as_operator(cluster, **calls):
-    """Make some calls on the first host, and return the operator's session."""
-    with RetryingClient("operator", cluster.balancers[:1], PASSWORD) as operator:
-        operator.log_in()
-        for name, args in calls.items():
-            operator.call(name, args)
-        return operator.session
-
-
-def open_old_shop(cluster):
-    for host in range(len(cluster.balancers)):
-        start(cluster, host, is_old=True)
-    cluster.wait_until_serving()
-    item = {"item": "A", "price": 1200}
-    as_operator(cluster, change_settings=SETTINGS, change_item=item)
-
-
-def sell(cluster, total, **choices):
-    """Check that the quote and the order have one total on every host."""
-    for balancer in cluster.balancers:
-        with RetryingClient("", [balancer]) as guest:
-            guest.session = guest.call("create_guest")["session"]
-            guest.call("add_to_cart", {"item": "A", "quantity": 1})
-            quote = guest.call("quote", {"address": ADDRESS, **choices})
-            order = guest.call("checkout", {**CHECKOUT, **choices})
-            assert quote["total"] == order["total"] == total
 
 
 def test_replicas_refuse_the_features_until_the_last_host_is_new(tmp_path):

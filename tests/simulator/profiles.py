@@ -14,6 +14,7 @@ from typing import Any
 
 from typing_extensions import override
 
+from cartnet.config.shop import Terms
 from cartnet.verification.simulator.disk import DiskSpeed
 from cartnet.verification.simulator.options import SimulationOptions
 from cartnet.verification.simulator.run import RunResult, Simulation
@@ -40,6 +41,16 @@ DEFAULTS = SimulationOptions(
     stock=100,
 )
 """A cheap cluster: only the shard is replicated, and only the shard has faults."""
+
+BUSY_SHOP: dict[str, Any] = {
+    "settings": True,
+    "terms": Terms(payment_seconds=2),
+    "sale": 0,
+    "stock": 1_000,
+    "users": 3,
+    "think_seconds": 0.05,
+    "target": None,
+}
 
 
 class NotReached(Exception):

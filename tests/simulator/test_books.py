@@ -6,7 +6,7 @@ import pytest
 
 from tests.released import BEFORE_V7, BEFORE_V8, FIRST, source
 from tests.simulator.assertions import assert_reached
-from tests.simulator.test_payments import BUSY_SHOP
+from tests.simulator.profiles import BUSY_SHOP
 
 
 def test_leaders_crash_and_hang() -> None:

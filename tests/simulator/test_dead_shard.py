@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.simulator.test_shard_map import BALANCERS, GrowingShop, ShopTestCase
+from tests.simulator.growing_shop import BALANCERS, GrowingShop, ShopTestCase
 
 PASSWORD = "a good password"
 

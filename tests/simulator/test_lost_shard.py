@@ -12,7 +12,7 @@ from cartnet.shop.customers import guest_orders
 from cartnet.shop.customers import handlers as release_handlers
 from cartnet.verification.simulator.release import load
 from tests.released import BEFORE_V8, source
-from tests.simulator.test_shard_map import BALANCERS, GrowingShop, ShopTestCase
+from tests.simulator.growing_shop import BALANCERS, GrowingShop, ShopTestCase
 
 OLD, NEW = "the old password", "the new password"
 ANN = "ann@example.com"  # The directory has only a hash of such a name.

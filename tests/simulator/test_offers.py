@@ -8,8 +8,7 @@ from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.world import EPOCH
 from tests.released import BEFORE_V9, source
 from tests.simulator.assertions import assert_reached
-from tests.simulator.profiles import ScriptedRun, scripted
-from tests.simulator.test_payments import BUSY_SHOP
+from tests.simulator.profiles import BUSY_SHOP, ScriptedRun, scripted
 
 SIZES = {"lb": 1, "s1": 1, "it": 3}
 ORDERS = ("a line had a sale price", "an order was taxed by postcode")

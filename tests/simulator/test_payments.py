@@ -2,24 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
-from cartnet.config.shop import Terms
 from tests.released import RELEASES, source
 from tests.simulator.assertions import SEEDS_MAX, assert_reached
 from tests.simulator.mutants.plans import PROFILES
-
-BUSY_SHOP: dict[str, Any] = {
-    "settings": True,
-    "terms": Terms(payment_seconds=2),
-    "sale": 0,
-    "stock": 1_000,
-    "users": 3,
-    "think_seconds": 0.05,
-    "target": None,
-}
+from tests.simulator.profiles import BUSY_SHOP
 
 
 def test_leaders_crash() -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from tests.simulator.assertions import assert_reached
-from tests.simulator.test_payments import BUSY_SHOP
+from tests.simulator.profiles import BUSY_SHOP
 
 
 def test_leaders_crash_and_hang_while_mail_fails() -> None:

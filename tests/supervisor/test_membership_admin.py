@@ -15,7 +15,7 @@ from cartnet.supervisor.membership_admin import (
     MembershipChange,
     warn_on_member_mismatch,
 )
-from tests.replication.cluster.test_membership_view import configured, report
+from tests.replication.cluster.samples import configured, report
 
 
 class Leader:

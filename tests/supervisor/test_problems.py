@@ -16,26 +16,15 @@ from cartnet.replication.replica.status import (
     DeliveryFailure,
     DiskStatus,
     OffsiteStatus,
-    Status,
 )
 from cartnet.supervisor.disk_space import DiskMonitor, DiskSpace, measure_disk
 from cartnet.supervisor.problems import KINDS, find_problems
 from cartnet.supervisor.shard_admin import ShardSummary
+from tests.supervisor.statuses import cluster
 
 DAY, GB = 86_400, 10**9
 NOW = 100 * DAY
 UPLOADING = OffsiteStatus("s3://shop", 5, NOW - DAY, NOW - 3)
-
-
-def cluster(**changes):
-    """Return the statuses of three hosts, with some replicas' fields changed."""
-    return [
-        replace(
-            Status(name, f"10.0.0.{name[-1]}:5000", name[:2], "alive", leader="any"),
-            **changes.get(name, {}),
-        )
-        for name in ("it0", "it1", "it2", "s1r0", "s1r1", "s1r2")
-    ]
 
 
 def find(**changes):

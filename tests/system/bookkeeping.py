@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+import shutil
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from http.client import HTTPConnection
@@ -118,3 +120,17 @@ def upload_tax_table(cluster: ProcessCluster, session: str, data: bytes) -> None
         response = connection.getresponse()
         body = response.read()
     assert response.status == 200, body
+
+
+def use_engine(cluster: ProcessCluster, url: str | None) -> None:
+    """Point the stopped cluster's configuration at a database, or back at replicas."""
+    path = cluster.folder / "cartnet.ini"
+    text = re.sub(r"engine = .*\n", "", path.read_text())
+    path.write_text(text.replace("name =", f"engine = {url}\nname =") if url else text)
+
+
+def moved(cluster: ProcessCluster, folder: str) -> Any:
+    """Run the cluster on the files in another folder."""
+    shutil.rmtree(cluster.folder / "db")
+    (cluster.folder / folder).rename(cluster.folder / "db")
+    return running(cluster)

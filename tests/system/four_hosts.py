@@ -26,7 +26,7 @@ from cartnet.server.system_environment import system_environment
 from cartnet.tools.certificates import create_missing
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
-from tests.system.hosts.test_tls import REQUIRED
+from tests.system.https import REQUIRED
 from tests.system.storm.namespaces import (
     HOSTS,
     PASSWORD,

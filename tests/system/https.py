@@ -18,6 +18,11 @@ from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 SINGLE = {"lb": 1, "s1": 1, "it": 1}
 NGINX = shutil.which("nginx", path=f"{os.environ['PATH']}{os.pathsep}/usr/sbin")
 SHIPPED = Path(__file__).resolve().parents[2] / "deploy" / "nginx.conf"
+REQUIRED = """tls = required
+tls_certificate = certs/{replica}.pem
+tls_key = certs/{replica}-key.pem
+tls_authority = certs/authority.pem
+"""
 
 
 def certify(folder: Path) -> Issued:

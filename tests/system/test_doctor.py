@@ -17,13 +17,15 @@ from cartnet.tools.doctor.shop import check_shop
 from cartnet.tools.doctor.storage import check_database
 from tests.fake_stripe.server import TEST_KEY, FakeStripe
 from tests.replication.rpc.tls.authorities import root, trust
-from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
-from tests.system.faults.test_full_disk import mount_namespace_command
-from tests.system.faults.test_lost_groups import expect_data
+from tests.system.faults.disks import mount_namespace_command
+from tests.system.faults.lost_groups import expect_data
 from tests.system.https import NGINX, SINGLE, nginx
 from tests.system.minio import ENCRYPTION_KEY, SECRET_KEY, needs_minio, running_minio
+from tests.system.plain_mail import mail_section, smtp
+
+__all__ = ["smtp"]
 
 needs_nginx = pytest.mark.skipif(NGINX is None, reason="nginx is not installed")
 
@@ -42,20 +44,6 @@ def words(text):
 
 def lines(findings):
     return words("\n".join(each.line() for each in findings))
-
-
-def mail_section(smtp):
-    return (
-        f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\n"
-        "from = shop@shop.test\nowner = ann@shop.test\n"
-    )
-
-
-@pytest.fixture
-def smtp():
-    server = SmtpServer()
-    yield server
-    server.stop()
 
 
 @needs_minio

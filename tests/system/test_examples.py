@@ -15,6 +15,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
+from tests.system.order_events import events
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
 KILLS = 8
@@ -24,22 +25,6 @@ def token(operator: RetryingClient, *rights: str) -> str:
     """Create an API token."""
     created = operator.call("create_token", {"name": "example", "rights": [*rights]})
     return str(created["token"])
-
-
-def events(operator: RetryingClient) -> list[tuple[Any, ...]]:
-    """Return the cursor, order id, status and total of every order event."""
-    found: list[tuple[Any, ...]] = []
-    after: dict[str, str] = {}
-    while True:
-        page = operator.call("list_order_events", {"limit": 1000, **after})["events"]
-        if not page:
-            return found
-        for event in page:
-            order = event["order"]
-            found.append(
-                (event["cursor"], order["id"], order["status"], order["total"])
-            )
-        after = {"after": page[-1]["cursor"]}
 
 
 class BookkeepingTests(SynchronousTestCase):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import ssl
-import sys
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -16,90 +15,15 @@ import pytest
 from cartnet.tools.certificates import create_missing
 from tests.fake_stripe.server import FakeStripe
 from tests.replication.rpc.tls.authorities import root
-from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import free_ports, temporary_cluster
 from tests.system.conditions import eventually
-from tests.system.faults.test_full_disk import mount_namespace_command
-from tests.system.hosts.test_tls import REQUIRED
-from tests.system.line_clients import LineClient
-from tests.system.probes import metrics
-from tests.system.shop.test_mail import SMALL, engine, mail_section, place_orders
-from tests.system.shop.test_receivers import SECRET, ScriptedWebhook
+from tests.system.faults.disks import mount_namespace_command
+from tests.system.https import REQUIRED
+from tests.system.mail import SMALL, engine, place_orders
+from tests.system.owner import Owner, listed, start, wait_seconds
+from tests.system.webhooks import SECRET, ScriptedWebhook
 
 __all__ = ["engine"]
-
-HURRY = """
-import runpy, sys
-from cartnet.ops.backups import schedule
-from cartnet.shop.notifications.sending import mail_retries
-from cartnet.supervisor import disk_space, health
-from cartnet.supervisor.alerts import deliveries, job
-job.CHECK_SECONDS = 0.2
-schedule.CHECK_SECONDS = mail_retries.RETRY_SECONDS_MIN = 1
-deliveries.MAIL_LATE_SECONDS = 2
-disk_space.DISK_CACHED_SECONDS = health.CERTIFICATES_CACHED_SECONDS = 0.2
-_, _, *sys.argv = sys.argv
-runpy.run_path(sys.argv[0], run_name="__main__")
-"""
-"""A wrapper that makes a minute of checks take little more than a second."""
-
-OWNER = "owner@shop.test"
-
-
-class Owner:
-    """The owner's mailbox and heartbeat monitor.
-
-    :ivar pings: for each ping, the number of alerts that had been mailed before it.
-    """
-
-    def __init__(self):
-        self.smtp, self.pings = SmtpServer(), []
-        owner = self
-
-        class Handler(BaseHTTPRequestHandler):
-            def do_GET(self):
-                owner.pings.append(len(owner.alerts()))
-                self.send_response(200)
-                self.end_headers()
-
-            def log_message(self, *_):
-                pass
-
-        self.monitor = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        Thread(target=self.monitor.serve_forever, daemon=True).start()
-        self.ini = (
-            f"{mail_section(self.smtp.port)}owner = {OWNER}\n"
-            f"[alerts]\nping = http://127.0.0.1:{self.monitor.server_port}/t0ken\n"
-        )
-
-    def alerts(self):
-        mails = list(self.smtp.received)
-        return [mail for mail in mails if b"Message-ID: <alert." in mail.content]
-
-    def titles(self):
-        return [mail.message["Subject"].partition(": ")[2] for mail in self.alerts()]
-
-    def wait_for_ping(self):
-        count = len(self.pings)
-        eventually(lambda: len(self.pings) > count, "a ping")
-
-    def expect_start(self, title, text):
-        [mail] = eventually(self.alerts, "the first mail", pause=0.1)
-        assert self.titles() == [f"Problem: {title}"], mail.body()
-        assert text in mail.body()
-        return mail
-
-    def expect_end(self, title):
-        """Wait for the pings, which continue only after the second mail."""
-        self.wait_for_ping()
-        self.wait_for_ping()
-        assert self.titles() == [f"Problem: {title}", f"Resolved: {title}"]
-        assert 1 not in self.pings
-
-    def expect_end_of_warning(self, title):
-        eventually(lambda: len(self.alerts()) > 1, "the second mail", pause=0.1)
-        self.wait_for_ping()
-        assert self.titles() == [f"Problem: {title}", f"Resolved: {title}"]
 
 
 @pytest.fixture
@@ -167,23 +91,6 @@ def shop(tmp_path, owner):
             assert "t0ken" not in cluster.logs()
 
     return configure
-
-
-def start(cluster, name="all", *options, wrapper=()):
-    return cluster.start(
-        name, *options, wrapper=[*wrapper, sys.executable, "-c", HURRY]
-    )
-
-
-def listed(cluster):
-    return {key[1:] for key in metrics(cluster) if key[0] == "cartnet_problem"}
-
-
-def wait_seconds(cluster, seconds):
-    """Let a server run for some time, to show that something does not happen."""
-    with LineClient(cluster.balancers[-1]) as line:
-        until = line.call("status")["uptime_seconds"] + seconds
-        eventually(lambda: line.call("status")["uptime_seconds"] > until, "time", 0.2)
 
 
 def test_dead_host(shop, owner, engine):

@@ -20,7 +20,7 @@ from cartnet.replication.cluster.topology import group_of_addresses
 from cartnet.supervisor.certificate_expiry import certificate_expiries
 from cartnet.tools.certificates import NAMES_FILE, create_missing
 from cartnet.tools.main import main
-from tests.config.test_configuration import GROUPS
+from tests.config.samples import GROUPS
 from tests.replication.rpc.tls.authorities import openssl, root, trust
 
 

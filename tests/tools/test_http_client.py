@@ -30,7 +30,7 @@ from cartnet.tools.operator_client import (
     STALL_SECONDS_MAX,
     OperatorClient,
 )
-from tests.tools.test_catalogue_upload import APPLES, import_text, table
+from tests.tools.catalogue_files import APPLES, import_text, table
 
 HEAD = b"HTTP/1.1 %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
 

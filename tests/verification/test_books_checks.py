@@ -7,8 +7,8 @@ import pytest
 from cartnet.base import versions
 from cartnet.verification import document_checks, ledger_checks, shop_checks
 from cartnet.verification.report import CheckReport
-from cartnet.verification.shop_checks import ReplayedGroup
 from tests.shop.books.bookshop import Bookshop
+from tests.verification.replays import replayed
 
 INTERRUPT = ("it", "UPDATE books SET interrupted_at = 1")
 OLD_LEDGER = (
@@ -19,13 +19,6 @@ GAP = (
     ("it", "DELETE FROM ledger WHERE count IN (2, 3)"),
     ("it", "UPDATE invoice_series SET entries = entries - 2"),
 )
-
-
-def replayed(shop):
-    return {
-        name: ReplayedGroup(name, next(iter(group.members.values())).cursor, 0, True)
-        for name, group in shop.groups.items()
-    }
 
 
 @pytest.fixture(scope="module")

@@ -4,7 +4,7 @@ from cartnet.shop.notifications.errors import MailRejected
 from cartnet.verification import withdrawal_checks
 from cartnet.verification.report import ReportSection
 from tests.shop.withdrawals.conftest import WithdrawalShop
-from tests.verification.test_books_checks import replayed
+from tests.verification.replays import replayed
 
 
 def test_only_a_forgotten_acknowledgement_is_wrong():

@@ -4,8 +4,8 @@ from urllib.parse import urlencode, urljoin
 
 from playwright.sync_api import expect
 
-from tests.browser.console.test_operator_settings import click
 from tests.browser.operator_page import dialog, open_page
+from tests.browser.settings_page import click
 from tests.web.woocommerce.app_fixture import basic
 
 

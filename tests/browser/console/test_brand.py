@@ -10,14 +10,8 @@ from playwright.sync_api import Browser, Page, expect
 
 from cartnet.web.pages.listings import PRODUCTS_PER_PAGE
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
-from tests.browser.console.test_operator_settings import (
-    GROUPS,
-    field,
-    fill,
-    save,
-    saved,
-)
 from tests.browser.operator_page import open_page
+from tests.browser.settings_page import GROUPS, field, fill, save, saved
 from tests.browser.shops import change_settings
 from tests.shop.pictures.photos import encode
 from tests.system.clusters import temporary_cluster

@@ -17,7 +17,7 @@ from tests.browser.browsers import (
     violations,
 )
 from tests.browser.operator_page import open_page, run_command
-from tests.browser.storefront.test_shop import item, line, quantity
+from tests.browser.storefront.steps import item, line, quantity
 from tests.postgres.server import Server
 from tests.system.clusters import ProcessCluster, temporary_cluster
 

@@ -7,7 +7,7 @@ from playwright.sync_api import expect
 
 from tests.browser.browsers import Browsers, ShopHelper, log_in
 from tests.browser.operator_page import expect_leader, node, open_page, run_command
-from tests.browser.storefront.test_shop import item, line, quantity
+from tests.browser.storefront.steps import item, line, quantity
 
 
 @pytest.mark.standard

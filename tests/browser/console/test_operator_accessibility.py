@@ -6,9 +6,12 @@ from collections.abc import Mapping
 from typing import Final
 
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import expect
 
-from tests.browser.browsers import Browsers, ShopHelper, Theme, violations
+from tests.browser.accessibility import (
+    check_accessibility,
+)
+from tests.browser.browsers import Browsers, ShopHelper, violations
 from tests.browser.operator_page import (
     CLUSTER_VIEWS,
     SHOP_VIEWS,
@@ -17,15 +20,6 @@ from tests.browser.operator_page import (
     open_page,
     wait_until_loaded,
 )
-
-SMALL_TARGETS = """() => [...document.querySelectorAll(
-        "#main :is(a, button, input, select, [role=button]), header :is(a, button)")]
-    .filter((each) => each.checkVisibility() && !each.closest(".skip"))
-    .map((each) => [each.outerHTML.slice(0, 90),
-        (each.closest("label") ?? each).getBoundingClientRect()])
-    .filter(([, box]) => box.width > 1 && (box.width < 24 || box.height < 24))
-    .map(([html, box]) => `${html} ${box.width} x ${box.height}`)"""
-"""A script that lists click targets below 24 by 24 pixels. A label counts as one."""
 
 CLEAR_MARKS: Final = """() => document.querySelectorAll("[data-walked]")
     .forEach((each) => delete each.dataset.walked)"""
@@ -47,8 +41,6 @@ UNVISITED: Final = """() => [...document.querySelectorAll(
     .map((each) => each.outerHTML.slice(0, 120))"""
 """A script that lists the controls that the focus has not visited."""
 
-WIDTHS: Final = (320, 390, 768, 1920)
-THEMES: Final[tuple[Theme, ...]] = ("light", "dark")
 
 PAGES: Final[Mapping[str, tuple[str, ...]]] = {
     "shop": (
@@ -82,17 +74,6 @@ def test_every_view_is_accessible(
         check_accessibility(page, view)
 
 
-def check_accessibility(page: Page, name: str = "") -> None:
-    """Check for overflow, small targets and axe violations at all widths and themes."""
-    for width in WIDTHS:
-        page.set_viewport_size({"width": width, "height": 860})
-        assert overflow_pixels(page) <= 0, (name, width)
-        assert page.evaluate(SMALL_TARGETS) == [], (name, width)
-    for theme in THEMES:
-        page.emulate_media(color_scheme=theme)
-        assert violations(page) == [], (name, theme)
-
-
 def test_command_menu_and_dialog_are_accessible(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
@@ -103,9 +84,3 @@ def test_command_menu_and_dialog_are_accessible(
     opened.get_by_role("button", name="Kill").click()
     expect(dialog(page, "Kill s1r1?")).to_be_visible()
     assert violations(page) == []
-
-
-def overflow_pixels(page: Page) -> int:
-    """Return the number of pixels by which the page is wider than the window."""
-    pixels: int = page.evaluate("document.documentElement.scrollWidth - innerWidth")
-    return pixels

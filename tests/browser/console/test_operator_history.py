@@ -13,7 +13,7 @@ from cartnet.web.monitoring.timeline import TIMELINE_SHOWN_FIRST
 from tests.browser.browsers import ShopHelper, log_in, open_browsers
 from tests.browser.operator_page import open_page
 from tests.system.clusters import temporary_cluster
-from tests.web.monitoring.test_history import report
+from tests.web.monitoring.samples import report
 
 DAY = 86_400
 

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser, Page, Request, Response, WebSocket, expect
 
+from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
-from tests.browser.console.test_operator_accessibility import check_accessibility
 from tests.browser.keyboard import keyboard_problems
 from tests.browser.operator_page import (
     SHOP_VIEWS,

@@ -13,7 +13,7 @@ from tests.browser.browsers import ShopHelper, open_browsers, violations
 from tests.browser.operator_page import open_page
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
-from tests.system.hosts.test_tls import REQUIRED
+from tests.system.https import REQUIRED
 from tests.system.probes import metrics
 
 DAY = 86_400

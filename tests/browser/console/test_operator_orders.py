@@ -8,8 +8,9 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 import pytest
-from playwright.sync_api import Browser, Locator, Page, Route, expect
+from playwright.sync_api import Browser, Route, expect
 
+from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import (
     UNREPLICATED,
     Browsers,
@@ -17,8 +18,14 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
-from tests.browser.console.test_operator_accessibility import check_accessibility
 from tests.browser.operator_page import dialog, open_page
+from tests.browser.order_pages import (
+    click_action,
+    fetch_order,
+    open_order,
+    order_row,
+    printed_page_count,
+)
 from tests.system.clusters import temporary_cluster
 
 SHOP = """[shop]
@@ -79,35 +86,6 @@ def place_order(
         payment = {"amount": order["total"], "reference": f"ch_{order['number']}"}
         order = shop.operator.call("confirm_payment", {"order": order["id"], **payment})
     return order
-
-
-def fetch_order(shop: ShopHelper, order: Mapping[str, Any]) -> dict[str, Any]:
-    """Fetch the current state of an order."""
-    return shop.operator.call("get_order", {"order": order["id"]})
-
-
-def order_row(page: Page, order: Mapping[str, Any]) -> Locator:
-    """Locate an order's row in the list."""
-    return page.locator(f'tr[data-order="{order["id"]}"]')
-
-
-def open_order(browsers: Browsers, shop: ShopHelper, order: Mapping[str, Any]) -> Page:
-    page = open_page(browsers, shop, f"orders/{order['id']}")
-    expect(page.get_by_role("heading", level=1)).to_have_text(
-        f"Order {order['number']}"
-    )
-    return page
-
-
-def click_action(page: Page, label: str) -> None:
-    """Click one of the action buttons on an order's page."""
-    steps = page.get_by_role("group", name="Actions")
-    steps.get_by_role("button", name=label).click()
-
-
-def printed_page_count(page: Page) -> int:
-    """Return the number of A4 sheets that printing the page would use."""
-    return len(re.findall(rb"/Type\s*/Page\b", page.pdf(format="A4")))
 
 
 @pytest.mark.standard

@@ -8,8 +8,8 @@ import random
 from PIL import ExifTags, Image
 from playwright.sync_api import Page, Route, expect
 
+from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import Browsers, ShopHelper
-from tests.browser.console.test_operator_accessibility import check_accessibility
 from tests.browser.keyboard import keyboard_problems
 from tests.browser.operator_page import choose_files, open_page, png, save_item, stored
 

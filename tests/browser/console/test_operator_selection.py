@@ -6,8 +6,9 @@ import re
 
 from playwright.sync_api import expect
 
+from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import violations
-from tests.browser.console.test_operator_accessibility import check_accessibility
+from tests.browser.console.selections import confirm
 from tests.browser.operator_page import add_shirts, dialog, open_page, row, stored
 
 
@@ -17,11 +18,6 @@ def start(page, verb, *ids):
         page.get_by_label(f"Select {item}", exact=True).check()
     page.get_by_role("button", name=f"{verb} …", exact=True).click()
     return dialog(page, verb)
-
-
-def confirm(modal, verb):
-    modal.get_by_role("button", name=verb).click()
-    expect(modal).to_have_count(0)
 
 
 def test_hide_show_move_and_remove(browsers, shop):

@@ -9,15 +9,10 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
+from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import UNREPLICATED, Browsers, ShopHelper, open_browsers
-from tests.browser.console.test_operator_accessibility import check_accessibility
-from tests.browser.console.test_operator_orders import open_order
-from tests.browser.console.test_operator_refunds import (
-    SETTINGS,
-    card,
-    confirm,
-    place_order,
-)
+from tests.browser.german_shop import SETTINGS, card, confirm, place_order
+from tests.browser.order_pages import open_order
 from tests.fake_stripe.server import LIVE_KEY, TEST_KEY, FakeStripe
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually

@@ -7,7 +7,7 @@ from playwright.sync_api import expect
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers, violations
 from tests.browser.operator_page import open_page
 from tests.system.clusters import temporary_cluster
-from tests.system.test_doctor import mail_section, smtp
+from tests.system.plain_mail import mail_section, smtp
 
 __all__ = ["smtp"]
 

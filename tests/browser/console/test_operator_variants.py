@@ -7,9 +7,10 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.console.test_operator_accessibility import check_accessibility
+from tests.browser.accessibility import check_accessibility
 from tests.browser.keyboard import keyboard_problems
 from tests.browser.operator_page import (
+    UPGRADING,
     add_shirts,
     choose_files,
     dialog,
@@ -19,8 +20,6 @@ from tests.browser.operator_page import (
     stored,
 )
 from tests.system.conditions import eventually
-
-UPGRADING = {"code": "unavailable", "message": "wait", "details": {"upgrading": True}}
 
 NAME_FOR = """async (cases) => {
   const loaded = performance.getEntriesByType("resource");

@@ -7,7 +7,7 @@ from playwright.sync_api import expect
 from cartnet.ops.rehearsal import NOTICE
 from tests.browser.browsers import UNREPLICATED, log_in, open_browsers, violations
 from tests.system.clusters import temporary_cluster
-from tests.system.shop.test_mail import place_orders
+from tests.system.mail import place_orders
 
 SETTINGS = "[shop]\npayment = outside\npayment_url = https://pay.example/?order=\n"
 

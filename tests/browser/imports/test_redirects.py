@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from playwright.sync_api import expect
 
-from tests.browser.console.test_operator_accessibility import check_accessibility
+from tests.browser.accessibility import check_accessibility
 from tests.browser.operator_page import dialog, open_page
 
 FILE = """\

@@ -8,32 +8,31 @@ import re
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
-from pathlib import Path
 from typing import Any
 from zipfile import ZipFile
 
-from playwright.sync_api import Locator, Page, Route, expect
+from playwright.sync_api import Page, Route, expect
 
+from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import Browsers, ShopHelper, log_in, violations
-from tests.browser.console import test_operator_refunds
-from tests.browser.console.test_operator_accessibility import check_accessibility
-from tests.browser.console.test_operator_orders import fetch_order, open_order
-from tests.browser.console.test_operator_refunds import (
+from tests.browser.german_shop import (
     SETTINGS,
     both_engines,
+    browsers,
     card,
     confirm,
     place_order,
+    shop,
 )
 from tests.browser.operator_page import dialog, log_in_operator, open_page
+from tests.browser.order_pages import download, fetch_order, open_order, private_link
 from tests.browser.shops import change_settings
-from tests.browser.storefront.test_shop_accounts import account_page
+from tests.browser.storefront.steps import account_page
 from tests.system.conditions import eventually
 
 ALL_TIME = "books?since=2000-01-01&until=2999-12-31"
 
-shop = test_operator_refunds.shop
-browsers = test_operator_refunds.browsers
+__all__ = ["browsers", "shop"]
 
 
 def numbered(shop: ShopHelper, order: Any) -> list[Any]:
@@ -54,10 +53,6 @@ def paid_order(shop: ShopHelper) -> Any:
     return order
 
 
-def private_link(order: Any, below: str = "") -> str:
-    return f"/#/orders/{order['id']}{below}?key={order['access_key']}"
-
-
 def rewrite(page: Page, url: str, change: Callable[[Any], Any]) -> None:
     """Change the JSON that a page receives from the matching URLs."""
 
@@ -65,12 +60,6 @@ def rewrite(page: Page, url: str, change: Callable[[Any], Any]) -> None:
         route.fulfill(json=change(route.fetch().json()))
 
     page.route(re.compile(url), serve)
-
-
-def download(control: Locator) -> Path:
-    with control.page.expect_download() as started:
-        control.click()
-    return started.value.path()
 
 
 def without(*names: str) -> Callable[[Any], Any]:

@@ -8,9 +8,9 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers, violations
-from tests.browser.console.test_operator_orders import fetch_order, open_order
-from tests.browser.console.test_operator_refunds import card, confirm
+from tests.browser.german_shop import card, confirm
 from tests.browser.operator_page import dialog, open_page
+from tests.browser.order_pages import fetch_order, open_order
 from tests.browser.shops import (
     BERLIN,
     EMAIL,
@@ -20,7 +20,7 @@ from tests.browser.shops import (
     set_up,
     shown_order,
 )
-from tests.browser.storefront.test_withdrawal import mail_with
+from tests.browser.storefront.steps import mail_with
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually

@@ -14,9 +14,9 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
-from tests.browser.console.test_operator_orders import click_action, open_order
-from tests.browser.console.test_operator_refunds import card, confirm
+from tests.browser.german_shop import card, confirm
 from tests.browser.operator_page import open_page
+from tests.browser.order_pages import click_action, open_order
 from tests.browser.shops import (
     BERLIN,
     GERMANY,

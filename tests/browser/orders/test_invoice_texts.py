@@ -17,7 +17,7 @@ from cartnet.shop.documents.pdf.content import content_of
 from cartnet.shop.documents.results import LEGACY_SERIES, Buyer, Document, RateTotal
 from cartnet.shop.settings.model import PaymentMethod
 from tests.browser.browsers import Browsers
-from tests.browser.orders.test_invoices import IMPORT
+from tests.browser.orders.printed_documents import IMPORT
 from tests.shop.documents.samples import CREDIT_NOTE, INVOICE, SAMPLES, SELLER
 
 LANGUAGES = ("en", "de", "es", "fr", "de-CH", "en-GB")

@@ -5,11 +5,11 @@ import csv
 import pytest
 from playwright.sync_api import expect
 
+from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import ShopHelper, log_in, open_browsers
-from tests.browser.console.test_operator_accessibility import check_accessibility
-from tests.browser.console.test_operator_settings import click, field, save
 from tests.browser.operator_page import choose_files, open_page, open_view
-from tests.browser.orders.test_books import download
+from tests.browser.order_pages import download
+from tests.browser.settings_page import click, field, save
 from tests.browser.shops import BERLIN, BROOKLYN, NEW_YORK, set_up
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import temporary_cluster

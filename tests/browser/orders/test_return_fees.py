@@ -6,12 +6,7 @@ from __future__ import annotations
 from playwright.sync_api import expect
 
 from tests.browser.browsers import Browsers, ShopHelper, violations
-from tests.browser.console.test_operator_orders import (
-    click_action,
-    fetch_order,
-    open_order,
-)
-from tests.browser.console.test_operator_refunds import (  # noqa: F401
+from tests.browser.german_shop import (  # noqa: F401
     both_engines,
     browsers,
     card,
@@ -20,7 +15,12 @@ from tests.browser.console.test_operator_refunds import (  # noqa: F401
     place_order,
     shop,
 )
-from tests.browser.orders.test_books import private_link
+from tests.browser.order_pages import (
+    click_action,
+    fetch_order,
+    open_order,
+    private_link,
+)
 
 
 @both_engines

@@ -2,8 +2,8 @@
 
 from playwright.sync_api import expect
 
-from tests.browser.console.test_operator_settings import click
 from tests.browser.operator_page import dialog, open_page
+from tests.browser.settings_page import click
 
 
 def test_remove(browsers, shop):

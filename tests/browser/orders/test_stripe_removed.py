@@ -9,7 +9,7 @@ from playwright.sync_api import Browser, expect
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers, violations
 from tests.browser.operator_page import open_page
 from tests.browser.shops import NEW_YORK, set_up
-from tests.browser.storefront.test_shop_card_payment import open_filled_checkout
+from tests.browser.storefront.steps import open_filled_checkout
 from tests.fake_stripe.server import FakeStripe
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually

@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
+from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers
-from tests.browser.console.test_operator_accessibility import check_accessibility
-from tests.browser.console.test_operator_settings import click
 from tests.browser.operator_page import dialog, open_page
+from tests.browser.settings_page import click
 from tests.shop.books.bookshop import ADDRESS, GERMANY
 from tests.system.clusters import temporary_cluster
-from tests.web.feeds.test_feed import parse
+from tests.web.feeds.reader import parse
 
 
 @pytest.fixture(params=["files", "database"])

@@ -5,8 +5,13 @@ from __future__ import annotations
 from playwright.sync_api import expect
 
 from tests.browser.browsers import violations
-from tests.browser.console.test_operator_selection import confirm
-from tests.browser.console.test_operator_settings import (
+from tests.browser.console.selections import confirm
+from tests.browser.operator_page import (
+    add_chip,
+    add_shirts,
+    open_page,
+)
+from tests.browser.settings_page import (
     add_method,
     click,
     expect_error,
@@ -14,11 +19,6 @@ from tests.browser.console.test_operator_settings import (
     fill,
     save,
     saved,
-)
-from tests.browser.operator_page import (
-    add_chip,
-    add_shirts,
-    open_page,
 )
 
 

@@ -8,20 +8,11 @@ from zoneinfo import ZoneInfo
 
 from playwright.sync_api import expect
 
+from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import violations
-from tests.browser.console.test_operator_accessibility import check_accessibility
-from tests.browser.console.test_operator_selection import confirm
-from tests.browser.console.test_operator_settings import (
-    click,
-    expect_error,
-    field,
-    fill,
-    save,
-    saved,
-    section,
-)
-from tests.browser.console.test_operator_variants import UPGRADING
+from tests.browser.console.selections import confirm
 from tests.browser.operator_page import (
+    UPGRADING,
     add_chip,
     add_shirts,
     dialog,
@@ -29,6 +20,15 @@ from tests.browser.operator_page import (
     open_view,
     save_item,
     stored,
+)
+from tests.browser.settings_page import (
+    click,
+    expect_error,
+    field,
+    fill,
+    save,
+    saved,
+    section,
 )
 
 

@@ -6,24 +6,17 @@ import re
 
 from playwright.sync_api import expect
 
+from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import violations
-from tests.browser.console.test_operator_accessibility import check_accessibility
-from tests.browser.console.test_operator_orders import click_action
-from tests.browser.console.test_operator_selection import confirm
-from tests.browser.console.test_operator_settings import (
-    click,
-    field,
-    fill,
-    save,
-    section,
-)
+from tests.browser.console.selections import confirm
 from tests.browser.operator_page import (
     choose_files,
     dialog,
     open_page,
     open_view,
 )
-from tests.browser.orders.test_books import download
+from tests.browser.order_pages import click_action, download
+from tests.browser.settings_page import click, field, fill, save, section
 from tests.browser.shops import BROOKLYN, fill_address, open_guest_checkout, shown_order
 
 OHIO = b"""\

@@ -7,9 +7,10 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
+from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
-from tests.browser.console.test_operator_accessibility import check_accessibility
-from tests.browser.console.test_operator_settings import (
+from tests.browser.operator_page import dialog, open_page
+from tests.browser.settings_page import (
     GROUPS,
     change,
     click,
@@ -19,7 +20,6 @@ from tests.browser.console.test_operator_settings import (
     save,
     saved,
 )
-from tests.browser.operator_page import dialog, open_page
 from tests.system.clusters import temporary_cluster
 
 TEXT = """\

@@ -10,12 +10,12 @@ from playwright.sync_api import Browser, expect
 from cartnet.base.currencies import Currency
 from cartnet.base.i18n import format_money, format_percent, ngettext, use_language
 from tests.browser.browsers import UNREPLICATED, Browsers, ShopHelper, open_browsers
-from tests.browser.console.test_operator_orders import open_order
-from tests.browser.console.test_operator_refunds import SETTINGS, place_order
+from tests.browser.german_shop import SETTINGS, place_order
 from tests.browser.operator_page import open_page
-from tests.browser.orders.test_invoices import OLD_ORDER, RENDER, SHOP
+from tests.browser.order_pages import open_order
+from tests.browser.orders.printed_documents import OLD_ORDER, RENDER, SHOP
 from tests.browser.shops import change_settings
-from tests.browser.storefront.test_server_pages import IMPORT
+from tests.browser.storefront.steps import IMPORT
 from tests.shop.pictures.photos import encode, noise
 from tests.system.clusters import temporary_cluster
 from tests.system.picture_client import upload

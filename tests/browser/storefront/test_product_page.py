@@ -15,7 +15,8 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
-from tests.browser.console.test_operator_settings import (
+from tests.browser.operator_page import open_page
+from tests.browser.settings_page import (
     GROUPS,
     add_method,
     click,
@@ -26,7 +27,6 @@ from tests.browser.console.test_operator_settings import (
     saved,
     section,
 )
-from tests.browser.operator_page import open_page
 from tests.browser.shops import change_settings, open_guest_checkout
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually

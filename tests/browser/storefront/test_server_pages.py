@@ -14,10 +14,7 @@ from cartnet.base.currencies import Currency
 from cartnet.base.i18n import format_money
 from cartnet.web.pages.placeholders import placeholder
 from tests.browser.browsers import Browsers, ShopHelper, log_in, violations
-
-IMPORT = (
-    """(path) => import(new URL(path, document.querySelector("[type=module]").src))"""
-)
+from tests.browser.storefront.steps import IMPORT
 
 
 def upload_pictures(page: Page, shop: ShopHelper, count: int) -> list[str]:

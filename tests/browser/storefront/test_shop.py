@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 import pytest
-from playwright.sync_api import Locator, Page, Route, expect
+from playwright.sync_api import Locator, Route, expect
 
 from tests.browser.browsers import (
     PASSWORD,
@@ -14,18 +14,7 @@ from tests.browser.browsers import (
     log_in,
     route_settings,
 )
-
-
-def item(page: Page, name: str) -> Locator:
-    return page.locator(f'.item[data-item="{name}"]')
-
-
-def line(page: Page, name: str) -> Locator:
-    return page.locator(f'.cart-line[data-item="{name}"]')
-
-
-def quantity(container: Locator) -> Locator:
-    return container.get_by_role("spinbutton")
+from tests.browser.storefront.steps import item, line, quantity
 
 
 @pytest.mark.engines("replicas", "postgresql")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from playwright.sync_api import Page, expect
+from playwright.sync_api import expect
 
 from tests.browser.browsers import (
     PASSWORD,
@@ -16,20 +16,9 @@ from tests.browser.browsers import (
     violations,
 )
 from tests.browser.keyboard import keyboard_problems
-from tests.browser.storefront.test_shop import item, line, quantity
+from tests.browser.storefront.steps import account_page, item, line, quantity
 
 NEW_PASSWORD = "another horse battery"
-
-
-def account_page(
-    browsers: Browsers, user: str, section: str, width: int = 1280
-) -> Page:
-    """Log in, open the account page and expand one of its sections."""
-    page = browsers.page(width=width)
-    log_in(page, user)
-    page.goto("/#/account")
-    page.get_by_role("heading", name=section).click()
-    return page
 
 
 def test_guest_checkout(browsers: Browsers, shop: ShopHelper) -> None:

@@ -15,14 +15,12 @@ from tests.browser.browsers import (
     violations,
 )
 from tests.browser.shops import (
-    BROOKLYN,
     NEW_YORK,
     apply_code,
-    fill_address,
-    open_guest_checkout,
     set_up,
     shown_order,
 )
+from tests.browser.storefront.steps import open_filled_checkout
 from tests.fake_stripe.server import FakeStripe
 from tests.system.clusters import temporary_cluster
 
@@ -54,12 +52,6 @@ def browsers(chromium: Browser, shop: ShopHelper) -> Iterator[Browsers]:
         # The fake's page has no icon.
         browsers.allow_error("favicon")
         yield browsers
-
-
-def open_filled_checkout(browsers: Browsers) -> Page:
-    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
-    fill_address(page, BROOKLYN)
-    return page
 
 
 def pay(page: Page) -> None:

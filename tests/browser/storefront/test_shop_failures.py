@@ -15,7 +15,7 @@ from tests.browser.browsers import (
     route_settings,
     violations,
 )
-from tests.browser.storefront.test_shop import item, line, quantity
+from tests.browser.storefront.steps import item, line, quantity
 
 ADDITIONS = "**/api/v1/cart/items"
 STALE_CART = "**/api/v1/cart?stale=true"

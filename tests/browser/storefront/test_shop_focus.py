@@ -16,7 +16,7 @@ from tests.browser.shops import (
     open_guest_checkout,
     set_up,
 )
-from tests.browser.storefront.test_shop import item
+from tests.browser.storefront.steps import item
 from tests.system.clusters import temporary_cluster
 
 

@@ -15,7 +15,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
-from tests.browser.storefront.test_shop import item, line
+from tests.browser.storefront.steps import item, line
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 

@@ -10,7 +10,7 @@ from playwright.sync_api import Locator, Page, Route, expect
 
 from tests.browser.browsers import Browsers, ShopHelper, log_in, violations
 from tests.browser.keyboard import keyboard_problems
-from tests.browser.storefront.test_shop import item, line, quantity
+from tests.browser.storefront.steps import item, line, quantity
 
 DESCRIPTION = "Woven from linen.\n\nWash at 40 degrees.\nDo not tumble dry."
 

@@ -15,6 +15,7 @@ from tests.browser.browsers import (
     violations,
 )
 from tests.browser.operator_page import dialog, open_page
+from tests.browser.storefront.steps import mail_with
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
@@ -62,15 +63,6 @@ def browsers(chromium: Browser, shop: ShopHelper, smtp) -> Iterator[Browsers]:
 def change_settings(shop: ShopHelper, **changes) -> None:
     version = shop.operator.call("get_settings")["version"]
     shop.operator.call("change_settings", {"expected_version": version, **changes})
-
-
-def mail_with(smtp: SmtpServer, recipient: str, text: str) -> str:
-    def find():
-        mails = zip(smtp.recipients(), smtp.received, strict=False)
-        bodies = [mail.body() for to, mail in mails if to == recipient]
-        return next((body for body in bodies if text in body), None)
-
-    return eventually(find, f"{recipient} gets a mail with {text!r}")
 
 
 def order_as_guest(guest, email: str, headers=None):

@@ -23,7 +23,7 @@ from cartnet.ops.backups.format import MISSING_PICTURES
 from cartnet.replication.cluster.topology import Group
 from cartnet.supervisor.problems import find_problems
 from tests.shop.memory import counting_bytes, memory_seams
-from tests.supervisor.test_problems import cluster
+from tests.supervisor.statuses import cluster
 from tests.verification.offline.cluster_files import topology
 
 if TYPE_CHECKING:

@@ -18,7 +18,7 @@ from tests.released.stored.books import Books
 from tests.released.stored.record import Record
 from tests.released.stored.shop import Shop, shop_in
 from tests.released.write_files import lose_file, without_owner
-from tests.system.backups.test_offsite import wait_until_uploaded
+from tests.system.backups.offsite_shop import wait_until_uploaded
 from tests.system.conditions import eventually
 
 DAYS_AGO: Final = 15

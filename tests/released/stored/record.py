@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import shutil
 from functools import partial
 from hashlib import sha256
 from pathlib import Path
@@ -14,6 +15,7 @@ import msgspec
 from tests.released.corrections import hide_staff
 from tests.released.files import without_new_fields, without_volatile
 from tests.released.stored.shop import Shop
+from tests.system.clusters import BOOKS_WARNINGS
 from tests.system.conditions import eventually
 
 FILE_NAME: Final = "record.json"
@@ -164,3 +166,14 @@ class Record(msgspec.Struct):
         is_pending = value.get("id") in self.pending
         late = _SET_WHEN_DECIDED if is_pending else _SET_WHEN_RETRIED
         return {k: self._stable(v) for k, v in value.items() if k not in late}
+
+
+def install(shop: Shop, folder: Path) -> Record:
+    """Give a shop the stored data and the date on which that was stored."""
+    record = Record.read(folder)
+    shutil.copytree(folder / "db", shop.cluster.folder / "db")
+    if shop.server is not None:
+        shop.server.sql((folder / "dump.sql").read_text("utf-8"), shop.database)
+        shop.cluster.warnings += BOOKS_WARNINGS  # Loading a dump is a restore.
+    shop.set_clock(record.stopped_at)
+    return record

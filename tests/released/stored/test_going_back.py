@@ -16,13 +16,16 @@ import pytest
 from cartnet import __version__
 from cartnet.ops.backups.upgrade_copy import COPY_NAME, SKIP_NAME
 from tests.released import BEFORE_V7, FIRST, LATEST, clock, extract, files, source
-from tests.released.stored.record import CONTACT
-from tests.released.stored.shop import ADDED_SHARD_PORT, STORED_RELEASES, shop_in
-from tests.released.stored.test_opening import install
+from tests.released.stored.record import CONTACT, install
+from tests.released.stored.shop import (
+    ADDED_SHARD_PORT,
+    STORED_RELEASES,
+    shop_in,
+)
 from tests.system.clusters import BOOKS_WARNINGS, free_ports, temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import RetryingClient
-from tests.system.faults.test_full_disk import mount_namespace_command
+from tests.system.faults.disks import mount_namespace_command
 
 ONE_REPLICA_EACH = {"lb": 1, "s1": 1, "it": 1}
 ADVICE = re.compile(r"(?m)^upgrade  to go back, .* run: (.+)$")

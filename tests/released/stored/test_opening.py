@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 import sqlite3
 import subprocess
 import sys
@@ -17,11 +16,10 @@ import pytest
 
 from tests.postgres.server import Server
 from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, extract, source
-from tests.released.stored.record import Record
+from tests.released.stored.record import Record, install
 from tests.released.stored.shop import STORED_RELEASES, Shop, shop_in
-from tests.system.clusters import BOOKS_WARNINGS
 from tests.system.conditions import eventually
-from tests.system.shop.test_receivers import ScriptedWebhook
+from tests.system.webhooks import ScriptedWebhook
 
 Rows = dict[tuple[str, str], list[dict[str, Any]]]
 """The rows of each table, by group and table name."""
@@ -64,17 +62,6 @@ def empty_shop(
     server = request.getfixturevalue("server") if request.param != "replicas" else None
     with shop_in(tmp_path / "shop", release, server, restored=True) as shop:
         yield shop
-
-
-def install(shop: Shop, folder: Path) -> Record:
-    """Give a shop the stored data and the date on which that was stored."""
-    record = Record.read(folder)
-    shutil.copytree(folder / "db", shop.cluster.folder / "db")
-    if shop.server is not None:
-        shop.server.sql((folder / "dump.sql").read_text("utf-8"), shop.database)
-        shop.cluster.warnings += BOOKS_WARNINGS  # Loading a dump is a restore.
-    shop.set_clock(record.stopped_at)
-    return record
 
 
 def released_tables(release: str) -> list[str]:

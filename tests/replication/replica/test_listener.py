@@ -44,7 +44,7 @@ from tests.replication.replica.listener_harness import (
     refuse,
 )
 from tests.replication.rpc.garbage import lines_like
-from tests.replication.rpc.test_requests import SAMPLES
+from tests.replication.rpc.samples import SAMPLES
 
 PING = b'{"id":1,"call":"ping"}'
 

@@ -19,6 +19,7 @@ from cartnet.replication.rpc.requests import (
 from cartnet.replication.rpc.strict_json import JSON_DEPTH_MAX, NotJson, parse_strictly
 from cartnet.shop.assembly.definitions import CALL_TABLE, decode_arguments
 from tests.replication.rpc.garbage import lines_like
+from tests.replication.rpc.samples import SAMPLES
 
 text = st.text(st.characters(exclude_categories=["Cs"], exclude_characters="\0"))
 ids = st.integers(-INTEGER_MAX, INTEGER_MAX) | text.filter(lambda t: 0 < len(t) <= 64)
@@ -30,18 +31,6 @@ values = st.recursive(
     ),
     max_leaves=9,
 )
-
-SAMPLES = [
-    encode_request(1, "add_to_cart", {"item": "A", "quantity": 2}, session="s1.x"),
-    encode_request("é:1", "get_cart", stale=True, session="s1.x"),
-    encode_request(-5, "checkout", {"expected_total": 5}, key="k 1", session="s1.x"),
-    encode_request(
-        3, "put_item", {"item": "A", "name": 'T: "é"', "price": 1, "stock": 0}
-    ),
-    encode_request(4, "login", {"username": "Ann", "password": "hunter22"}),
-    encode_request(5, "watch_inventory", {"from_revision": 7}),
-    b'{"id":1,"call":"ping"}',
-]
 
 
 def parsed(request: Request) -> dict[str, Any]:

@@ -9,7 +9,7 @@ from cartnet.replication.storage import digest
 from cartnet.replication.storage.storage import Fenced, Write
 from tests import cases
 from tests.replication.storage.doubles import InlineDisk, numbered, storage, till
-from tests.replication.storage.test_transaction import (
+from tests.replication.storage.power_failures import (
     FailingConnection,
     PowerFailure,
     StorageCase,

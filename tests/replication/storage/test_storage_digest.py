@@ -30,7 +30,7 @@ from tests.replication.storage.doubles import (
     storage,
     till,
 )
-from tests.replication.storage.test_transaction import FailingConnection, PowerFailure
+from tests.replication.storage.power_failures import FailingConnection, PowerFailure
 
 
 def edit(path: Path, sql: str) -> None:

@@ -11,7 +11,7 @@ from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import CreateAccount
 from cartnet.shop.accounts.passwords import Argon2Hasher, is_weak
 from cartnet.shop.api.throttle import LOGIN_FAILURES_BEFORE_DELAY
-from tests.shop.api.test_shard_handlers import ADA, LEADER, ShardTestCase
+from tests.shop.api.shard_case import ADA, LEADER, ShardTestCase
 
 NEW = "another password"
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.shop.orders.test_routes import MarketCase
+from tests.shop.orders.cases import MarketCase
 
 PASSWORD = "a few plain words"
 EMAIL = "new@example.com"

@@ -7,7 +7,7 @@ from typing import Any
 from cartnet.base.errors import ApiError
 from cartnet.shop.assembly.definitions import CALLS
 from cartnet.shop.sessions.users import RIGHTS
-from tests.shop.orders.test_routes import MarketCase
+from tests.shop.orders.cases import MarketCase
 
 ITEM = {"item": "A"}
 ORDER = {"order": "s1-1"}

@@ -15,7 +15,7 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.accounts.totp import codes
 from tests.shop.market import PASSWORD, Market
-from tests.shop.orders.test_routes import MarketCase
+from tests.shop.orders.cases import MarketCase
 
 
 class CodeTests(SynchronousTestCase):

@@ -10,7 +10,7 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.documents.pdf.e_invoice import e_invoice
 from cartnet.shop.documents.results import Document
 from tests.shop.books.bookshop import ADDRESS, Bookshop
-from tests.shop.documents.test_e_invoice import values
+from tests.shop.documents.validators import values
 
 EXPORT = "Tax-free export."
 RATES = [

@@ -15,28 +15,14 @@ from cartnet.shop.books.commands import (
     ReconcileLedger,
     StartInvoiceSeries,
 )
-from cartnet.shop.books.results import LedgerEntry
 from cartnet.shop.books.tables import LedgerRow
-from cartnet.shop.documents.results import RateTotal
 from tests.shop.books.bookshop import Bookshop
+from tests.shop.books.entries import entry
 from tests.shop.log_fixture import inventory
 
 
 def numbers(entries):
     return [each["number"] for each in entries]
-
-
-def entry(index, net=100, **fields):
-    return LedgerEntry(
-        id=f"{index}-0",
-        kind="invoice",
-        order=f"shard-{index}",
-        currency="EUR",
-        decimals=2,
-        total=net,
-        taxes=(RateTotal(None, net, 0),),
-        **fields,
-    )
 
 
 def number(ledger, *entries, date="2026-12-31"):

@@ -14,7 +14,7 @@ from cartnet.shop.documents.results import Document
 from cartnet.shop.notifications.mails.mail_tables import refund_rows
 from cartnet.shop.orders.results import Order
 from tests.shop.books.bookshop import Bookshop
-from tests.shop.documents.test_e_invoice import values
+from tests.shop.documents.validators import values
 
 MUG = [{"item": "mug", "quantity": 1}]
 ALL = [{"item": "mug", "quantity": 3}, {"item": "book", "quantity": 2}]

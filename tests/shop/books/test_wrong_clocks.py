@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cartnet.shop.books.commands import NumberDocuments
-from tests.shop.books.test_numbering import entry
+from tests.shop.books.entries import entry
 from tests.shop.log_fixture import inventory
 
 

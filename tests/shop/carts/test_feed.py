@@ -26,7 +26,7 @@ from cartnet.shop.carts.rules import read, states
 from cartnet.shop.carts.tables import CartRow
 from tests import examples
 from tests.shop.api.groups_fixture import STRANGER, ShopFixture
-from tests.shop.api.test_shard_handlers import ADA, FOLLOWER, LEADER, ShardTestCase
+from tests.shop.api.shard_case import ADA, FOLLOWER, LEADER, ShardTestCase
 
 
 class CartSink:

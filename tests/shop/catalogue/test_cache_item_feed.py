@@ -17,7 +17,7 @@ from cartnet.shop.catalogue.cache_tracker import (
     ItemTracker,
 )
 from cartnet.shop.catalogue.results import Item
-from tests.shop.catalogue.test_cache_model import raw
+from tests.shop.catalogue.encoded import raw
 
 LAMP, MUG = Item("lamp", "Lamp", 900, 40), Item("mug", "Mug", 400, 7)
 

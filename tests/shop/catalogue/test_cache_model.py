@@ -21,6 +21,7 @@ from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.cache_item_feed import ItemFeed, ItemsEvent
 from cartnet.shop.catalogue.cache_tracker import FETCHES_IN_FLIGHT_MAX, ItemTracker
 from cartnet.shop.catalogue.results import Item
+from tests.shop.catalogue.encoded import raw
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -28,10 +29,6 @@ if TYPE_CHECKING:
 IDS = [f"i{at}" for at in range(12)]
 SMALL_ITEMS_MAX = 5
 CAPACITY = 4
-
-
-def raw(**fields: Any) -> msgspec.Raw:
-    return msgspec.Raw(msgspec.json.encode(fields))
 
 
 class InventoryModel:

@@ -8,10 +8,8 @@ from typing import Any
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LINE_BYTES_MAX, SMALL_CATALOGUE_ITEMS_MAX
-from cartnet.replication.objects import group as groups
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import import_jobs, size, view
 from cartnet.shop.catalogue import rules as catalogue
@@ -33,14 +31,14 @@ from cartnet.shop.checkout.commands import AllocateStock, RequestedLine, Restock
 from cartnet.shop.machines.results import NEEDS_VERSION
 from tests import cases
 from tests.shop.accounting import assert_conserved
+from tests.shop.catalogue.import_steps import (
+    finish_work,
+    shut_out_older_releases,
+    sqlite_steps,
+    stage,
+)
 from tests.shop.catalogue.job_scenarios import IDS, Scenario, appearance
 from tests.shop.log_fixture import LogFixture, inventory
-
-
-def shut_out_older_releases(group: LogFixture) -> LogFixture:
-    groups.require_version(group.replica._tables, versions.V7)
-    group.replica._tables.flush()
-    return group
 
 
 @pytest.fixture
@@ -48,35 +46,10 @@ def group() -> LogFixture:
     return shut_out_older_releases(inventory())
 
 
-def stage(group: LogFixture, count: int, batch: str = "b", **options: Any) -> Any:
-    status = group.do(BeginImport(None, None, batch, **options))
-    items = [StagedItem(f"i{n:06}", "Cup", 5, 9) for n in range(count)]
-    for start in range(0, count, 500):
-        part = tuple(items[start : start + 500])
-        status = group.do(AddImportItems(None, None, batch, start, part))
-    return status
-
-
 def run_import(group: LogFixture, count: int, batch: str = "b", **options: Any) -> None:
     stage(group, count, batch, **options)
     assert group.do(CommitImport(None, None, batch, count)).state == "merging"
     finish_work(group)
-
-
-def finish_work(group: LogFixture) -> None:
-    next_work = partial(import_jobs.next_work, now=group.time)
-    while group.read(next_work) not in (None, "wait"):
-        group.do(ContinueImport())
-
-
-def sqlite_steps(group: LogFixture, action: Any) -> int:
-    """Return the work that SQLite does for an action, in tens of instructions."""
-    steps: list[None] = []
-    connection = group.replica.cursor.connection
-    connection.set_progress_handler(lambda: steps.append(None), 10)
-    action()
-    connection.set_progress_handler(None, 0)
-    return len(steps)
 
 
 @pytest.mark.parametrize("seed", range(cases(12)))

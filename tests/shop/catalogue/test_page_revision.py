@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from cartnet.replication.objects.tables import CacheView, Tables
 from cartnet.shop.catalogue import page_revision
-from tests.shop.api.test_shard_handlers import ShardTestCase
+from tests.shop.api.shard_case import ShardTestCase
 
 
 class PageRevisionTests(ShardTestCase):

@@ -19,7 +19,7 @@ from cartnet.shop.catalogue.commands import (
     SetStock,
 )
 from cartnet.shop.checkout.commands import AllocateStock, RequestedLine, Restock
-from tests.shop.catalogue.test_import_jobs import (
+from tests.shop.catalogue.import_steps import (
     shut_out_older_releases,
     sqlite_steps,
     stage,

@@ -9,10 +9,8 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.checkout.commands import BeginCheckout
+from tests.shop.checkout.unpaid_orders import ON_DELIVERY, TRANSFER, open_shop
 from tests.shop.market import Market
-
-ON_DELIVERY = {"id": "on_delivery"}
-TRANSFER = {"id": "bank_transfer", "instructions": "IBAN"}
 
 
 @pytest.fixture
@@ -20,13 +18,6 @@ def market():
     market = Market()
     yield market
     market.stop()
-
-
-def open_shop(market, *methods):
-    """Limit unpaid units to two, and return a customer's session."""
-    market.change_settings(unpaid_pieces=2, payment_methods=methods)
-    market.run(1)
-    return market.log_in("s1", "ann")
 
 
 def assert_at_limit(market, session, **args):

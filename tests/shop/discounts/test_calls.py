@@ -9,6 +9,7 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.discounts.guess_limit import CODE_GUESSES_PER_MINUTE_MAX
 from tests.shop.market import Market
+from tests.shop.refusals import error_of
 
 
 @pytest.fixture
@@ -22,12 +23,6 @@ def shopper(market, name="ada"):
     session = market.log_in("s1", name)
     market.ask("add_to_cart", session, item="B", quantity=2)
     return session
-
-
-def error_of(market, *call, **args):
-    with pytest.raises(ApiError) as raised:
-        market.ask(*call, **args)
-    return raised.value
 
 
 def test_quote_and_checkout_agree_whatever_the_letter_case(market):

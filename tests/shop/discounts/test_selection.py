@@ -12,9 +12,9 @@ from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.discounts import rules
 from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.discounts.results import Discount
-from tests.shop.discounts.test_calls import error_of
 from tests.shop.log_fixture import inventory
 from tests.shop.market import Market
+from tests.shop.refusals import error_of
 
 ITEMS = {
     "shirt": {"price": 2000, "category": "Men  >  Tops", "group": "shirts"},

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import io
+
 from msgspec.structs import replace
+from PIL import Image
 
 from cartnet.base.limits import CART_LINES_MAX, ITEM_NAME_CHARACTERS_MAX
 from cartnet.shop.addresses.countries import format_address
@@ -15,6 +18,7 @@ from cartnet.shop.documents.results import (
     RateTotal,
 )
 from cartnet.shop.documents.rules import summarise
+from cartnet.shop.pictures.images import make_mail_logo
 from cartnet.shop.settings.model import PaymentMethod
 
 AT = 1_798_000_000
@@ -189,3 +193,9 @@ SAMPLES = {
     "markup": MARKUP,
     "plain": PLAIN,
 }
+
+
+def logo_of(width, height):
+    file = io.BytesIO()
+    Image.new("RGBA", (width, height), (0, 90, 60, 200)).save(file, "WEBP")
+    return make_mail_logo(file.getvalue()).data

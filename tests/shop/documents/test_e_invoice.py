@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from decimal import Decimal
 from random import Random
-from xml.etree import ElementTree
 
 import msgspec
 import pytest
@@ -15,7 +14,7 @@ from cartnet.shop.documents.pdf.e_invoice import e_invoice
 from cartnet.shop.documents.results import Buyer, Document, DocumentLine, RateTotal
 from tests.shop.books.bookshop import ADDRESS, Bookshop
 from tests.shop.documents.samples import CREDIT_NOTE, INVOICE, SAMPLES, SELLER
-from tests.shop.documents.validators import needs_schematron, xml_problems
+from tests.shop.documents.validators import needs_schematron, values, xml_problems
 
 UNTAXED = replace(
     INVOICE,
@@ -35,11 +34,6 @@ ADDRESSES = [
     {**ADDRESS, "country": "FR", "postcode": "75001", "company": "ACME"},
     {**ADDRESS, "country": "CH", "postcode": "8001"},
 ]
-
-
-def values(xml, path):
-    steps = "/".join(f"{{*}}{name}" for name in path.split("/"))
-    return [each.text for each in ElementTree.fromstring(xml).iterfind(f".//{steps}")]
 
 
 def test_the_amounts_of_a_discounted_order_at_two_rates():

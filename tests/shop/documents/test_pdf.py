@@ -8,7 +8,6 @@ from functools import cache
 
 import pytest
 from msgspec.structs import replace
-from PIL import Image
 from pymupdf_fonts import myfont
 from pypdf import PdfReader
 
@@ -17,8 +16,7 @@ from cartnet.shop.documents.pdf.archive import make_pdf
 from cartnet.shop.documents.pdf.e_invoice import e_invoice
 from cartnet.shop.documents.pdf.fonts import REPLACEMENT
 from cartnet.shop.documents.pdf.renderer import PdfFailed
-from cartnet.shop.pictures.images import make_mail_logo
-from tests.shop.documents.samples import INVOICE, SAMPLES, buyer, selling
+from tests.shop.documents.samples import INVOICE, SAMPLES, buyer, logo_of, selling
 from tests.shop.documents.validators import needs_verapdf, pdfa_problems
 from tests.web.files.pdf_site import text_of
 
@@ -71,12 +69,6 @@ def test_verapdf_accepts_every_sample(tmp_path, symbols):
 
     assert problems.pop("damaged")
     assert problems == {name: [] for name in (*SAMPLES, "own_font", "logo")}
-
-
-def logo_of(width, height):
-    file = io.BytesIO()
-    Image.new("RGBA", (width, height), (0, 90, 60, 200)).save(file, "WEBP")
-    return make_mail_logo(file.getvalue()).data
 
 
 @pytest.mark.parametrize("size", [(64, 64), (2000, 20), (20, 2000)])

@@ -73,3 +73,8 @@ def pdfa_problems(files):
         assert is_compliant == (not rules)
         problems[Path(job.findtext("item/name")).stem] = rules
     return problems
+
+
+def values(xml, path):
+    steps = "/".join(f"{{*}}{name}" for name in path.split("/"))
+    return [each.text for each in ElementTree.fromstring(xml).iterfind(f".//{steps}")]

@@ -12,7 +12,7 @@ from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.notifications import rules
 from tests.shop.api.groups_fixture import FakeConnection
 from tests.shop.market import PASSWORD
-from tests.shop.notifications.test_mail_queue import ANN, BOB, UNKNOWN, MailQueueCase
+from tests.shop.notifications.mail_queue_case import ANN, BOB, UNKNOWN, MailQueueCase
 
 LIMIT = 3
 CLIENT = "203.0.113.7"

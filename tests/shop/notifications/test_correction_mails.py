@@ -6,8 +6,8 @@ import pytest
 
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.notifications.mails.mail_texts import customer_mail, owner_mail
-from cartnet.shop.orders import rules as orders
 from tests.shop.books.bookshop import ADDRESS, Bookshop
+from tests.shop.notifications.samples import latest
 
 
 @pytest.fixture
@@ -15,13 +15,6 @@ def shop():
     shop = Bookshop(shop=ShopConfig(url="https://shop.example"))
     yield shop
     shop.stop()
-
-
-def latest(shop, order):
-    """Return an order as the mail sender reads it."""
-    return shop.groups["s1"].query(
-        lambda tables: orders.find(tables, None, order["id"])
-    )
 
 
 def test_corrected_address_gets_the_new_link_and_how_to_pay(shop):

@@ -7,7 +7,6 @@ from dataclasses import replace
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.contact import Contact
 from cartnet.base.currencies import format_amount
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.notifications.mails.mail_layout import isolate_bidi
@@ -15,25 +14,12 @@ from cartnet.shop.notifications.mails.mail_texts import (
     customer_mail,
     owner_mail,
 )
-from cartnet.shop.orders.results import Change, Order, Paid, ShownLine
+from cartnet.shop.orders.results import Change, Order, Paid
 from cartnet.shop.settings.cache import SettingsCache
+from tests.shop.notifications.samples import ORDER
 
 SHOP = SettingsCache(
     ShopConfig("Ännies Laden", "https://shop.example", timezone="Europe/Zurich")
-)
-ORDER = Order(
-    "s1-3",
-    "placed",
-    (ShownLine("A", "Apple", 2, 150), ShownLine("B", "<b>=1+1", 1, 1_000)),
-    1_890,
-    1_700_000_000,
-    number=12,
-    user="ann",
-    contact=Contact("Ann\u202eevil", "ann@example.org", "Weg 5\n8000 Zürich"),
-    delivery="open",
-    changes=(),
-    shipping=590,
-    tax=142,
 )
 UNPAID = msgspec.structs.replace(ORDER, status="unpaid", pay_by=1_700_003_600)
 

@@ -23,8 +23,13 @@ from cartnet.shop.notifications.sending.mail_check_handler import (
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.market import Market
 from tests.shop.memory import counting_bytes, memory_seams
-from tests.shop.notifications import test_smtp
-from tests.shop.notifications.test_smtp import ANN, SENDER, reactor
+from tests.shop.notifications.smtp_case import (
+    ANN,
+    SENDER,
+    SmtpTestCase,
+    connections,
+    reactor,
+)
 
 REFUSALS = (
     ("MAIL", "530 5.7.0 Must issue a STARTTLS command first", "requires encryption"),
@@ -40,9 +45,7 @@ REFUSALS = (
 
 
 @pytest.mark.full
-class AdviceTests(test_smtp.SmtpTestCase):
-    certificate = test_smtp.SecurityTests.certificate
-
+class AdviceTests(SmtpTestCase):
     def check(self, to=ANN, **changes):
         environment = memory_seams(self.clock, counting_bytes())
         settings, shop = replace(self.settings, **changes), SettingsCache(ShopConfig())
@@ -95,7 +98,7 @@ class AdviceTests(test_smtp.SmtpTestCase):
         self.assertIn("does not answer on port", (await checking).advice)
 
 
-class CallTests(test_smtp.SmtpTestCase):
+class CallTests(SmtpTestCase):
     def open(self, **options):
         self.market = Market(**options)
         self.addCleanup(self.market.stop)
@@ -114,7 +117,7 @@ class CallTests(test_smtp.SmtpTestCase):
         for _ in range(2):
             self.assertEqual(self.send("one")["state"], "sending")
         self.server.proceed.set()
-        await self.until(lambda: self.server.received and not test_smtp.connections())
+        await self.until(lambda: self.server.received and not connections())
         self.assertEqual(self.send("one")["state"], "accepted")
         self.assertEqual(self.server.recipients(), [ANN])
         self.assertIn("operator asked for", self.server.received[0].body())

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import email
 import email.policy
-from html.parser import HTMLParser
 from types import SimpleNamespace
 from unittest.mock import patch
 
@@ -17,7 +16,6 @@ from twisted.internet.task import Clock
 from cartnet.base.contact import Contact
 from cartnet.base.errors import ApiError
 from cartnet.base.translations import install_translations
-from cartnet.config.shop import ShopConfig
 from cartnet.shop.notifications.mails.mail_logo import (
     LOGO_RETRY_SECONDS,
     LOGO_WAIT_SECONDS,
@@ -33,33 +31,12 @@ from cartnet.shop.notifications.sending.mail import _encode
 from cartnet.shop.orders.results import ShownLine
 from cartnet.shop.pictures import images
 from cartnet.shop.pictures.image_process import ImageProcess
-from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.model import ShopPage
 from tests.shop.memory import counting_bytes, memory_seams, quiet
-from tests.shop.notifications.test_mail import ORDER
+from tests.shop.notifications.samples import ORDER, Document, shop
 from tests.shop.pictures.photos import decode, encode, result_of, small
 
 MARKUP = '"><script>&amp;{{ 7 * 7 }}'
-
-
-def shop(url="https://shop.example/", **settings):
-    cache = SettingsCache(ShopConfig(url=url))
-    cache.current = replace(cache.current, **settings)
-    return cache
-
-
-class Document(HTMLParser):
-    def __init__(self, html):
-        super().__init__()
-        self.text, self.tags, self.urls = "", [], []
-        self.feed(html)
-
-    def handle_starttag(self, tag, attrs):
-        self.tags.append(tag)
-        self.urls += [value for name, value in attrs if name in ("href", "src")]
-
-    def handle_data(self, data):
-        self.text += data
 
 
 def test_html_has_all_of_the_plain_text_and_no_markup_from_users():

@@ -9,7 +9,7 @@ from cartnet.shop.notifications.mail_limit import BUSY_MAILBOX
 from cartnet.shop.notifications.mail_limit import UNPAID_MAILS_PER_HOUR_MAX as LIMIT
 from cartnet.shop.notifications.sending.mail_retries import RETRY_SECONDS_MAX
 from cartnet.shop.notifications.tables import RecentMailRow
-from tests.shop.notifications.test_mail_queue import (
+from tests.shop.notifications.mail_queue_case import (
     ANN,
     BOB,
     GREYLISTED,

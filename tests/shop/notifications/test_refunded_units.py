@@ -4,7 +4,7 @@ import pytest
 
 from cartnet.shop.notifications.mails.mail_texts import customer_mail
 from tests.shop.books.bookshop import Bookshop
-from tests.shop.notifications.test_correction_mails import latest
+from tests.shop.notifications.samples import latest
 
 TIMES = "\N{MULTIPLICATION SIGN}"
 

@@ -2,42 +2,28 @@
 
 from __future__ import annotations
 
-import ssl
-from collections.abc import Callable
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
-from ipaddress import ip_address
-from pathlib import Path
 from typing import Any
 
 from aiosmtpd.smtp import AuthResult
-from cryptography import x509
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
-from twisted.internet import reactor as global_reactor
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.protocol import Factory, Protocol
-from twisted.internet.ssl import Certificate, optionsForClientTLS
-from twisted.internet.task import Clock, deferLater
-from twisted.internet.tcp import Connection
 from twisted.logger import Logger, formatEvent
-from twisted.trial.unittest import TestCase
 from typing_extensions import override
 
-from cartnet.config.notifications import Mail
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mails.mail_layout import Letterhead, MailMessage
 from cartnet.shop.notifications.mails.reset_mail import ResetMailer
-from cartnet.shop.notifications.sending import smtp
 from cartnet.shop.notifications.sending.mail import Mailer
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.memory import counting_bytes, memory_seams, quiet
-from tests.shop.notifications.smtp_server import SmtpServer
-
-reactor: Any = global_reactor
-ANN = "ann@example.org"
-SENDER = "shop@example.org"
+from tests.shop.notifications.smtp_case import (
+    ANN,
+    SENDER,
+    SmtpTestCase,
+    connections,
+    reactor,
+)
 
 PERMANENT = (
     "550 5.1.1 <ann@example.org>: Recipient address rejected: User unknown",
@@ -63,57 +49,6 @@ TEMPORARY = (
     "554 5.7.1 Client host rejected: Access denied",
     "hang up",
 )
-
-
-def connections() -> list[Connection]:
-    """Return the reactor's open connections."""
-    selected = (*reactor.getReaders(), *reactor.getWriters())
-    return [each for each in selected if isinstance(each, Connection)]
-
-
-class SmtpTestCase(TestCase):
-    """Runs a server, and a mailer whose timeouts follow a fake clock."""
-
-    timeout = 30
-
-    def setUp(self) -> None:
-        self.clock = Clock()
-        self.serve()
-
-    def serve(self, **options: Any) -> None:
-        self.server = SmtpServer(**options)
-        self.addCleanup(self.stop, self.server)
-        self.settings = Mail(
-            "127.0.0.1", self.server.port, "none", None, None, SENDER, None
-        )
-
-    async def stop(self, server: SmtpServer) -> None:
-        server.stop()
-        await self.until(lambda: not connections())
-
-    async def until(self, condition: Callable[[], object]) -> None:
-        while not condition():
-            await deferLater(reactor, 0.005)
-        await deferLater(reactor, 0)
-
-    async def send(self, to: str = ANN, **settings: Any) -> None:
-        message = MailMessage(
-            to, "Hi\r\nBcc: all@example.org", ["Grüezi\n.\n.."], 17, Letterhead("Ännie")
-        )
-        mailer = Mailer(replace(self.settings, **settings), reactor, self.clock)
-        await mailer.send(message, "feed-7.customers")
-
-    async def rejection(self, to: str = ANN) -> MailRejected:
-        with self.assertRaises(MailRejected) as caught:
-            await self.send(to)
-        rejected: MailRejected = caught.exception
-        self.assertNotIn("example", str(rejected))
-        return rejected
-
-    async def outage(self, **settings: Any) -> str:
-        with self.assertRaises(Undelivered) as caught:
-            await self.send(**settings)
-        return str(caught.exception)
 
 
 class MessageTests(SmtpTestCase):
@@ -253,38 +188,6 @@ class ReplyTests(SmtpTestCase):
 
 class SecurityTests(SmtpTestCase):
     """TLS and authentication happen exactly as configured."""
-
-    def certificate(self, *, trusted: bool) -> ssl.SSLContext:
-        """Make a self-signed certificate for the server."""
-        key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC)
-        name = x509.Name.from_rfc4514_string("CN=mail.example")
-        hosts = x509.SubjectAlternativeName([x509.IPAddress(ip_address("127.0.0.1"))])
-        day = timedelta(days=1)
-        pem = (
-            x509.CertificateBuilder(
-                name, name, key.public_key(), 1, now - day, now + day
-            )
-            .add_extension(hosts, critical=False)
-            .sign(key, hashes.SHA256())
-            .public_bytes(serialization.Encoding.PEM)
-        )
-        secret = key.private_bytes(
-            serialization.Encoding.PEM,
-            serialization.PrivateFormat.PKCS8,
-            serialization.NoEncryption(),
-        )
-        path = Path(self.mktemp())
-        path.write_bytes(pem + secret)
-        if trusted:
-            root = Certificate.loadPEM(pem)
-            self.patch(
-                smtp,
-                "optionsForClientTLS",
-                lambda host: optionsForClientTLS(host, root),
-            )
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(path)
-        return context
 
     async def test_none_means_none(self) -> None:
         """With ``tls = none`` an offer of STARTTLS is ignored."""

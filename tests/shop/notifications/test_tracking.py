@@ -9,7 +9,7 @@ from cartnet.shop.notifications.mails.mail_texts import customer_mail
 from cartnet.shop.settings.calls import CHANGE_SETTINGS
 from cartnet.shop.settings.upgrade import version_for
 from tests.shop.books.bookshop import GERMANY, Bookshop
-from tests.shop.notifications.test_correction_mails import latest
+from tests.shop.notifications.samples import latest
 
 PARCEL = GERMANY["shipping_methods"][0]
 TRACKED = PARCEL | {"tracking_url": "https://post.example/?id={tracking}"}

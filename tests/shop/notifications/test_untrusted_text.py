@@ -8,8 +8,7 @@ from msgspec.structs import replace
 from cartnet.base.contact import Contact
 from cartnet.shop.notifications.mails.mail_texts import customer_mail
 from cartnet.shop.orders.results import Change
-from tests.shop.notifications.test_mail import ORDER
-from tests.shop.notifications.test_mail_html import Document, shop
+from tests.shop.notifications.samples import ORDER, Document, shop
 
 
 @pytest.mark.parametrize(("by", "is_mailed"), [("~guest", False), ("operator", True)])

@@ -11,7 +11,7 @@ from cartnet.shop.orders.commands import ConfirmPayment
 from cartnet.shop.refunds.commands import UpdateDispute, UpdateShippingHold
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.market import Market
-from tests.shop.orders.test_corrections import refusal
+from tests.shop.refusals import refusal
 
 
 @pytest.fixture

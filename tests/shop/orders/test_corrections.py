@@ -8,7 +8,6 @@ import pytest
 from msgspec.structs import replace
 
 from cartnet.base import versions
-from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.orders.corrections import STAFF_NOTES_MAX
@@ -16,6 +15,7 @@ from cartnet.shop.orders.handlers import OrderHandlers
 from cartnet.shop.orders.tables import OrderEventRow
 from tests.shop.books.bookshop import ADDRESS, Bookshop
 from tests.shop.market import Market
+from tests.shop.refusals import refusal
 
 MOVED = {**ADDRESS, "line1": "Nebenweg 22", "postcode": "10117"}
 OFFICE = {
@@ -34,12 +34,6 @@ def shop():
     shop = Bookshop()
     yield shop
     shop.stop()
-
-
-def refusal(function, *args, **kwargs):
-    with pytest.raises(ApiError) as raised:
-        function(*args, **kwargs)
-    return raised.value.code, raised.value.details.get("field")
 
 
 def correct(shop, order, **args):

@@ -20,7 +20,7 @@ from cartnet.shop.orders.commands import (
     MarkOrder,
 )
 from cartnet.shop.orders.results import Order
-from tests.shop.orders.test_rules import OrderCase
+from tests.shop.orders.cases import OrderCase
 
 
 class FulfilmentCase(OrderCase):

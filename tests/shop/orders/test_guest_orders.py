@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cartnet.config.shop import ShopConfig, Terms
-from tests.shop.orders.test_routes import MarketCase
+from tests.shop.orders.cases import MarketCase
 
 CONTACT = {"email": "guest@example.org"}
 PASSWORD = "correct horse"

@@ -12,7 +12,7 @@ from cartnet.replication.rpc.requests import Request
 from cartnet.shop.api.session_watch import OPERATOR_WATCH_SECONDS
 from tests.shop.api.groups_fixture import STRANGER
 from tests.shop.market import Sink
-from tests.shop.orders.test_routes import MarketCase
+from tests.shop.orders.cases import MarketCase
 
 CONTACT = {"name": "Ann Secret", "email": "secret@example.org", "address": "Secret St"}
 

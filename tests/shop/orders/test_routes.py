@@ -4,30 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from twisted.trial.unittest import SynchronousTestCase
-
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig, Terms
-from tests.shop.market import Market, Sink
-
-
-class MarketCase(SynchronousTestCase):
-    """A balancer with customers on two shards."""
-
-    shop: ShopConfig | None = None
-
-    def setUp(self) -> None:
-        self.market = Market(self.shop)
-        self.addCleanup(self.market.stop)
-        self.operator = self.market.operator
-        self.ann = self.market.log_in("s1", "ann")
-        self.bob = self.market.log_in("s2", "bob")
-
-    def refused(self, call: str, session: str | None, **args: Any) -> str:
-        with self.assertRaises(ApiError) as caught:
-            self.market.ask(call, session, **args)
-        return caught.exception.code
+from tests.shop.market import Sink
+from tests.shop.orders.cases import MarketCase
 
 
 class StaffTests(MarketCase):

@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import msgspec
-from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import CART_LINES_MAX, ORDERS_PAGE_BYTES_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED
-from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.assembly.machines import ShardMachine
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart
@@ -19,7 +17,6 @@ from cartnet.shop.checkout.commands import (
     AllocatedLine,
     AlreadyFinished,
     BeginCheckout,
-    Decision,
     FinishCheckout,
     OutOfStock,
     RequestedLine,
@@ -30,49 +27,10 @@ from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Order, Orders, ShownLine
-from tests.shop.log_fixture import MachineFixture, shard
+from tests.shop.log_fixture import MachineFixture
+from tests.shop.orders.cases import OrderCase
 
 SHORT = OutOfStock((Shortage("B", 2, 1),))
-
-
-class OrderCase(SynchronousTestCase):
-    """A shard with a user who checks out."""
-
-    def setUp(self) -> None:
-        self.group = shard()
-        self.session = self.group.log_in("ada")
-
-    def begin(self, session: str | None = None) -> CheckoutBegun:
-        """Put two lines into the cart and begin a checkout."""
-        session = session or self.session
-        self.group.do(AddToCart(session, None, "B", 2))
-        self.group.do(AddToCart(session, None, "A", 1))
-        begun = self.group.do(BeginCheckout(session, None, 600))
-        assert isinstance(begun, CheckoutBegun)
-        return begun
-
-    def taken(self, begun: CheckoutBegun) -> Allocated:
-        lines = tuple(
-            AllocatedLine(line.item, f"Item {line.item}", line.quantity, 200)
-            for line in begun.lines
-        )
-        total = sum(line.quantity * line.price for line in lines)
-        return Allocated(lines, total, self.group.time + 5)
-
-    def finish(
-        self, begun: CheckoutBegun, decision: Decision | None = None
-    ) -> CommandResult:
-        decision = decision or self.taken(begun)
-        return self.group.do(FinishCheckout(begun.order, decision))
-
-    def find(self, order: str, username: str = "ada") -> Order | None:
-        return self.group.read(lambda c: orders.find(c, username, order))
-
-    def page(self, limit: int = 100, before: str | None = None) -> Orders:
-        return self.group.read(lambda c: orders.list_page(c, "ada", limit, before))
-
-    def pending(self) -> tuple[CheckoutBegun, ...]:
-        return self.group.read(orders.pending)
 
 
 class OrderTests(OrderCase):

@@ -10,7 +10,7 @@ from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.orders import contacts, search
 from cartnet.shop.orders.commands import CancelOrder, ConfirmPayment, MarkOrder
-from tests.shop.orders.test_rules import OrderCase
+from tests.shop.orders.cases import OrderCase
 
 
 class SearchTests(OrderCase):

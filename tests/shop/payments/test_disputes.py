@@ -11,35 +11,18 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.payments.stripe.objects import to_dispute
 from tests.fake_stripe.account import DAY
 from tests.fake_stripe.server import LIVE_KEY, TEST_KEY
+from tests.shop.payments.steps import SEND, bank, documents, to_pack
 
 pytestmark = pytest.mark.full
-
-SEND = "POST /v1/refunds"
-
-
-def bank(shop, action, payment, *args):
-    getattr(shop.account, action)(payment, *args)
-    shop.deliver()
-    shop.run(3)
 
 
 def statuses(shop, order):
     return [each["status"] for each in shop.get(order).get("disputes", ())]
 
 
-def to_pack(shop):
-    found = shop.staff("find_orders", status="placed", delivery="open")["orders"]
-    assert shop.staff("get_overview")["to_pack"] == len(found)
-    return [order["id"] for order in found]
-
-
 def listed(shop):
     disputes = shop.staff("get_stripe_status").get("disputes", ())
     return [each["status"] for each in disputes]
-
-
-def documents(shop, order):
-    return [each["kind"] for each in shop.get(order)["documents"]]
 
 
 @pytest.mark.parametrize(

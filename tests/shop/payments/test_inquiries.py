@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.shop.payments.test_disputes import SEND, bank, to_pack
+from tests.shop.payments.steps import SEND, bank, to_pack
 
 pytestmark = pytest.mark.full
 

@@ -8,14 +8,9 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import minimum_version
 from tests.fake_stripe.account import DAY
-from tests.shop.payments.test_disputes import bank
+from tests.shop.payments.steps import bank, mark
 
 pytestmark = pytest.mark.full
-
-
-def mark(shop, order):
-    refund = shop.get(order)["refunds"][0]["id"]
-    return shop.staff("confirm_refund", order=order, refund=refund, not_owed=True)
 
 
 @pytest.mark.parametrize("cause", ["late win", "exchange rate"])

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.shop.payments.test_disputes import bank
+from tests.shop.payments.steps import bank
 
 pytestmark = pytest.mark.full
 

@@ -7,15 +7,9 @@ import pytest
 from cartnet.base.errors import ApiError
 from tests.fake_stripe.account import DAY
 from tests.fake_stripe.server import LIVE_KEY, TEST_KEY
-from tests.shop.payments.test_disputes import bank, documents, to_pack
+from tests.shop.payments.steps import bank, documents, start_refund, to_pack
 
 pytestmark = pytest.mark.full
-
-
-def start_refund(shop, payment, amount=None):
-    shop.account.refund_status = "pending"
-    bank(shop, "refund", payment, amount)
-    return [*shop.account.refunds][-1]
 
 
 @pytest.mark.standard

@@ -7,10 +7,15 @@ import pytest
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from tests.shop.payments.card_shop import CardShop
-from tests.shop.payments.test_disputes import SEND, bank, to_pack
-from tests.shop.payments.test_not_owed import mark
-from tests.shop.payments.test_shipping_hold import start_refund
-from tests.shop.payments.test_vouchers import action, choose
+from tests.shop.payments.steps import (
+    SEND,
+    action,
+    bank,
+    choose,
+    mark,
+    start_refund,
+    to_pack,
+)
 
 pytestmark = pytest.mark.full
 

@@ -8,21 +8,9 @@ import stripe as library
 from cartnet.shop.notifications.mails.mail_layout import Link
 from cartnet.shop.payments.stripe import objects
 from tests.fake_stripe.account import DAY, VOUCHER_METHODS
+from tests.shop.payments.steps import action, choose
 
 pytestmark = pytest.mark.full
-
-
-def choose(shop, method):
-    shop.change(stripe_methods="dashboard")
-    shop.job.on_elected()
-    order, page = shop.start(contact={"email": "ada@example.org"})
-    shop.account.pay(page, method)
-    shop.deliver()
-    return order, page
-
-
-def action(shop, order):
-    return shop.ask("get_order", shop.ada, order=order).get("payment_action")
 
 
 @pytest.mark.parametrize("method", VOUCHER_METHODS)

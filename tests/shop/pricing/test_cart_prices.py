@@ -14,7 +14,7 @@ from cartnet.shop.pricing.cart_prices import ShardCart, price_cart
 from cartnet.shop.settings.model import settings_from_file
 from tests import examples
 from tests.shop.api import groups_fixture
-from tests.shop.api.test_shard_handlers import ShardTestCase
+from tests.shop.api.shard_case import ShardTestCase
 
 WITH_SHIPPING = Terms(shipping=850, shipping_free_from=10_000)
 LAMP = Item("LAMP", "Lamp", 4000, 9)

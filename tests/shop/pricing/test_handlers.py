@@ -9,14 +9,7 @@ from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig, Terms
 from tests.shop.api.groups_fixture import ShopFixture
 from tests.shop.market import Market
-
-ADDRESS = {
-    "name": "Ada",
-    "line1": "Weg 1",
-    "postcode": "10115",
-    "city": "Berlin",
-    "country": "de",
-}
+from tests.shop.pricing.samples import ADDRESS
 
 
 @pytest.fixture

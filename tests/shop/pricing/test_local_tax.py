@@ -26,7 +26,7 @@ from cartnet.shop.tax_table.commands import (
 )
 from cartnet.shop.tax_table.results import PlaceRate, PlaceRates
 from tests.shop.market import Market
-from tests.shop.pricing.test_quote import BOOK, SHOP
+from tests.shop.pricing.samples import BOOK, SHOP
 from tests.shop.sales import Sales
 
 OHIO = {"country": "US", "region": "OH"}

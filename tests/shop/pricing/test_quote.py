@@ -13,28 +13,9 @@ from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.quote import quote
 from cartnet.shop.pricing.results import Choice, Tax
 from cartnet.shop.pricing.sale import flat_settings
-from cartnet.shop.settings.model import Settings, ShippingMethod, TaxRate
+from tests.shop.pricing.samples import BOOK, LAMP, SHOP
 
-LAMP = Item("lamp", "Lamp", 10_810, 9, weight_grams=1_000)
-BOOK = Item("book", "Book", 2_000, 9, tax_class="reduced")
 COURSE = Item("course", "Course", 11_900, 9, requires_shipping=False)
-
-SHOP = Settings(
-    tax_rates=(
-        TaxRate(country="DE", tax_class="standard", rate="19"),
-        TaxRate(country="DE", tax_class="reduced", rate="7"),
-        TaxRate(country="ES", tax_class="standard", rate="21"),
-        TaxRate(country="ES", tax_class="reduced", rate="4"),
-        TaxRate(country="ES", region="GC", tax_class="standard", rate="0"),
-        TaxRate(country="DK", tax_class="standard", rate="25"),
-    ),
-    shipping_methods=(
-        ShippingMethod("parcel", "Parcel", 590, ("DE",), max_weight_grams=3_000),
-        ShippingMethod("letter", "Letter", 190, ("DE",), max_weight_grams=1_000),
-        ShippingMethod("world", "Abroad", 1_990, ("*",), free_from=50_000),
-        ShippingMethod("shop", "Pickup", 0, pickup=True),
-    ),
-)
 
 
 @given(

@@ -12,7 +12,7 @@ from cartnet.shop.pricing.results import Choice
 from cartnet.shop.settings.model import Settings, ShippingMethod
 from cartnet.shop.settings.upgrade import version_for
 from cartnet.shop.settings.validation import apply_changes
-from tests.shop.pricing.test_quote import LAMP
+from tests.shop.pricing.samples import LAMP
 
 SHOP = Settings(
     shipping_methods=(

@@ -7,7 +7,7 @@ import pytest
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from tests.shop.market import Market
-from tests.shop.pricing.test_handlers import ADDRESS
+from tests.shop.pricing.samples import ADDRESS
 
 PICKUP = {"id": "shop", "name": "Pickup", "price": 0, "pickup": True}
 

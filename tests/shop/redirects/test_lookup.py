@@ -3,41 +3,34 @@
 from __future__ import annotations
 
 from functools import partial
-from random import Random
 
 import pytest
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.shop.catalogue import import_jobs, view
+from cartnet.shop.catalogue import import_jobs
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
     BeginImport,
-    ChangeItem,
     CommitImport,
-    ContinueImport,
     StagedItem,
 )
 from cartnet.shop.redirects import rules
-from cartnet.shop.redirects.commands import ClearRedirects, PutRedirects, RemoveRedirect
+from cartnet.shop.redirects.commands import ClearRedirects, RemoveRedirect
 from cartnet.shop.redirects.lookup import REDIRECT_CHAIN_MAX, find_target, fingerprints
 from cartnet.shop.redirects.paths import digest_of
-from tests.shop.catalogue.test_import_jobs import (
+from tests.shop.catalogue.import_steps import (
     finish_work,
     shut_out_older_releases,
     sqlite_steps,
 )
 from tests.shop.log_fixture import LogFixture, MachineFixture, inventory
+from tests.shop.redirects.handles import check_handles, handle_commands, put
 
 
 @pytest.fixture
 def group():
     return shut_out_older_releases(inventory())
-
-
-def put(targets, key=None):
-    rows = tuple((digest_of(source), source, to) for source, to in targets.items())
-    return PutRedirects(None, key, rows)
 
 
 def commit(group, batch, items, replace=False):
@@ -118,34 +111,6 @@ def test_retry_does_not_undo_a_removal(group):
     group.do(RemoveRedirect(None, None, digest_of("/a")))
     assert group.do(first).total == 0
     assert group.do(RemoveRedirect(None, None, digest_of("/a"))) == rules.UNKNOWN
-
-
-def handle_commands(seed):
-    """Yield imports, single steps of their merges, and edits between those steps."""
-    random = Random(seed)
-
-    def fields():
-        return {
-            "handle": random.choice([None, "", "hat", "mug"]),
-            "hidden": random.choice([None, True, False]),
-        }
-
-    for batch in "abc":
-        ids = random.sample("pqrstu", 4)
-        yield BeginImport(None, None, batch, random.random() < 0.5)
-        items = tuple(StagedItem(item, "Cup", 5, 9, **fields()) for item in ids)
-        yield AddImportItems(None, None, batch, 0, items)
-        yield CommitImport(None, None, batch, len(items))
-        for _ in range(5):
-            yield ChangeItem(None, None, random.choice(ids), None, 1, None, **fields())
-            yield ContinueImport()
-
-
-def check_handles(tables):
-    shown = [row for row in view.page(tables, "", 99) if not row.hidden]
-    for handle in ("hat", "mug"):
-        expected = next((row for row in shown if row.handle == handle), None)
-        assert view.find_by_handle(tables, handle) == expected
 
 
 @pytest.mark.parametrize("seed", range(4))

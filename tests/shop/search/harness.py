@@ -10,14 +10,14 @@ from typing import Any, cast
 
 import msgspec
 from twisted.internet import reactor
-from twisted.internet.task import deferLater
+from twisted.internet.task import Clock, deferLater
 from twisted.logger import Logger, formatEvent
 from twisted.trial.unittest import TestCase
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.postgres.gateway.local_client import LocalClient
-from cartnet.replication.objects.commands import Command, CommandRejected
+from cartnet.replication.objects.commands import Command, CommandRejected, InitGroup
 from cartnet.replication.objects.store import Store
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.catalogue import rules, view
@@ -38,6 +38,7 @@ from cartnet.shop.search.forgiving import rewrite
 from cartnet.shop.search.handlers import SearchHandlers
 from cartnet.shop.search.schema import Index, IndexDamaged, read_state
 from cartnet.shop.search.text import search_words
+from tests.shop.memory import MemoryGroup, MemoryLog
 from tests.shop.search import forgiving_model, model
 from tests.shop.search.memory_index import MemoryIndex
 
@@ -234,3 +235,10 @@ class ModelCase(TestCase):
             for each in await searcher.pages("list_item_ids", part=part):
                 ids += each["ids"]
         self.assertEqual(sorted(ids), [i["id"] for i in items if not i.get("hidden")])
+
+
+def new_inventory(group_id: str = "shop", **options: Any) -> MemoryLog:
+    group = MemoryGroup("it", "inventory", Clock(), 1, **options)
+    group.elect("it0")
+    group.members["it0"].propose(InitGroup(group_id))
+    return group.members["it0"]

@@ -28,8 +28,8 @@ from cartnet.shop.search.schema import Sql, read_state
 from cartnet.shop.search.sqlite_index import SqliteIndex, draft_path
 from tests.shop.memory import MemoryLog
 from tests.shop.search import model
+from tests.shop.search.harness import new_inventory
 from tests.shop.search.memory_index import MemoryIndex
-from tests.shop.search.test_sqlite_index import new_inventory
 
 READY = "the search index is ready"
 CANNOT_BUILD = "cannot build a new search index, so the old one is updated"

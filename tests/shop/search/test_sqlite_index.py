@@ -11,24 +11,15 @@ from typing import Any
 
 import pytest
 from twisted.internet.defer import Deferred, succeed
-from twisted.internet.task import Clock
 
 from cartnet.base.errors import ApiError
-from cartnet.replication.objects.commands import InitGroup
 from cartnet.replication.storage.database import ThreadedDisk
 from cartnet.shop.search import sqlite_index
 from cartnet.shop.search.builder import Builder
 from cartnet.shop.search.schema import TEXT_VERSION, DiskFull, Sql, read_state
 from cartnet.shop.search.sqlite_index import SqliteIndex, index_path
-from tests.shop.memory import MemoryGroup, MemoryLog
-from tests.shop.search.harness import CLOCK, ModelCase, Searcher, until
-
-
-def new_inventory(group_id: str = "shop", **options: Any) -> MemoryLog:
-    group = MemoryGroup("it", "inventory", Clock(), 1, **options)
-    group.elect("it0")
-    group.members["it0"].propose(InitGroup(group_id))
-    return group.members["it0"]
+from tests.shop.memory import MemoryLog
+from tests.shop.search.harness import CLOCK, ModelCase, Searcher, new_inventory, until
 
 
 class SqliteIndexTests(ModelCase):

@@ -8,13 +8,10 @@ from cartnet.shop.tax_table import lookup, rules
 from cartnet.shop.tax_table.commands import (
     DiscardTaxRates,
     RemoveTaxTable,
-    StagedRate,
-    StageTaxRates,
-    SwitchTaxTable,
 )
 from cartnet.shop.tax_table.results import PlaceRate, PlaceRates
-from cartnet.shop.tax_table.tables import TaxBatchRow, TaxPlaceRow
 from tests.shop.log_fixture import inventory
+from tests.shop.tax_table.steps import stage, stored_batches, switch
 
 
 @pytest.fixture
@@ -22,23 +19,8 @@ def group():
     return inventory()
 
 
-def stage(batch, postcodes, rate="7", region="OH", tax_class="standard", country="US"):
-    codes, name = tuple(postcodes.split()), f"At {rate}"
-    staged = StagedRate(country, region, codes, tax_class, rate, True, name)
-    return StageTaxRates(batch, (staged,))
-
-
-def switch(batch, rows, key=None):
-    return SwitchTaxTable(None, key, batch, rows)
-
-
 def find(group, postcode="43215", region="OH", country="US"):
     return group.read(lambda t: lookup.look_up(t, country, region, postcode))
-
-
-def stored_batches(tables):
-    batches = [r.place_key.split("/")[0] for r in tables.select(TaxPlaceRow, "TRUE")]
-    return sorted(batches + [row.batch for row in tables.select(TaxBatchRow, "TRUE")])
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from cartnet.shop.tax_table.job import TaxCleanupJob
 from cartnet.shop.tax_table.rules import TAX_BATCH_IDLE_SECONDS
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.tax_table.ohio import COLUMBUS, SETTINGS
-from tests.shop.tax_table.test_rules import stored_batches
+from tests.shop.tax_table.steps import stored_batches
 
 RATES = [
     {"country": "us", "region": "Ohio", "rate": "8,00", "postcodes": [at], "name": name}

@@ -5,8 +5,8 @@ import pytest
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.withdrawals.routes import WITHDRAWALS_MAILED_PER_HOUR_MAX
+from tests.shop.refusals import code_of
 from tests.shop.withdrawals.conftest import ADA, OWNER
-from tests.shop.withdrawals.test_statements import code_of
 
 
 def link_of(order):

@@ -6,13 +6,8 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.withdrawals import routes
 from tests.shop.market import Market
+from tests.shop.refusals import code_of
 from tests.shop.withdrawals.conftest import ADA, OWNER
-
-
-def code_of(call, *args, **kwargs):
-    with pytest.raises(ApiError) as raised:
-        call(*args, **kwargs)
-    return raised.value.code
 
 
 def test_statement_is_stored_matched_and_resolved_without_changing_the_order(shop):

@@ -8,7 +8,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.verification.simulator.checks.log_model import Outcome
 from cartnet.verification.simulator.checks.shard_model import ShardModel
-from tests.shop.checkout.test_unpaid_limit import ON_DELIVERY, TRANSFER, open_shop
+from tests.shop.checkout.unpaid_orders import ON_DELIVERY, TRANSFER, open_shop
 from tests.shop.log_fixture import MachineFixture
 from tests.shop.market import Market
 

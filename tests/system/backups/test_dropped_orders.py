@@ -6,8 +6,12 @@ import math
 import time
 from datetime import UTC, datetime
 
-from tests.system.backups.test_offsite import ONE_SERVER, buy, folder_settings
-from tests.system.backups.test_offsite_moves import wait_for_chains
+from tests.system.backups.offsite_shop import (
+    ONE_SERVER,
+    buy,
+    folder_settings,
+    wait_for_chains,
+)
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient

@@ -6,92 +6,40 @@ import math
 import os
 import re
 import signal
-import subprocess
 import time
 from contextlib import suppress
 from datetime import UTC, datetime
-from pathlib import Path
 
 import pytest
 
 from cartnet.base import versions
 from tests.released import LATEST, source
 from tests.shop.pictures.photos import small
+from tests.system.backups.offsite_shop import (
+    ONE_SERVER,
+    OPERATOR,
+    PASSWORD,
+    buy,
+    folder_settings,
+    is_uploader,
+    lag,
+    operator,
+    orders_of,
+    restore,
+    uploaders,
+    wait_until_uploaded,
+)
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 from tests.system.minio import BUCKET, ENCRYPTION_KEY, needs_minio, running_minio
 from tests.system.picture_client import download, request, upload
 
-ONE_SERVER = {"lb": 1, "s1": 1, "it": 1}
-PASSWORD = "of the operator"
-OPERATOR = f"[operator]\npassword = {PASSWORD}\n"
-
 
 @pytest.fixture
 def minio(tmp_path):
     with running_minio(tmp_path / "minio") as server:
         yield server
-
-
-def folder_settings(tmp_path):
-    (tmp_path / "bucket").mkdir()
-    address = f"file://{tmp_path}/bucket"
-    keys = f"bucket = {address}\nencryption_key = {ENCRYPTION_KEY}\nseconds = 1\n"
-    return address, f"{OPERATOR}[backup]\n{keys}"
-
-
-def lag(cluster):
-    try:
-        metrics = request(cluster, "/metrics")[1].decode()
-    except ConnectionError:
-        return math.inf
-    found = re.search(r"(?m)^cartnet_backup_lag_seconds (\S+)", metrics)
-    return float(found[1]) if found else math.inf
-
-
-def wait_until_uploaded(cluster):
-    """Wait until the metric says that the bucket has every write so far."""
-    began = time.time()
-    # The metric is rounded down, and up to a second old.
-    eventually(lambda: time.time() - lag(cluster) > began + 2, "an upload", pause=0.2)
-
-
-def operator(cluster):
-    client = RetryingClient("operator", cluster.balancers, PASSWORD)
-    client.log_in()
-    return client
-
-
-def buy(customer):
-    customer.call("add_to_cart", {"item": "A", "quantity": 1})
-    return customer.call("checkout")["id"]
-
-
-def orders_of(cluster, name):
-    with RetryingClient(name, cluster.balancers) as customer:
-        customer.log_in()
-        return {order["id"] for order in customer.orders()}
-
-
-def restore(cluster, *arguments):
-    done = cluster.tool("restore", *arguments)
-    assert done.returncode == 0, done.stderr
-    checked = cluster.tool("check")
-    assert checked.returncode == 0, checked.stdout
-    cluster.start_all()
-    return done.stdout
-
-
-def uploaders(cluster, name="all"):
-    children = Path(f"/proc/{cluster.processes[name].pid}/task").glob("*/children")
-    pids = [int(pid) for each in children for pid in each.read_text().split()]
-    return [pid for pid in pids if is_uploader(pid)]
-
-
-def is_uploader(pid):
-    shown = subprocess.run(["ps", "-o", "args=", str(pid)], capture_output=True)
-    return b"--upload" in shown.stdout
 
 
 @needs_minio

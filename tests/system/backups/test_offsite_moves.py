@@ -14,7 +14,7 @@ from itertools import count
 import pytest
 
 from tests.released import BEFORE_V9, source
-from tests.system.backups.test_offsite import (
+from tests.system.backups.offsite_shop import (
     ONE_SERVER,
     OPERATOR,
     buy,
@@ -23,6 +23,7 @@ from tests.system.backups.test_offsite import (
     orders_of,
     restore,
     uploaders,
+    wait_for_chains,
     wait_until_uploaded,
 )
 from tests.system.clusters import temporary_cluster
@@ -39,13 +40,6 @@ SELDOM = "seconds = 300\n"
 
 def shop(folder, extra, groups=ONE_SERVER):
     return temporary_cluster(folder, groups, console=True, extra=extra)
-
-
-def wait_for_chains(cluster, number=1):
-    def count_chains():
-        return len(set(re.findall(r"\S+ can be restored", cluster.logs())))
-
-    eventually(lambda: count_chains() >= number, "a complete chain", pause=0.2)
 
 
 def wait_for_warning(cluster, text):

@@ -11,12 +11,11 @@ import pytest
 from cartnet.ops.rehearsal import MARKER, NOTICE
 from tests.fake_stripe.server import WEBHOOK_SECRET
 from tests.released import BEFORE_V9, source
-from tests.system.backups.test_offsite import ENCRYPTION_KEY, folder_settings
-from tests.system.backups.test_offsite_moves import wait_for_chains
+from tests.system.backups.offsite_shop import folder_settings, wait_for_chains
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import PASSWORD, RetryingClient
-from tests.system.hosts.test_old_hosts import (
+from tests.system.hosts.loopback_hosts import (
     BACKUP,
     buy,
     check_orders,
@@ -25,17 +24,12 @@ from tests.system.hosts.test_old_hosts import (
     wait_until_rejected,
 )
 from tests.system.line_clients import ErrorResponse
+from tests.system.mail import SMALL, engine, mail_section, place_orders, smtp
+from tests.system.minio import ENCRYPTION_KEY
+from tests.system.owner import listed, start, wait_seconds
 from tests.system.probes import request
-from tests.system.shop.test_mail import SMALL, engine, mail_section, place_orders, smtp
-from tests.system.shop.test_receivers import SECRET
-from tests.system.shop.test_stripe import (
-    OPERATOR,
-    StripeShop,
-    configure,
-    press_pay,
-    stripe,
-)
-from tests.system.test_problems import listed, start, wait_seconds
+from tests.system.stripe_shop import OPERATOR, StripeShop, configure, press_pay, stripe
+from tests.system.webhooks import SECRET
 
 __all__ = ["engine", "hosts", "smtp", "stripe"]
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 
 from tests.postgres.server import Server
+from tests.system.bookkeeping import run_tool
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
-from tests.system.shop.test_mail import SMALL, mail_section, place_orders, run_tool
-from tests.system.shop.test_mail import smtp as smtp
+from tests.system.mail import SMALL, mail_section, place_orders
+from tests.system.mail import smtp as smtp
 
 SHOP = "[shop]\npayment = outside\n"
 OWNER = "owner@shop.test"

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import contextlib
-import os
 import re
 import resource
 import sqlite3
-import subprocess
 import sys
 from collections.abc import Sequence
 from functools import partial
@@ -18,6 +16,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
+from tests.system.faults.disks import mount_namespace_command
 from tests.system.line_clients import AdminClient
 
 INVENTORY_OF_THREE = {"lb": 1, "s1": 1, "it": 3}
@@ -211,16 +210,6 @@ def limit_files(cluster: ProcessCluster, name: str, size: int) -> None:
     assert pid is not None
     _, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
     resource.prlimit(pid, resource.RLIMIT_FSIZE, (size, hard))
-
-
-def mount_namespace_command() -> Sequence[str] | None:
-    """Return a command prefix for a private mount namespace, or None if not allowed."""
-    for unshare in (["unshare", "-m"], ["unshare", "-Urm"]):
-        mount = [*unshare, "mount", "-t", "tmpfs", "none", os.curdir]
-        with contextlib.suppress(FileNotFoundError):
-            if subprocess.run(mount, capture_output=True, check=False).returncode == 0:
-                return unshare
-    return None
 
 
 def set_stock(admin: AdminClient, stock: int) -> None:

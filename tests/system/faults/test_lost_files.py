@@ -15,22 +15,16 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from tests.repository import TOP
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
-from tests.test_readme import TOP
+from tests.system.faults.disks import files
 
 TIMING = "[timing]\nlog_kept = 20\nelection_timeout = 2\n"
 """A short log forces snapshots, and a long timeout avoids elections on a busy machine.
 """
 INVENTORY_OF_THREE = {"lb": 1, "s1": 1, "it": 3}
 INVENTORY_OF_TWO = {"lb": 1, "s1": 1, "it": 2}
-
-
-def files(cluster: ProcessCluster, name: str) -> list[Path]:
-    """Return a replica's database file and its SQLite side files."""
-    db = cluster.folder / "db"
-    found = (db / f"{name}.db{suffix}" for suffix in ("", "-wal", "-shm"))
-    return [path for path in found if path.exists()]
 
 
 def is_fully_committed(file: Path) -> bool:

@@ -12,7 +12,8 @@ import pytest
 
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
-from tests.system.shards.test_missing_shard import request
+from tests.system.faults.lost_groups import expect_data
+from tests.system.probes import request
 
 
 @pytest.fixture
@@ -54,11 +55,6 @@ def test_deleted_file(cluster: ProcessCluster) -> None:
     (cluster.folder / "db" / "it.start-empty").touch()
     assert wait_for_stock(cluster) != 42
     eventually(lambda: not [*cluster.folder.glob("db/*.start-empty")], "it is deleted")
-
-
-def expect_data(cluster: ProcessCluster) -> None:
-    ini = cluster.folder / "cartnet.ini"
-    ini.write_text(ini.read_text().replace("[cluster]", "[cluster]\nexpect_data = yes"))
 
 
 def test_empty_folder_where_data_is_expected(cluster: ProcessCluster) -> None:

@@ -19,7 +19,7 @@ from tests.system.deployment.containers import DEBIAN, booted_debian, needs_debi
 from tests.system.deployment.internet import ORIGIN, internet_on_loopback, needs_servers
 from tests.system.deployment.servers import GUIDE, blocks
 from tests.system.minio import BUCKET, needs_minio
-from tests.system.test_problems import Owner
+from tests.system.owner import Owner
 
 pytestmark = [needs_servers, needs_minio, needs_debian]
 

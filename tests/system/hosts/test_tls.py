@@ -20,13 +20,9 @@ from cartnet.tools.line_client import UntrustedPeerError, connect, start_tls
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import RetryingClient
+from tests.system.https import REQUIRED
 
 GROUPS = {"lb": 1, "s1": 3, "it": 1}
-REQUIRED = """tls = required
-tls_certificate = certs/{replica}.pem
-tls_key = certs/{replica}-key.pem
-tls_authority = certs/authority.pem
-"""
 
 
 class TlsTests(SynchronousTestCase):

@@ -12,10 +12,10 @@ from cartnet.replication.cluster.topology import slot_of
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import PASSWORD
+from tests.system.order_events import events
 from tests.system.probes import request
-from tests.system.shop.test_receivers import SECRET, ScriptedWebhook
 from tests.system.shoppers import Shopper, ShopperGroup
-from tests.system.test_examples import events
+from tests.system.webhooks import SECRET, ScriptedWebhook
 
 NUMBERS = itertools.count()
 

@@ -13,7 +13,7 @@ from cartnet.tools.certificates import create_missing
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
-from tests.system.hosts.test_tls import REQUIRED
+from tests.system.https import REQUIRED
 
 HOSTS = ("127.0.0.1", "127.0.0.2", "127.0.0.3")
 NO_FILES = r"warning  shard s2 has no files .+\n"

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from tests.system.clusters import temporary_cluster
 from tests.system.customers import RetryingClient
-from tests.system.shards.test_shard_commands import shards
+from tests.system.shards.listing import shards
 
 
 def test_open_shard_lists_the_names_taken_meanwhile(tmp_path: Path) -> None:

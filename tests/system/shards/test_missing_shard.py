@@ -14,9 +14,9 @@ from tests.released import BEFORE_V7, source
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import PASSWORD, RetryingClient
+from tests.system.order_events import events
 from tests.system.probes import metrics, request
-from tests.system.shop.test_receivers import SECRET, ScriptedWebhook
-from tests.system.test_examples import events
+from tests.system.webhooks import SECRET, ScriptedWebhook
 
 GROUPS = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
 

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-import json
 import socket
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
+from tests.system.shards.listing import shards
 
 SMALL = {"lb": 1, "s1": 1, "it": 1}
 
@@ -22,11 +21,6 @@ def new_addresses(cluster: ProcessCluster, *names: str) -> str:
     for name, port in zip(names, free_ports(len(names)), strict=True):
         cluster.addresses[name] = f"127.0.0.1:{port}"
     return " ".join(cluster.addresses[name] for name in names)
-
-
-def shards(cluster: ProcessCluster) -> dict[str, tuple[str, int | None]]:
-    reply: Any = json.loads(cluster.admin_command("json shards"))
-    return {each["name"]: (each["state"], each["users"]) for each in reply["ok"]}
 
 
 def wait_until_open(cluster: ProcessCluster, name: str) -> None:

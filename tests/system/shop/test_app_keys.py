@@ -10,13 +10,12 @@ from http.client import HTTPConnection
 import pytest
 
 from tests.released import BEFORE_V9, source
-from tests.system.bookkeeping import OPERATOR, run_tool, running
+from tests.system.bookkeeping import OPERATOR, run_tool, running, use_engine
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.line_clients import ErrorResponse
 from tests.system.second_factor import call
-from tests.system.shop.test_books_accidents import use_engine
-from tests.system.shop.test_stored_webhooks import PRIVATE, Endpoint
+from tests.system.webhooks import PRIVATE, Endpoint
 from tests.web.woocommerce.app_fixture import basic
 
 APP = {"name": "erp", "scope": "read"}

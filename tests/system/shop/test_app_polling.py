@@ -13,15 +13,24 @@ from http.client import HTTPException, HTTPSConnection
 from itertools import count
 from socket import socket
 
+from tests.system.bookkeeping import run_tool
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 from tests.system.https import certify, endpoint
-from tests.system.shop import test_mail
-from tests.system.shop.test_books_storm import kill_leaders, run_tool
+from tests.system.mail import (
+    ANN,
+    SMALL,
+    engine,
+    mail_section,
+    place_orders,
+    receiver,
+    smtp,
+)
+from tests.system.shop.leader_kills import kill_leaders
 from tests.web.woocommerce.app_fixture import basic
 
-engine, smtp = test_mail.engine, test_mail.smtp
+__all__ = ["engine", "smtp"]
 
 ORDERS = 1_000
 CUSTOMERS = 8
@@ -155,15 +164,15 @@ def test_polling_misses_nothing_while_leaders_die(tmp_path, engine):
 
 
 def test_repeated_writes_ship_mail_and_restock_once(tmp_path, engine, smtp):
-    groups = {"lb": 1} if engine else test_mail.SMALL
-    mail = test_mail.mail_section(smtp.port)
+    groups = {"lb": 1} if engine else SMALL
+    mail = mail_section(smtp.port)
     note = {"note": "Sent with tracking number RR123456785DE"}
     early, late, gone = [f"{name}@example.org" for name in ("early", "late", "gone")]
     with (
         connected_shop(tmp_path, groups, engine, mail) as (cluster, operator, app),
         ThreadPoolExecutor(4) as pool,
     ):
-        test_mail.place_orders(cluster, early, late, gone)
+        place_orders(cluster, early, late, gone)
         eventually(lambda: len(smtp.recipients()) == 3, "the orders are confirmed")
         for write in 2 * [
             ("POST", "orders/1/notes", note),
@@ -175,7 +184,7 @@ def test_repeated_writes_ship_mail_and_restock_once(tmp_path, engine, smtp):
             for each in [pool.submit(app.request, *write) for _ in range(4)]:
                 each.result()
         eventually(lambda: smtp.recipients().count(gone) > 1, "the last mail is sent")
-        eventually(lambda: not test_mail.receiver(operator)["waiting"], "none waits")
+        eventually(lambda: not receiver(operator)["waiting"], "none waits")
 
         # A number that arrives after the shipment has a mail of its own.
         assert Counter(smtp.recipients()) == {early: 2, late: 3, gone: 2}
@@ -184,8 +193,8 @@ def test_repeated_writes_ship_mail_and_restock_once(tmp_path, engine, smtp):
 
 
 def test_metadata_survives_restore_and_copy(tmp_path, server):
-    with connected_shop(tmp_path, test_mail.SMALL, "") as (cluster, _, app):
-        (own,) = test_mail.place_orders(cluster, test_mail.ANN)
+    with connected_shop(tmp_path, SMALL, "") as (cluster, _, app):
+        (own,) = place_orders(cluster, ANN)
         app.request("POST", "orders/1/notes", {"note": "Tracking number 12345678"})
         app.request("PUT", "orders/1", {"meta_data": [{"key": "erp", "value": 7}]})
         run_tool(cluster, "backup", "--with-credentials", "shop.backup")

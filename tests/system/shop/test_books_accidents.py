@@ -13,7 +13,14 @@ from msgspec.structs import fields
 
 from cartnet.shop.settings.model import Settings
 from tests.postgres.server import Server
-from tests.system.bookkeeping import OPERATOR, Bookkeeper, run_tool, running
+from tests.system.bookkeeping import (
+    OPERATOR,
+    Bookkeeper,
+    moved,
+    run_tool,
+    running,
+    use_engine,
+)
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
@@ -66,13 +73,6 @@ UNCHANGED_SETTINGS = {
 def cluster(tmp_path: Path) -> Iterator[ProcessCluster]:
     with temporary_cluster(tmp_path / "shop", GROUPS, extra=OPERATOR) as cluster:
         yield cluster
-
-
-def use_engine(cluster: ProcessCluster, url: str | None) -> None:
-    """Point the stopped cluster's configuration at a database, or back at replicas."""
-    path = cluster.folder / "cartnet.ini"
-    text = re.sub(r"engine = .*\n", "", path.read_text())
-    path.write_text(text.replace("name =", f"engine = {url}\nname =") if url else text)
 
 
 def copy_files(cluster: ProcessCluster, replica: str, source: str, target: str) -> None:
@@ -136,13 +136,6 @@ def test_documents_never_change(cluster: ProcessCluster, server: Server) -> None
     for folder in ("back", "restored"):
         with moved(cluster, folder) as shop:
             assert read(shop) == original
-
-
-def moved(cluster: ProcessCluster, folder: str) -> Any:
-    """Run the cluster on the files in another folder."""
-    shutil.rmtree(cluster.folder / "db")
-    (cluster.folder / folder).rename(cluster.folder / "db")
-    return running(cluster)
 
 
 @pytest.mark.parametrize("engine", ["replicas", "postgresql"])

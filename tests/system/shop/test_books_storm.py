@@ -8,9 +8,11 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from random import Random
 
+from tests.system.bookkeeping import run_tool
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
+from tests.system.shop.leader_kills import kill_leaders
 
 ORDERS = 1_000
 CUSTOMERS = 8
@@ -99,13 +101,6 @@ def open_shop(operator):
         operator.call("put_item", {"item": item, "stock": 100_000, **fields})
 
 
-def kill_leaders(cluster, groups):
-    leaders = [cluster.wait_for_leader(group) for group in groups]
-    cluster.kill(*leaders)
-    for name in leaders:
-        cluster.start_replica(name)
-
-
 def trade_during_failovers(cluster, traders):
     """Place all orders. Between the failovers, back up the running shop once."""
 
@@ -141,12 +136,6 @@ def read_journal(operator):
         if page["next"] is None:
             return entries
         args = {**args, "before": page["next"]}
-
-
-def run_tool(cluster, *arguments):
-    done = cluster.tool(*arguments)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
 
 
 def test_leaders_die_while_orders_are_paid_and_refunded(tmp_path):

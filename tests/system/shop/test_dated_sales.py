@@ -11,7 +11,7 @@ from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 from tests.system.line_clients import LineClient
-from tests.system.shop.test_large_catalogue import import_items, read_until, shows
+from tests.system.shop.large_catalogue import import_items, read_until, shows
 
 
 @pytest.fixture(params=["replicas", "postgresql"])

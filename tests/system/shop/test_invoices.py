@@ -9,13 +9,13 @@ import pytest
 from pypdf import PdfReader
 
 from tests.shop.books.bookshop import ADDRESS, GERMANY
-from tests.shop.documents.test_pdf import logo_of
+from tests.shop.documents.samples import logo_of
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
+from tests.system.mail import ANN, SMALL, engine, mail_section  # noqa: F401
 from tests.system.picture_client import request, upload
-from tests.system.shop.test_mail import ANN, SMALL, engine, mail_section  # noqa: F401
 from tests.web.files.pdf_site import text_of
 
 

@@ -18,59 +18,26 @@ from typing_extensions import override
 from tests.postgres.server import Server
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.shop.pictures.photos import encode, noise
+from tests.system.bookkeeping import run_tool
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
+from tests.system.mail import (
+    ANN,
+    BOB,
+    EVE,
+    SMALL,
+    engine,
+    mail_section,
+    place_orders,
+    receiver,
+    smtp,
+    undelivered,
+)
 from tests.system.picture_client import upload
-from tests.system.shop.test_receivers import SECRET
+from tests.system.webhooks import SECRET
 
-ANN, BOB, EVE = "ann@example.org", "bob@example.org", "eve@example.org"
-SMALL = {"lb": 1, "s1": 1, "it": 1}
-
-
-@pytest.fixture
-def smtp() -> Iterator[SmtpServer]:
-    """A server that greylists Ann and does not know Eve."""
-    server = SmtpServer()
-    server.replies["RCPT", ANN] = f"450 4.2.0 <{ANN}>: Greylisted"
-    server.replies["RCPT", EVE] = f"550 5.1.1 <{EVE}>: User unknown"
-    yield server
-    server.stop()
-
-
-@pytest.fixture(params=["replicas", "postgresql"])
-def engine(request: pytest.FixtureRequest, tmp_path: Path) -> str:
-    """The URL of an empty PostgreSQL database, or the empty string for replicas."""
-    if request.param == "replicas":
-        return ""
-    server: Server = request.getfixturevalue("server")
-    return server.database(tmp_path.name)
-
-
-def mail_section(port: int) -> str:
-    return (
-        f"[mail]\nserver = 127.0.0.1\nport = {port}\ntls = none\nfrom = a@shop.test\n"
-    )
-
-
-def place_orders(cluster: ProcessCluster, *addresses: str) -> list[str]:
-    """Place an order for each e-mail address and return the order ids."""
-    orders = []
-    with RetryingClient("buyer", cluster.balancers) as customer:
-        customer.sign_up()
-        for address in addresses:
-            customer.call("add_to_cart", {"item": "A", "quantity": 1})
-            order = customer.call("checkout", {"contact": {"email": address}})
-            orders.append(order["id"])
-    return orders
-
-
-def undelivered(operator: RetryingClient) -> dict[str, str]:
-    """Return ``deferred`` or ``failed`` for each order that has an undelivered mail."""
-    return {
-        mail["order"]: "failed" if mail["retry_at"] is None else "deferred"
-        for mail in operator.call("list_undelivered_mail")["mails"]
-    }
+__all__ = ["engine", "smtp"]
 
 
 def leave_two_undelivered(cluster: ProcessCluster, smtp: SmtpServer) -> dict[str, str]:
@@ -94,16 +61,6 @@ def deliver_both(
         eventually(lambda: not undelivered(operator), "both are delivered")
     assert sorted(smtp.recipients()) == [ANN, BOB, EVE]
     assert "@example.org" not in cluster.logs()
-
-
-def receiver(operator: RetryingClient) -> Any:
-    [only] = operator.call("list_receivers")["receivers"]
-    return only
-
-
-def run_tool(cluster: ProcessCluster, *arguments: str) -> None:
-    done = cluster.tool(*arguments)
-    assert done.returncode == 0, done.stdout + done.stderr
 
 
 def test_failover(tmp_path: Path, engine: str, smtp: SmtpServer) -> None:

@@ -18,7 +18,7 @@ import pytest
 
 from tests.system.clusters import free_ports, temporary_cluster
 from tests.system.conditions import eventually
-from tests.system.shop.test_mail import SMALL, mail_section, place_orders, undelivered
+from tests.system.mail import SMALL, mail_section, place_orders, undelivered
 
 NOBODY = 65534
 

@@ -2,62 +2,14 @@
 
 from __future__ import annotations
 
-import json
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import Any, Final
 
 from twisted.trial.unittest import SynchronousTestCase
-from typing_extensions import override
 
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
-from tests.system.test_examples import events
-
-SECRET: Final = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
-HANGS: Final = 0
-
-
-class ScriptedWebhook(ThreadingHTTPServer):
-    """A webhook with scripted responses, which records the events it accepts.
-
-    :ivar statuses: the statuses of the next responses, or ``HANGS`` for no response.
-        When the list is empty, every event is accepted.
-    """
-
-    daemon_threads = True
-
-    def __init__(self, port: int) -> None:
-        super().__init__(("127.0.0.1", port), _Request)
-        self.statuses: list[int] = []
-        self.taken: list[dict[str, Any]] = []
-        self.over = threading.Event()
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def end(self) -> None:
-        self.over.set()
-        self.shutdown()
-        self.server_close()
-
-
-class _Request(BaseHTTPRequestHandler):
-    server: ScriptedWebhook
-
-    def do_POST(self) -> None:
-        body = self.rfile.read(int(self.headers["Content-Length"]))
-        status = self.server.statuses.pop(0) if self.server.statuses else 204
-        if status == HANGS:
-            self.server.over.wait()
-            return
-        if status == 204:
-            self.server.taken.append(json.loads(body))
-        self.send_response(status)
-        self.end_headers()
-
-    @override
-    def log_message(self, format: str, *args: Any) -> None:
-        """Log nothing."""
+from tests.system.order_events import events
+from tests.system.webhooks import HANGS, SECRET, ScriptedWebhook
 
 
 class WebhookDeliveryTests(SynchronousTestCase):

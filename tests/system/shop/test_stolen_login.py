@@ -8,7 +8,7 @@ from urllib.request import Request, urlopen
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
-from tests.system.shop.test_mail import SMALL, engine, mail_section, smtp
+from tests.system.mail import SMALL, engine, mail_section, smtp
 
 __all__ = ["engine", "smtp"]
 

@@ -4,35 +4,14 @@ import hmac
 import json
 import threading
 from base64 import b64decode, b64encode
-from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
-from tests.system.bookkeeping import OPERATOR, run_tool, running
+from tests.system.bookkeeping import OPERATOR, run_tool, running, use_engine
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.probes import metrics
-from tests.system.shop.test_books_accidents import use_engine
-
-PRIVATE = OPERATOR + "[console]\nprivate_webhooks = yes\n"
-
-
-class Handler(BaseHTTPRequestHandler):
-    def do_POST(self):
-        body = self.rfile.read(int(self.headers["Content-Length"]))
-        self.server.received.setdefault(self.path, []).append((self.headers, body))
-        self.send_response(410 if self.path == "/gone" else 200)
-        self.end_headers()
-
-
-class Endpoint(HTTPServer):
-    def __init__(self):
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.url, self.received = f"http://127.0.0.1:{self.server_port}", {}
-
-    def wait(self, path, count):
-        eventually(lambda: len(self.received.get(path, ())) >= count, f"{path} is told")
-        return self.received[path]
+from tests.system.webhooks import PRIVATE, Endpoint
 
 
 @pytest.fixture

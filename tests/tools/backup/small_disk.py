@@ -18,7 +18,7 @@ from typing import Final
 import pytest
 
 from cartnet.ops.errors import ToolError
-from tests.system.faults.test_full_disk import mount_namespace_command
+from tests.system.faults.disks import mount_namespace_command
 
 STEP_BYTES: Final = 64 * 1024
 TOP: Final = Path(__file__).resolve().parents[3]

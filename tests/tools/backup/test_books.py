@@ -28,7 +28,7 @@ from cartnet.tools.backup.pending_orders import settle_orders, shard_id_of
 from cartnet.tools.backup.reconcile import after_recovery, after_restore
 from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 from tests.shop.log_fixture import START
-from tests.tools.backup.test_refunds import History
+from tests.tools.backup.history import History
 from tests.verification.offline.trade import TERMS
 
 LETTERHEAD = Letterhead(Issuer("Shop"), "en", "UTC", None, None)

@@ -17,8 +17,8 @@ from cartnet.shop.pictures.names import stem_of
 from cartnet.tools.backup import backup as backing_up
 from cartnet.tools.backup import recover
 from cartnet.tools.backup.restore import restore
+from tests.tools.backup.shops import NOW, elsewhere
 from tests.tools.backup.small_disk import errors_until_space, quiet
-from tests.tools.backup.test_restore import NOW, elsewhere
 from tests.verification.offline.cluster_files import ClusterFiles, GroupFiles, topology
 
 pytestmark = pytest.mark.full

@@ -11,15 +11,14 @@ import pytest
 from cartnet.config.configuration import Configuration
 from cartnet.ops.backups import archive
 from cartnet.ops.errors import ToolError
-from cartnet.shop.catalogue.commands import ImportItems, StagedItem, StageItems
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.tools.backup import backup
 from cartnet.tools.backup.picture_sources import replica_folders
 from cartnet.tools.backup.restore import restore
 from cartnet.tools.backup.verification import verify
 from tests.shop.pictures.photos import name_of, small
+from tests.tools.backup.shops import NOW, add_pictured_items
 from tests.tools.backup.small_disk import quiet
-from tests.tools.backup.test_restore import NOW
 from tests.verification.offline.cluster_files import ClusterFiles, topology
 
 if TYPE_CHECKING:
@@ -97,20 +96,3 @@ def test_missing_picture_is_reported(tmp_path: Path) -> None:
     assert contents.pictures == (kept,)
     assert set(contents.missing_pictures or ()) == {logo, lost}
     assert contents.format == 1, "release 0.5.0 can read it"
-
-
-def add_pictured_items(files: ClusterFiles, shop: Configuration) -> tuple[str, str]:
-    """Add the items a and b, and return their pictures. Only a's is stored."""
-    kept, lost = name_of(small(0)), name_of(small(1))
-    items = (
-        StagedItem("a", "A", 1, 1, picture=kept),
-        StagedItem("b", "B", 1, 1, picture=lost),
-    )
-    files.shut_out_older_releases()
-    inventory = files.groups["it"]
-    inventory.propose(StageItems(None, None, "pictured", 0, items))
-    inventory.propose(
-        ImportItems(None, None, "pictured", parts=1, replace=False, check=False)
-    )
-    replica_folders(shop)[0].write(kept, small(0))
-    return kept, lost

@@ -25,7 +25,7 @@ from cartnet.shop.assembly.machines import machine_for
 from cartnet.tools.backup import recover
 from cartnet.verification.offline import check
 from tests.replication.storage.doubles import InlineDisk, sqlite
-from tests.test_readme import TOP
+from tests.repository import TOP
 from tests.verification.offline.cluster_files import GroupFiles, done, topology
 
 GROUP = topology().group("s1")

@@ -20,8 +20,8 @@ from cartnet.tools.doctor.command import guard_checks
 from cartnet.tools.doctor.findings import ok
 from cartnet.tools.doctor.runner import Check
 from tests.replication.storage.doubles import sqlite
+from tests.tools.backup.shops import NOW, elsewhere
 from tests.tools.backup.small_disk import quiet
-from tests.tools.backup.test_restore import NOW, elsewhere
 from tests.verification.offline.cluster_files import ClusterFiles, topology
 
 

@@ -19,7 +19,7 @@ from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.archive import BackupWriter, create_archive
 from cartnet.ops.backups.completeness import groups_in_copy_order
 from cartnet.ops.errors import ToolError
-from cartnet.replication.cluster.topology import Group, Topology, group_of_addresses
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.replica.backup_source import (
     COPY_DONE_SECONDS,
     COPY_IDLE_SECONDS_MAX,
@@ -33,18 +33,8 @@ from cartnet.tools.backup.picture_sources import replica_folders
 from cartnet.tools.backup.restore import restore
 from cartnet.verification.offline import check
 from tests.replication.storage.doubles import sqlite
+from tests.tools.backup.shops import NOW, elsewhere
 from tests.verification.offline.cluster_files import ClusterFiles, topology
-
-NOW = 2_000_000
-
-
-def elsewhere() -> Topology:
-    """Return the same groups on another machine, with one replica each."""
-    groups = [
-        group_of_addresses(group.name, group.kind, (f"10.0.0.9:{7000 + at}",))
-        for at, group in enumerate(topology().groups)
-    ]
-    return Topology("demo", tuple(groups))
 
 
 class RestoreTests(SynchronousTestCase):

@@ -9,67 +9,16 @@ from pathlib import Path
 
 import pytest
 
-from cartnet.config.configuration import Configuration
 from cartnet.config.sections import ConfigurationError
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
-from cartnet.shop.shards.commands import AddShard, SetShardState
-from cartnet.shop.shards.tables import State
+from cartnet.shop.shards.commands import AddShard
 from cartnet.tools import databases
-from cartnet.tools.backup import backup, recover
-from cartnet.tools.backup.restore import restore
+from cartnet.tools.backup import recover
 from cartnet.tools.backup.verification import verify
-from cartnet.verification.offline import check
-from cartnet.verification.offline.shard_map import read_shard_map
+from tests.tools.backup.shops import NOW, TwoShardShop, checked, elsewhere
 from tests.tools.backup.small_disk import quiet
-from tests.tools.backup.test_restore import NOW, elsewhere
-from tests.verification.offline.cluster_files import ADDED_SHARD, ClusterFiles, topology
-
-
-class TwoShardShop:
-    """A shop whose configuration has s1 and s2."""
-
-    def __init__(self, folder: Path) -> None:
-        self.source = Configuration(topology(), data=folder / "here")
-        self.target = replace(self.source, data=folder / "there")
-        self.source.data.mkdir()
-        self.files = ClusterFiles(self.source.data)
-        self.file = folder / "shop.backup"
-
-    def add_shard(self, *states: State) -> None:
-        self.files.add_shard()
-        for state in states:
-            self.files.groups["lb"].propose(SetShardState("s3", state))
-
-    def delete(self, pattern: str) -> None:
-        self.files.close()
-        for path in self.source.data.glob(pattern):
-            path.unlink()
-
-    def back_up(self) -> list[str]:
-        """Write a backup, and return the warnings."""
-        self.files.close()
-        warnings: list[str] = []
-        backup.run(
-            self.source, self.file, quiet, warnings.append, credentials=True, files=True
-        )
-        return warnings
-
-    def restore(self, target: Topology, **more_shards: str) -> str:
-        for name, address in more_shards.items():
-            target = target.with_group(group_of_addresses(name, "shard", (address,)))
-        self.target = replace(self.target, topology=target)
-        report = restore(self.target, self.file, quiet, os.urandom, NOW)
-        assert checked(self.target).endswith("clean")
-        return report
-
-    def restored_map(self) -> dict[str, tuple[str, str]]:
-        rows = read_shard_map(self.target)
-        return {row.name: (row.state, row.addresses) for row in rows}
-
-
-def checked(configuration: Configuration) -> str:
-    return "\n".join(check.run(configuration, quiet).lines())
+from tests.verification.offline.cluster_files import ADDED_SHARD, topology
 
 
 @pytest.fixture

@@ -22,7 +22,7 @@ from cartnet.tools.doctor.command import (
 )
 from cartnet.tools.doctor.findings import failed, ok
 from cartnet.tools.doctor.runner import Check, run_checks
-from tests.ops.backups.offsite.test_listing import OTHER_SHOP, Chains
+from tests.ops.backups.offsite.chains import OTHER_SHOP, Chains
 
 
 class RunnerTests(TestCase):

@@ -11,8 +11,8 @@ from typing_extensions import override
 from cartnet.base import versions
 from cartnet.replication.raft.messages import Upgrade
 from cartnet.shop.refunds.commands import UpdateDispute
+from tests.verification.offline.check_case import CheckCase
 from tests.verification.offline.cluster_files import ClusterFiles
-from tests.verification.offline.test_check import CheckCase
 from tests.verification.offline.trade import Trade
 
 pytestmark = pytest.mark.full

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from typing_extensions import override
 
-from tests.verification.offline.test_check import CheckCase
+from tests.verification.offline.check_case import CheckCase
 from tests.verification.offline.trade import write_trade_files
 
 FIRST_ORDER = "(SELECT MIN(order_index) FROM refunds)"

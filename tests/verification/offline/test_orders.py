@@ -24,8 +24,8 @@ from cartnet.shop.orders.commands import (
     ConfirmPayment,
     MarkOrder,
 )
+from tests.verification.offline.check_case import CheckCase
 from tests.verification.offline.cluster_files import ClusterFiles
-from tests.verification.offline.test_check import CheckCase
 
 PAYMENT_SECONDS = 600
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import io
 from http.client import HTTPResponse, IncompleteRead
 from types import SimpleNamespace
-from xml.etree import ElementTree
 
 from twisted.internet.defer import Deferred
 
@@ -13,19 +12,10 @@ from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.catalogue import calls
 from cartnet.web.feeds import build, routes
+from tests.web.feeds.reader import parse
 from tests.web.pages.shop_fixture import PICTURES, PagesTestCase
 
 URL = "https://shop.example"
-GOOGLE = "{http://base.google.com/ns/1.0}"
-
-
-def parse(body):
-    """Return each entry's elements, by its id."""
-    entries = [
-        {each.tag.replace(GOOGLE, "g:"): each.text for each in entry}
-        for entry in ElementTree.fromstring(body).iterfind("channel/item")
-    ]
-    return {entry.pop("g:id"): entry for entry in entries}
 
 
 def receive(wire):

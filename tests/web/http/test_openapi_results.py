@@ -27,7 +27,7 @@ from tests.shop.market import Market
 from tests.shop.memory import EPOCH
 from tests.shop.pictures import photos
 from tests.shop.pictures.replicas import PictureGroup
-from tests.shop.restores.test_review import RecoveredShop
+from tests.shop.restores.recovered_shop import RecoveredShop
 from tests.web.http.openapi_client import Client, Contract
 from tests.web.http_harness import PASSWORD, MarketConsole, asset_folder
 

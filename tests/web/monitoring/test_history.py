@@ -12,13 +12,8 @@ from cartnet.web.monitoring.history import (
     HISTORY_SAMPLES_MAX,
     ConsoleHistory,
 )
-from cartnet.web.monitoring.report import ClusterReport, Conservation, LoadReport
 from cartnet.web.monitoring.timeline import Timeline
-
-
-def report(at: float, value: float) -> ClusterReport:
-    load = LoadReport(requests_per_second=value, p99_ms=value)
-    return ClusterReport(at, False, "test", (), (), Conservation(), load, ())
+from tests.web.monitoring.samples import report
 
 
 class HistoryTests(SynchronousTestCase):

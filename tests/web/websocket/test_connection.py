@@ -33,7 +33,7 @@ from cartnet.web.websocket.server import (
 )
 from tests.replication.replica.listener_harness import REQUEST_TIMEOUT, FakeFeed, refuse
 from tests.replication.rpc.garbage import lines_like
-from tests.replication.rpc.test_requests import SAMPLES
+from tests.replication.rpc.samples import SAMPLES
 from tests.web.websocket_harness import (
     BINARY,
     CLOSE,

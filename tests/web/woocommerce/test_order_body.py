@@ -14,8 +14,17 @@ from cartnet.web.woocommerce.order_body import order_body, refund_body
 from cartnet.web.woocommerce.wire import Site
 from tests import examples
 from tests.shop.books.bookshop import Bookshop
-from tests.shop.worked import test_against_model as modelled
-from tests.shop.worked import test_properties as carts
+from tests.shop.worked.modelled_shop import ITEMS, SEEDS, ModelledShop, refund_units
+from tests.shop.worked.random_carts import (
+    CARTS,
+    FREE,
+    HALF,
+    LARGEST,
+    PORTIONS,
+    REFUNDS,
+    PlacedCart,
+    rounded,
+)
 
 SITE = Site("https://shop.test", Settings(currency="EUR", timezone="Europe/Berlin"))
 
@@ -80,17 +89,17 @@ def read(shop, order):
     return msgspec.convert(shop.staff("get_order", order=order["id"]), Order)
 
 
-@pytest.mark.parametrize("seed", modelled.SEEDS)
+@pytest.mark.parametrize("seed", SEEDS)
 def test_random_shops(seed):
-    shop, checked = modelled.ModelledShop(seed), 0
+    shop, checked = ModelledShop(seed), 0
     while checked < 12:
         shop.change_terms()
-        shop.edit(shop.random.choice(modelled.ITEMS))
+        shop.edit(shop.random.choice(ITEMS))
         shop.add_sale(unit_seconds=1)
         if (sale := shop.sell()) and sale[0]["total"]:
             order, model = sale
             shop.pay(order)
-            left = model.total - modelled.refund_units(shop, order, model)
+            left = model.total - refund_units(shop, order, model)
             if goodwill := shop.random.choice((0, left // 3)):
                 shop.refund(order, amount=goodwill)
             if left:
@@ -101,11 +110,11 @@ def test_random_shops(seed):
 
 
 @examples(200)
-@given(carts.CARTS, carts.REFUNDS, carts.PORTIONS)
-@example(carts.LARGEST, [([carts.HALF], carts.HALF, 0)], carts.HALF)
-@example(carts.FREE, [([1], carts.HALF, carts.HALF)], 0)
+@given(CARTS, REFUNDS, PORTIONS)
+@example(LARGEST, [([HALF], HALF, 0)], HALF)
+@example(FREE, [([1], HALF, HALF)], 0)
 def test_extreme_carts_and_return_fees(cart, refunds, fee_portion):
-    placed, rounded = carts.PlacedCart(cart), carts.rounded
+    placed = PlacedCart(cart)
     for portions, shipping, extra in refunds:
         left = placed.left
         pairs = zip(left.units.items(), portions, strict=False)

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from cartnet.config.configuration import parse
 from cartnet.ops.backups.offsite.other_shops import find_warning
-from tests.ops.backups.offsite.test_listing import DAY, OTHER_SHOP, SHOP, Chains
+from tests.ops.backups.offsite.chains import DAY, OTHER_SHOP, SHOP, Chains
 
 EMPTY_SHOP = "e" * 16
 

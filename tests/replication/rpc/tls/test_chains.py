@@ -11,12 +11,12 @@ from typing_extensions import override
 
 from cartnet.replication.cluster.address import split
 from cartnet.tools.line_client import start_tls
-from tests.replication.rpc.tls import test_cluster
 from tests.replication.rpc.tls.authorities import Issued, root, trust
+from tests.replication.rpc.tls.replica_port import ReplicaPortCase
 from tests.system.conditions import eventually
 
 
-class ChainTests(test_cluster.ReplicaPortCase):
+class ChainTests(ReplicaPortCase):
     """s1r1 dials s1r0. Both have certificates from an intermediate authority."""
 
     @override

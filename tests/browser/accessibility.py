@@ -1,0 +1,38 @@
+"""Checks a page for overflow, small targets and the violations that axe finds."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from playwright.sync_api import Page
+
+from tests.browser.browsers import Theme, violations
+
+SMALL_TARGETS = """() => [...document.querySelectorAll(
+        "#main :is(a, button, input, select, [role=button]), header :is(a, button)")]
+    .filter((each) => each.checkVisibility() && !each.closest(".skip"))
+    .map((each) => [each.outerHTML.slice(0, 90),
+        (each.closest("label") ?? each).getBoundingClientRect()])
+    .filter(([, box]) => box.width > 1 && (box.width < 24 || box.height < 24))
+    .map(([html, box]) => `${html} ${box.width} x ${box.height}`)"""
+"""A script that lists click targets below 24 by 24 pixels. A label counts as one."""
+
+WIDTHS: Final = (320, 390, 768, 1920)
+THEMES: Final[tuple[Theme, ...]] = ("light", "dark")
+
+
+def check_accessibility(page: Page, name: str = "") -> None:
+    """Check for overflow, small targets and axe violations at all widths and themes."""
+    for width in WIDTHS:
+        page.set_viewport_size({"width": width, "height": 860})
+        assert overflow_pixels(page) <= 0, (name, width)
+        assert page.evaluate(SMALL_TARGETS) == [], (name, width)
+    for theme in THEMES:
+        page.emulate_media(color_scheme=theme)
+        assert violations(page) == [], (name, theme)
+
+
+def overflow_pixels(page: Page) -> int:
+    """Return the number of pixels by which the page is wider than the window."""
+    pixels: int = page.evaluate("document.documentElement.scrollWidth - innerWidth")
+    return pixels

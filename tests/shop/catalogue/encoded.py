@@ -1,0 +1,11 @@
+"""Encodes values as the inventory's responses carry them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+
+def raw(**fields: Any) -> msgspec.Raw:
+    return msgspec.Raw(msgspec.json.encode(fields))

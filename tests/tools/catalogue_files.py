@@ -1,0 +1,41 @@
+"""Builds small catalogue files, and imports them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import closing
+from io import BytesIO
+
+from cartnet.base.currencies import Currency
+from cartnet.importer.fields.context import ImportOptions
+from cartnet.importer.importer import ImportResult, Progress, read_plan
+from cartnet.tools.catalogue_upload import CatalogueUpload, call_directly, run_blocking
+from cartnet.tools.operator_client import OperatorClient
+from cartnet.web.files.plan_runners import PlanHost
+from tests.importer.files import TODAY
+
+APPLES = "id,name,price,stock\nA,Apples,1.00,5\n"
+
+
+def table(count: int) -> str:
+    rows = [f"I{at},Item {at},{at}.00,10\n" for at in range(count)]
+    return "id,name,price,stock\n" + "".join(rows)
+
+
+def import_text(
+    client: OperatorClient,
+    text: str,
+    progress: Callable[[Progress], object] = lambda _: None,
+    *,
+    replace: bool = False,
+    dry_run: bool = False,
+) -> tuple[ImportResult, bool]:
+    """Import a small file. Return the result, and whether the items went one by one."""
+    file, currency = BytesIO(text.encode()), Currency(None, 2)
+    with closing(
+        PlanHost(file, ImportOptions(), currency, TODAY, call_directly)
+    ) as plan:
+        run_blocking(read_plan(plan, progress))
+        upload = CatalogueUpload(client, plan, "0f", progress)
+        result = upload.import_file("items.csv", replace=replace, dry_run=dry_run)
+    return result, upload.is_one_by_one
