@@ -30,7 +30,7 @@ EVIDENCE = {
     " test_calls_in_another_name"
     " replication/rpc/tls/test_chains.py test_no_alternative_name",
     5: "replication/rpc/test_handshake.py test_each_difference_is_reported"
-    " simulator/test_members.py test_the_configuration_changes_no_majority"
+    " simulator/replication/test_members.py test_the_configuration_changes_no_majority"
     " supervisor/test_membership_admin.py test_other_members",
     6: "replication/rpc/tls/test_cluster.py test_renewed"
     " system/hosts/test_tls.py test_ssl_port_reloads_certificate"
@@ -124,7 +124,7 @@ EVIDENCE = {
     45: "shop/accounts/test_rules.py test_expires_by_log_time"
     " test_maximum_lifetime_still_applies"
     " shop/accounts/test_idle_sessions.py test_idle_session_expires"
-    " postgres/test_sessions.py test_session_expires_unless_extended",
+    " postgres/accounts/test_sessions.py test_session_expires_unless_extended",
     46: "web/http/test_app.py test_content_types test_origins"
     " web/http/test_site.py test_methods"
     " web/http/test_origins.py test_only_bearer_tokens_count",

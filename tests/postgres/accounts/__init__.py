@@ -1,0 +1,1 @@
+"""Sessions and second factors on PostgreSQL."""

@@ -1,0 +1,1 @@
+"""Items, their prices and their search on PostgreSQL."""

@@ -1,0 +1,1 @@
+"""Failures of processes, connections and the database server."""

@@ -1,0 +1,1 @@
+"""Orders, refunds and the books on PostgreSQL."""

@@ -1,0 +1,1 @@
+"""Off-site backups and restored shops, in simulated time."""

@@ -1,0 +1,1 @@
+"""Raft groups of real replicas, in simulated time."""

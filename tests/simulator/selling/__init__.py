@@ -1,0 +1,1 @@
+"""The shop's features under simulated faults."""

@@ -1,0 +1,1 @@
+"""Shards that are added, down or lost, in simulated time."""
