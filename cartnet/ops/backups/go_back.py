@@ -25,8 +25,14 @@ if TYPE_CHECKING:
 
 SCRIPT_NAME: Final = "go-back.sh"
 
-_NEW_KEYS: Final = ("expect_data", "unpaid_per_client")
-"""The configuration keys that the previous release rejects."""
+_NEW_KEYS: Final = {"expect_data": versions.V9, "unpaid_per_client": versions.V9}
+"""Configuration keys, each with the first format version whose release accepts it."""
+
+_KEY_CHECK: Final = """\
+keys=$(grep -Eios '^[[:space:]]*({keys})' {source} | xargs)
+[ -z "$keys" ] ||
+    fail "cartnet {older} rejects some keys. Remove these from "{source}": $keys"
+"""
 
 _REFUSAL: Final = b"""\
 #!/bin/sh
@@ -66,9 +72,7 @@ set -- "$data"/*.db
 [ ! -e "$1" ] || grep -qsF {file_ids} "$@" "$data"/*.db-wal "$data"/*.db.set-aside-* ||
     fail "This script is outdated, because the shop has been restored or has gone \
 back since the upgrade. To return to an earlier state, restore a backup."
-keys=$(grep -Eios '^[[:space:]]*({new_keys})' {source} | xargs)
-[ -z "$keys" ] ||
-    fail "cartnet {older} rejects some keys. Remove these from "{source}": $keys"
+{key_check}\
 for lock in "$data"/*.db.lock; do
     ! command -v flock >/dev/null || [ ! -e "$lock" ] || flock -n "$lock" true ||
         fail "cartnet is still running. Stop it first."
@@ -118,6 +122,9 @@ def prepare(
         return f"start it with --data {quote(str(copy))}"
     # The packaged configuration is the default, and belongs to this installation.
     is_packaged = configuration.source == str(resource(FILE_NAME))
+    source = quote(configuration.source)
+    keys = "|".join(key for key, since in _NEW_KEYS.items() if since > version)
+    key_check = _KEY_CHECK.format(keys=keys, source=source, older=release)
     script = _SCRIPT.format(
         older=release,
         newer=__version__,
@@ -125,9 +132,8 @@ def prepare(
         data=quote(str(copy.parent)),
         copy=quote(str(copy)),
         working_folder=quote(str(Path.cwd())),
-        config="" if is_packaged else f" --config {quote(configuration.source)}",
-        source=quote(configuration.source),
-        new_keys="|".join(_NEW_KEYS),
+        config="" if is_packaged else f" --config {source}",
+        key_check=key_check if keys else "",
         file_ids=" ".join(f"-e {quote(each)}" for each in file_ids),
         password=configuration.operator_password_file.name,
     )

@@ -249,9 +249,17 @@ def test_upgrade_disables_the_scripts_of_earlier_ones(server, skips_copy):
     assert "This script is outdated" in go_back(earlier)
 
 
-def test_script_names_the_keys_to_remove(server, tmp_path, monkeypatch):
+@pytest.mark.parametrize(
+    ("version", "refusal"),
+    [(versions.V8, "Remove these from cartnet.ini: expect_data\n"), (versions.V9, "")],
+)
+def test_script_names_the_keys_to_remove(
+    server, tmp_path, monkeypatch, version, refusal
+):
     monkeypatch.chdir(tmp_path)
+    for name in NAMES:
+        server.save(name, format=version)
     server.start()
     (tmp_path / "cartnet.ini").write_text("expect_data = yes\n# unpaid_per_client = 1")
 
-    assert go_back(server.copy).endswith("Remove these from cartnet.ini: expect_data\n")
+    assert go_back(server.copy).split("rejects some keys. ")[-1] == refusal

@@ -172,7 +172,7 @@ def test_upgrading_and_going_back(internet):
     server.wait_until_serving()
     assert f"before-{cartnet.__version__}" in server.journal()
     assert sell(server) | orders == shop.all_orders(server)
-    assert "expect_data" in server.run(f"{shop.CARTNET} doctor")
+    assert "expect_data" not in server.run(f"{shop.CARTNET} doctor")
 
     server.run(guide("Going back"))
     server.wait_until_serving()
