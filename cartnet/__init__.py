@@ -20,3 +20,4 @@ Each package may import only those below it::
 """
 
 __version__ = "0.9.0"
+"""The release. Code with a format version of its own appends a label to it."""

@@ -51,7 +51,7 @@ RELEASES: Final = {V7: "0.6.0", V8: "0.7.0", V9: "0.8.0", V10: "0.9.0"}
 require all its processes to support are listed.
 """
 
-NEWEST: Final = V10
+NEWEST: Final = max(RELEASES)
 """The newest format version that this release supports. Every database file that a
 replica opens is marked with this version.
 """

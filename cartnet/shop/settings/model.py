@@ -3,7 +3,7 @@
 A setting is declared once, as a field of :class:`Settings` with a plain type, a default
 and marks::
 
-    motto: Annotated[str | None, Accepts(Text), Public(), Since(versions.V9)] = None
+    motto: Annotated[str | None, Accepts(Text), Public(), Since(VERSION)] = None
 
 - ``Accepts`` gives the values that ``change_settings`` takes. With
   ``Accepts(Logged[SingleLine])``, the audit log may show the value.
