@@ -55,7 +55,7 @@ def current_locale() -> Locale:
 @lru_cache(32)
 def _locale(tag: str) -> Locale:
     try:
-        return Locale.parse(tag, sep="-")
+        return Locale.parse(tag, sep="-", resolve_likely_subtags=True)
     except (ValueError, UnknownLocaleError):
         # The tag may have been saved under a Babel version that knows other tags.
         return Locale("en")
@@ -154,7 +154,9 @@ def _apply(
     if is_money:
         group = symbols.get("currencyGroup", group)
         point = symbols.get("currencyDecimal", point)
-    text: str = pattern.apply(number, _locale("en"), decimal_quantization=False)
+    text: str = pattern.apply(
+        number, _locale("en"), decimal_quantization=False, group_separator=True
+    )
     return text.translate({ord(","): group, ord("."): point})
 
 

@@ -52,6 +52,7 @@ def open_database(target: str, *, writes: bool) -> Iterator[BulkDatabase]:
         with psycopg.connect(
             target,
             target_session_attrs="read-write",  # A standby may lag behind.
+            autocommit=False,  # All statements are one transaction.
             prepare_threshold=None,  # Prepared statements break behind a pooler.
             connect_timeout=DATABASE_CONNECT_SECONDS_MAX,
             application_name="cartnet copy",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final, Protocol
 
-from argon2 import PasswordHasher, extract_parameters
+from argon2 import PasswordHasher, Type, extract_parameters
 from argon2.exceptions import InvalidHashError, VerificationError
 from twisted.internet.defer import Deferred, maybeDeferred
 
@@ -70,6 +70,8 @@ class Argon2Hasher:
             parallelism=LANES,
             hash_len=HASH_BYTES,
             salt_len=SALT_BYTES,
+            encoding="utf-8",
+            type=Type.ID,
         )
 
     def hash(self, password: str, salt: bytes) -> str:

@@ -7,7 +7,7 @@ from contextlib import suppress
 from io import BytesIO
 from typing import Any, Final
 
-from PIL import AvifImagePlugin, ExifTags, Image, ImageOps, ImageStat
+from PIL import AvifImagePlugin, ExifTags, Image, ImageFile, ImageOps, ImageStat
 
 from cartnet.shop.pictures import metadata
 from cartnet.shop.pictures.image_process import (
@@ -46,6 +46,7 @@ def configure() -> None:
     warnings.simplefilter("ignore")
     warnings.simplefilter("error", Image.DecompressionBombWarning)
     Image.MAX_IMAGE_PIXELS = PICTURE_PIXELS_MAX
+    ImageFile.LOAD_TRUNCATED_IMAGES = False  # An incomplete picture counts as damaged.
     AvifImagePlugin.DEFAULT_MAX_THREADS = 1  # Each thread takes address space.
 
 
@@ -105,10 +106,11 @@ def make_mail_logo(data: bytes) -> Converted:
         raise RefusedPicture(_DAMAGED)
     image = _to_rgb(image)
     if image.mode == "RGBA":
-        image = image.crop(image.getbbox())  # Removes transparent margins.
+        # Remove transparent margins, whatever their colour.
+        image = image.crop(image.getbbox(alpha_only=True))
     image = ImageOps.contain(image, _MAIL_LOGO_SIZE, Image.Resampling.LANCZOS)
     if image.mode == "RGBA" and image.getchannel("A").getextrema() != (255, 255):
-        image = ImageOps.expand(image, _MAIL_LOGO_MARGIN)
+        image = ImageOps.expand(image, _MAIL_LOGO_MARGIN, fill=(0, 0, 0, 0))
         is_light = (
             ImageStat.Stat(image.convert("L"), image.getchannel("A")).mean[0] > 220
         )

@@ -310,6 +310,7 @@ class _WebSocketFactory(WebSocketServerFactory):
             failByDrop=False,
             openHandshakeTimeout=0,
             closeHandshakeTimeout=0,
+            autoPingInterval=0,
             perMessageCompressionAccept=lambda _: None,
         )
         self._sockets = sockets

@@ -70,6 +70,7 @@ class S3Bucket:
                 name,
                 prefix=prefix or None,
                 endpoint=self._endpoint,
+                virtual_hosted_style_request=False,  # The endpoint names no bucket.
                 region=settings.region,
                 access_key_id=settings.access_key,
                 secret_access_key=settings.secret_key,

@@ -52,7 +52,7 @@ def make_pdf(
     fonts = FontSet(content.texts(), own_fonts)
     written_at = datetime.fromtimestamp(document.written_at, UTC)
     paper = "Letter" if document.seller.country in _LETTER_COUNTRIES else "A4"
-    pdf = FPDF(format=paper, enforce_compliance="PDF/A-3B")
+    pdf = FPDF("portrait", unit="mm", format=paper, enforce_compliance="PDF/A-3B")
     pdf.set_lang(language)
     pdf.set_creation_date(written_at)
     # fpdf2's own metadata would have the current time, and cannot declare Factur-X.

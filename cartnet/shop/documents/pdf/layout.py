@@ -66,6 +66,7 @@ class Layout:
         self._pdf = pdf
         self._fonts = fonts
         pdf.set_margin(_MARGIN)
+        pdf.set_auto_page_break(True, _MARGIN)
         pdf.c_margin = 0
         # Otherwise, fpdf2 would replace "{nb}" in a product's name with the page count.
         pdf.alias_nb_pages("")

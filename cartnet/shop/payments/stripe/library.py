@@ -51,6 +51,9 @@ STRIPE_REQUESTS_AT_ONCE_MAX: Final = 8
 STRIPE_REQUESTS_QUEUED_MAX: Final = 64
 """The most requests to Stripe that one process queues. Others get ``unavailable``."""
 
+STRIPE_SIGNATURE_SECONDS_MAX: Final = 300
+"""The greatest age of the signature on a webhook request from Stripe."""
+
 _NO_RESPONSE: Final = "Stripe does not respond."
 _REHEARSAL: Final = "This shop is a rehearsal, so it does not use Stripe."
 _PAGE_SIZE: Final = 100
@@ -241,7 +244,7 @@ class StripeLibrary:
             raise ApiError("bad_request", "[stripe] webhook_secret is not configured")
         try:
             event: stripe.Event = stripe.Webhook.construct_event(
-                body, signature, self._webhook_secret
+                body, signature, self._webhook_secret, STRIPE_SIGNATURE_SECONDS_MAX
             )
         except (stripe.SignatureVerificationError, TypeError, ValueError):
             # The library raises TypeError or ValueError if the header or the body has
