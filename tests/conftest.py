@@ -14,6 +14,7 @@ import pytest
 from werkzeug.routing import Rule
 
 from tests.postgres.server import BIN, Server, running
+from tests.system import forking
 
 pytest_plugins = ["tests.strict_warnings", "tests.tiers"]
 
@@ -87,6 +88,18 @@ def _working_folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
     os.chdir(tmp_path_factory.mktemp("tests"))
     yield
     os.chdir(before)
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _fork_servers() -> Iterator[None]:
+    with forking.enabled():
+        yield
+
+
+@pytest.fixture
+def cold_starts(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Start each process of a ``ProcessCluster`` in a new interpreter, as users do."""
+    monkeypatch.setattr(forking, "servers", None)
 
 
 @pytest.fixture(scope="session")

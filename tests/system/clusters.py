@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from cartnet.base import versions
+from tests.system import forking
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import PASSWORD, RetryingClient
 from tests.system.line_clients import (
@@ -166,7 +167,7 @@ class ProcessCluster:
             listen = f"tcp:{self.console_port}:interface=127.0.0.1"
             extra += f"[console]\nlisten = {listen}\n"
         self.configure(extra=extra)
-        self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.processes: dict[str, forking.Process] = {}
         self.environment: dict[str, str] = {}
         self.warnings = [OTHER_MEMBERS, STOPPED_GROUP, UPGRADE_COPY]
         self._started: list[str] = []
@@ -213,7 +214,7 @@ class ProcessCluster:
 
     def start(
         self, name: str, *options: str, wrapper: Sequence[str] = ()
-    ) -> subprocess.Popen[bytes]:
+    ) -> forking.Process:
         """Run ``twistd -n cartnet`` with ``options`` in the cluster's folder.
 
         As the docs advise, ``--pidfile=`` is passed unless this is the only process.
@@ -227,14 +228,9 @@ class ProcessCluster:
             (self.folder / f"{name}.out").open("ab") as out,
             (self.folder / f"{name}.err").open("ab") as err,
         ):
-            process = subprocess.Popen(
-                [*wrapper, sys.executable, *twistd, "cartnet", *options],
-                cwd=self.folder,
-                env={**os.environ, **self.environment},
-                stdin=subprocess.DEVNULL,
-                stdout=out,
-                stderr=err,
-            )
+            command = [*wrapper, sys.executable, *twistd, "cartnet", *options]
+            environment = os.environ | self.environment
+            process = forking.start(command, self.folder, environment, out, err)
         self.processes[name] = process
         self._started.append(name)
         return process
@@ -320,21 +316,18 @@ class ProcessCluster:
         assert line is not None, err
         return line[1]
 
-    def tool(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        """Run the ``cartnet`` command and wait for it to exit."""
+    def tool(
+        self, *arguments: str, wrapper: Sequence[str] = ()
+    ) -> subprocess.CompletedProcess[str]:
+        """Run the ``cartnet`` command and wait for it to exit.
+
+        :param wrapper: a command prefix that execs the rest of the command line.
+        """
         if {"restore", "recover"} & set(arguments):
             self.warnings += BOOKS_WARNINGS
         script = str(Path(sysconfig.get_path("scripts")) / "cartnet")
-        return subprocess.run(
-            [sys.executable, script, *arguments],
-            cwd=self.folder,
-            env={**os.environ, **self.environment},
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            timeout=CONDITION_SECONDS_MAX,
-            check=False,
-        )
+        command = [*wrapper, sys.executable, script, *arguments]
+        return forking.run(command, self.folder, os.environ | self.environment)
 
     # --- Output and status ---
 

@@ -17,6 +17,8 @@ from tests.system.conditions import eventually
 from tests.system.customers import PASSWORD, RetryingClient
 from tests.system.line_clients import ErrorResponse, LineClient
 
+pytestmark = pytest.mark.usefixtures("cold_starts")
+
 CATALOGUE = Path(__file__).resolve().parents[2] / "examples" / "catalogue.csv"
 
 FRESH = {"A": (100, 100), "B": (250, 100), "C": (999, 100)}

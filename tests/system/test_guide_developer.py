@@ -22,6 +22,8 @@ from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import RetryingClient
 from tests.system.probes import request
 
+pytestmark = pytest.mark.usefixtures("cold_starts")
+
 ROOT = Path(__file__).parents[2]
 GUIDE = (ROOT / "docs/guide-developer.md").read_text("utf-8")
 EXTENDING = (ROOT / "docs/extending.md").read_text("utf-8")

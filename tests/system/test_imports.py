@@ -5,10 +5,13 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.benchmark import layouts
 from tests.system.clusters import temporary_cluster
+
+pytestmark = pytest.mark.usefixtures("cold_starts")
 
 OWN = {
     "lb0": {

@@ -6,11 +6,14 @@ import os
 import signal
 from pathlib import Path
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
+
+pytestmark = pytest.mark.usefixtures("cold_starts")
 
 FEW = {"lb": 1, "s1": 3, "it": 1}
 

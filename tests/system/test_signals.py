@@ -8,10 +8,13 @@ import signal
 import sys
 from pathlib import Path
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
+
+pytestmark = pytest.mark.usefixtures("cold_starts")
 
 ONE_EACH = {"lb": 1, "s1": 1, "it": 1}
 

@@ -6,6 +6,7 @@ import random
 from functools import partial
 from pathlib import Path
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 import cartnet
@@ -52,6 +53,7 @@ class RollingTests(SynchronousTestCase):
             lines = "\n".join(outcome.lines)
             self.assertLessEqual(outcome.longest, WAITED_SECONDS_MAX, lines)
 
+    @pytest.mark.usefixtures("cold_starts")
     def test_under_a_supervisor(self) -> None:
         """With ``--processes``, restarted children run the newly installed release."""
         groups = {"lb": 1, "s1": 3, "it": 1}

@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import os
-import subprocess
 import sys
-import sysconfig
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager, nullcontext
@@ -22,12 +19,11 @@ from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, clock, source
 from tests.released.files import reserved_ports, send_with_retry
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import (
-    BOOKS_WARNINGS,
     ProcessCluster,
     free_ports,
     temporary_cluster,
 )
-from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
+from tests.system.conditions import eventually
 from tests.system.shop.test_receivers import ScriptedWebhook
 
 STORED_RELEASES: Final = (BEFORE_V7, BEFORE_V8, BEFORE_V9)
@@ -221,19 +217,8 @@ class Shop:
 
     def tool(self, *arguments: str) -> str:
         """Run a ``cartnet`` command that must succeed; return its output."""
-        if arguments[0] in ("restore", "recover"):
-            self.cluster.warnings += BOOKS_WARNINGS
-        script = str(Path(sysconfig.get_path("scripts")) / "cartnet")
-        dated = [sys.executable, clock.__file__, str(self.now()), sys.executable]
-        done = subprocess.run(
-            [*dated, script, *arguments],
-            cwd=self.cluster.folder,
-            env={**os.environ, **self.cluster.environment},
-            capture_output=True,
-            text=True,
-            timeout=CONDITION_SECONDS_MAX,
-            check=False,
-        )
+        dated = [sys.executable, clock.__file__, str(self.now())]
+        done = self.cluster.tool(*arguments, wrapper=dated)
         assert done.returncode == 0, done
         return done.stdout
 

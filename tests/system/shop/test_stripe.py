@@ -197,6 +197,7 @@ def ports_of(cluster):
     return sorted([*cluster.ports, cluster.console_port])
 
 
+@pytest.mark.usefixtures("cold_starts")
 def test_a_start_without_the_key_or_the_library_says_what_is_missing(tmp_path, stripe):
     with temporary_cluster(tmp_path / "shop", SMALL) as cluster:
         configure(cluster, stripe)
