@@ -20,6 +20,7 @@ def request(
     body: Any = None,
     session: str = "",
     method: str | None = None,
+    idempotency_key: str = "",
 ) -> tuple[int, str]:
     """Send a GET, or a ``body`` by ``method`` or POST. Status 0 means no listener."""
     connection = http.client.HTTPConnection(
@@ -28,6 +29,8 @@ def request(
     headers = {"Content-Type": "application/json"}
     if session:
         headers["Authorization"] = f"Bearer {session}"
+    if idempotency_key:
+        headers["Idempotency-Key"] = idempotency_key
     try:
         if body is None:
             connection.request("GET", path, None, headers)
