@@ -2,8 +2,9 @@
 
 Each tier includes the ones before it:
 
-- ``quick``: tests that run in one process, and one smoke test of a real cluster.
-- ``standard``: adds a sample of every slow folder. This is the default.
+- ``quick``: fast tests that run in one process, a smoke test of a real cluster, and one
+  simulation. This is the default.
+- ``standard``: adds slower tests, and a sample of every slow folder.
 - ``full``: every test.
 
 A test belongs to the tier that its closest marker names. Without a marker it is
@@ -15,6 +16,9 @@ Below the full tier, randomised tests run only a fifth of their cases.
 
 from __future__ import annotations
 
+import math
+import re
+from collections.abc import Generator
 from pathlib import Path
 
 import pytest
@@ -28,12 +32,31 @@ SLOW_FOLDERS = tuple(
     for name in ("browser", "postgres", "released", "simulator", "system")
 )
 
+SECONDS_MAX = {"quick": 1, "standard": 10}
+"""``--list-slow`` names the tests that take longer than this."""
+
+SMOKE_TESTS = ("tests/system/test_smoke.py", "tests/simulator/test_run.py")
+"""These are in the quick tier although they are slow, so ``--list-slow`` omits them."""
+
+MARKER = re.compile(rf"\bmark\.({'|'.join(TIERS)})\b")
+MODULE_MARKER = re.compile(rf"(?m)^pytestmark = pytest\.{MARKER.pattern}$")
+
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption(
         "--tier",
         choices=TIERS,
-        help="which tests to run (default: standard, or all tests in the given paths)",
+        help="which tests to run (default: quick, or all tests in the given paths)",
+    )
+    parser.addoption(
+        "--without-quick",
+        action="store_true",
+        help="leave out the quick tier, because it has already run",
+    )
+    parser.addoption(
+        "--list-slow",
+        action="store_true",
+        help="list the tests that have outgrown their tier; this never fails the run",
     )
     parser.addoption(
         "--no-skips",
@@ -51,13 +74,49 @@ def pytest_configure(config: pytest.Config) -> None:
         )
 
 
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Do not import a test module if none of its tests can be selected."""
+    if not collection_path.match("test_*.py"):
+        return None
+    return possible_tiers(collection_path).isdisjoint(included_tiers(config)) or None
+
+
 def pytest_collection_modifyitems(
     config: pytest.Config, items: list[pytest.Item]
 ) -> None:
-    included = TIERS[: TIERS.index(selected_tier(config)) + 1]
+    for path, tier in {(item.path, tier_of(item)) for item in items}:
+        # Otherwise pytest_ignore_collect would silently drop the test from its tier.
+        if tier not in possible_tiers(path):
+            raise pytest.UsageError(f"{path} must name pytest.mark.{tier} itself.")
+    included = included_tiers(config)
     deselected = [item for item in items if tier_of(item) not in included]
     items[:] = [item for item in items if tier_of(item) in included]
     config.hook.pytest_deselected(items=deselected)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(
+    item: pytest.Item,
+) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    """Add the tier to each report, because xdist's controller sees only reports."""
+    report = yield
+    report.tier = tier_of(item)
+    return report
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    if not terminalreporter.config.getoption("list_slow"):
+        return
+    slow = [
+        report
+        for report in terminalreporter.stats.get("passed", [])
+        if report.duration > SECONDS_MAX.get(report.tier, math.inf)
+        and not report.nodeid.startswith(SMOKE_TESTS)
+    ]
+    if slow:
+        terminalreporter.section("tests that have outgrown their tier")
+    for report in sorted(slow, key=lambda report: -report.duration):
+        terminalreporter.line(f"{report.duration:5.1f} s {report.tier} {report.nodeid}")
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
@@ -72,7 +131,23 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
 
 def selected_tier(config: pytest.Config) -> str:
     has_paths = config.args_source is pytest.Config.ArgsSource.ARGS
-    return config.getoption("tier") or ("full" if has_paths else "standard")
+    return config.getoption("tier") or ("full" if has_paths else "quick")
+
+
+def included_tiers(config: pytest.Config) -> tuple[str, ...]:
+    first = 1 if config.getoption("without_quick") else 0
+    return TIERS[first : TIERS.index(selected_tier(config)) + 1]
+
+
+def default_tier(path: Path) -> str:
+    return "full" if str(path).startswith(SLOW_FOLDERS) else "quick"
+
+
+def possible_tiers(path: Path) -> set[str]:
+    """Return the tiers that a module's tests can have, judging by its text."""
+    text = path.read_text("utf-8")
+    named = set(MARKER.findall(text))
+    return named if MODULE_MARKER.search(text) else {*named, default_tier(path)}
 
 
 def tier_of(item: pytest.Item) -> str:
@@ -81,4 +156,4 @@ def tier_of(item: pytest.Item) -> str:
     for marker in (*of_parameters, *item.iter_markers()):
         if marker.name in TIERS:
             return marker.name
-    return "full" if str(item.path).startswith(SLOW_FOLDERS) else "quick"
+    return default_tier(item.path)
