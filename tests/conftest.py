@@ -16,7 +16,7 @@ from werkzeug.routing import Rule
 from tests.postgres.server import BIN, Server, running
 from tests.system import forking
 
-pytest_plugins = ["tests.strict_warnings", "tests.tiers"]
+pytest_plugins = ["tests.passed_tests", "tests.strict_warnings", "tests.tiers"]
 
 GC_THRESHOLD_OBJECTS = 20_000
 """As in a real process. With the default, collections take a twentieth of the time."""

@@ -80,7 +80,7 @@ def main() -> None:
     parser.add_argument("--repeats", type=int, default=5)
     options = parser.parse_args()
     if not MINIO.exists():
-        parser.error("MinIO is not installed; .ci/full shows how to install it")
+        parser.error("MinIO is not installed; .ci/install shows how to install it")
     print(processes.describe_machine())
     with TemporaryDirectory() as folder, ExitStack() as stack:
         minio = stack.enter_context(running_minio(Path(folder, "minio")))
