@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from dataclasses import replace
 from typing import Any
 
 from cartnet.verification.simulator.options import draw
 from cartnet.verification.simulator.run import RunResult, Simulation
 from cartnet.verification.workload.findings import Tally
+from tests.simulator.profiles import lift_login_limit
 
 MINUTES = 0.1
 SEEDS_MAX = 20
@@ -21,7 +23,8 @@ def assert_clean(seed: int, minutes: float = MINUTES, **options: Any) -> RunResu
             False,
         )
         options = {**features, "catalogue": None, "offsite": None, **options}
-    outcome = Simulation(seed, replace(draw(seed), **options)).run(minutes)
+    with lift_login_limit() if options else nullcontext():
+        outcome = Simulation(seed, replace(draw(seed), **options)).run(minutes)
     assert outcome.status == 0, f"seed {seed} with {options}: {outcome.error}"
     return outcome
 

@@ -8,19 +8,25 @@ therefore keeps its meaning when a change to the product alters every history.
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 from typing_extensions import override
 
 from cartnet.config.shop import Terms
+from cartnet.shop.api import throttle
 from cartnet.verification.simulator.disk import DiskSpeed
 from cartnet.verification.simulator.options import SimulationOptions
 from cartnet.verification.simulator.run import RunResult, Simulation
 from cartnet.verification.workload.history import Operation
 
 WAIT_SECONDS_MAX = 20.0
+
+EARLY_CHECK_SECONDS = (1, 2, 4, 8)
+"""The simulated times at which an :class:`EarlyCheckedRun` checks the logs."""
 
 DEFAULTS = SimulationOptions(
     sizes={"lb": 1, "s1": 3, "it": 1},
@@ -51,6 +57,30 @@ BUSY_SHOP: dict[str, Any] = {
     "think_seconds": 0.05,
     "target": None,
 }
+
+
+def lift_login_limit() -> AbstractContextManager[object]:
+    """Return a context in which the number of failed logins per minute is unlimited.
+
+    Busy customers soon reach that limit with their wrong passwords, and the cluster
+    then idles for a minute. ``cartnet simulate`` keeps the limit.
+    """
+    return patch.object(throttle, "LOGIN_FAILURES_PER_MINUTE_MAX", 10_000)
+
+
+class EarlyCheckedRun(Simulation):
+    """A run with random faults that also checks the logs while the faults strike.
+
+    Most mutants show in the logs long before their run would end.
+    """
+
+    @override
+    def run_safety_phase(self, seconds: float) -> None:
+        clock = self.cluster.world.clock
+        for time in EARLY_CHECK_SECONDS:
+            if time < seconds:
+                clock.callLater(time, self.checks.check_logs, self.workload)
+        super().run_safety_phase(seconds)
 
 
 class NotReached(Exception):
@@ -142,9 +172,10 @@ class Profile:
         if self.upgrade:
             assert former is not None
             options = replace(options, former=former)
-        if self.script is None:
-            return Simulation(seed, options).run(self.seconds / 60)
-        return ScriptedRun(seed, options, self.script).run(self.seconds / 60)
+        with lift_login_limit():
+            if self.script is None:
+                return EarlyCheckedRun(seed, options).run(self.seconds / 60)
+            return ScriptedRun(seed, options, self.script).run(self.seconds / 60)
 
 
 def random_faults(
