@@ -1,7 +1,12 @@
-"""``cartnet simulate``: runs one simulated cluster per seed and reports on them."""
+"""``cartnet simulate``: runs one simulated cluster per seed and reports on them.
+
+In this module, ``minutes`` is None for ``--quick``, with which the seed decides how
+long the faults last.
+"""
 
 from __future__ import annotations
 
+import gc
 import os
 import sys
 from collections.abc import Callable, Iterable, Iterator
@@ -15,7 +20,8 @@ from threading import Thread
 from typing import TYPE_CHECKING, Final, TextIO, TypeVar
 
 from cartnet.ops.errors import INTERRUPTED, ToolError
-from cartnet.verification.simulator.options import draw
+from cartnet.tap import GC_THRESHOLD_OBJECTS
+from cartnet.verification.simulator.options import SimulationOptions, draw, draw_quick
 from cartnet.verification.simulator.run import RunResult, Simulation
 from cartnet.verification.workload.findings import Tally
 
@@ -55,9 +61,10 @@ def run(parsed: argparse.Namespace) -> int:
         )
     if parsed.trace and len(seeds) > 1:
         raise UsageError("--trace needs a single seed: --seed N --trace")
+    minutes = None if parsed.quick else parsed.minutes
     if len(seeds) == 1:
-        return _run_one(seeds[0], parsed.minutes, old_release, trace=parsed.trace)
-    return _run_many(seeds, parsed.minutes, old_release, parsed.jobs)
+        return _run_one(seeds[0], minutes, old_release, trace=parsed.trace)
+    return _run_many(seeds, minutes, old_release, parsed.jobs)
 
 
 def _seeds(parsed: argparse.Namespace) -> Sequence[int]:
@@ -72,20 +79,32 @@ def _seeds(parsed: argparse.Namespace) -> Sequence[int]:
     return range(int(first), int(last) + 1)
 
 
-def simulate(seed: int, minutes: float, old_release: Path | None = None) -> RunResult:
+def simulate(
+    seed: int, minutes: float | None, old_release: Path | None = None
+) -> RunResult:
     """Simulate one cluster with the given random seed."""
-    return Simulation(seed, draw(seed, old_release)).run(minutes)
+    options, duration = _draw(seed, minutes, old_release)
+    return Simulation(seed, options).run(duration)
+
+
+def _draw(
+    seed: int, minutes: float | None, old_release: Path | None
+) -> tuple[SimulationOptions, float]:
+    """Return a seed's options, and its minutes of faults."""
+    if minutes is None:
+        return draw_quick(seed, old_release)
+    return draw(seed, old_release), minutes
 
 
 def _run_one(
-    seed: int, minutes: float, old_release: Path | None, *, trace: bool
+    seed: int, minutes: float | None, old_release: Path | None, *, trace: bool
 ) -> int:
     write = sys.stdout.write
     write(f"seed {seed}\n")
-    options = draw(seed, old_release)
+    options, duration = _draw(seed, minutes, old_release)
     write("".join(f"  {line}\n" for line in options.lines()))
     sys.stdout.flush()
-    outcome = Simulation(seed, options, _print if trace else None).run(minutes)
+    outcome = Simulation(seed, options, _print if trace else None).run(duration)
     summarize([outcome], minutes, old_release)
     write(f"digest {outcome.digest}\n")
     return outcome.status
@@ -101,7 +120,7 @@ def _print(line: str) -> None:
 
 
 def _run_many(
-    seeds: Sequence[int], minutes: float, old_release: Path | None, jobs: int
+    seeds: Sequence[int], minutes: float | None, old_release: Path | None, jobs: int
 ) -> int:
     sys.stdout.write(f"seeds {seeds[0]}..{seeds[-1]}\n")
     sys.stdout.flush()
@@ -143,7 +162,7 @@ def in_processes(work: Callable[[T], U], tasks: Iterable[T], jobs: int) -> Itera
 
 
 def _init_worker() -> None:
-    """Make this worker exit when its parent does, even if the parent is killed."""
+    """Set up a worker, which exits when its parent does, even if that is killed."""
 
     def wait() -> None:
         parent = parent_process()
@@ -151,6 +170,9 @@ def _init_worker() -> None:
         parent.join()
         os._exit(1)
 
+    # With the defaults, collecting garbage takes a tenth of a simulation's time.
+    gc.freeze()
+    gc.set_threshold(GC_THRESHOLD_OBJECTS)
     # Leave Ctrl-C to the parent, which then terminates its workers.
     signal(SIGINT, SIG_IGN)
     Thread(target=wait, daemon=True).start()
@@ -167,14 +189,15 @@ def _progress(terminal: TextIO, outcomes: Sequence[RunResult], total: int) -> No
 
 
 def _print_failure(
-    outcome: RunResult, minutes: float, old_release: Path | None
+    outcome: RunResult, minutes: float | None, old_release: Path | None
 ) -> None:
     upgrade = (
         "" if old_release is None else f" --upgrade-from {quote(str(old_release))}"
     )
+    duration = "--quick" if minutes is None else f"--minutes {minutes:g}"
     sys.stdout.write(
         f"seed {outcome.seed} failed ({outcome.status}): {outcome.error}\n"
-        f"replay it: cartnet simulate --seed {outcome.seed} --minutes {minutes:g}"
+        f"replay it: cartnet simulate --seed {outcome.seed} {duration}"
         f"{upgrade} --trace\n"
     )
     sys.stdout.flush()
@@ -182,7 +205,7 @@ def _print_failure(
 
 def summarize(
     outcomes: Sequence[RunResult],
-    minutes: float,
+    minutes: float | None,
     old_release: Path | None = None,
     *,
     failures_printed: bool = False,

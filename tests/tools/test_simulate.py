@@ -17,7 +17,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.ops.option_types import integer_between
 from cartnet.tools.main import main
 from cartnet.tools.simulate import summarize
-from cartnet.verification.simulator.run import RunResult
+from cartnet.verification.simulator.run import RunResult, Simulation
 from cartnet.verification.workload.findings import Tally
 from tests.system.conditions import eventually
 
@@ -84,6 +84,23 @@ class SimulateTests(SynchronousTestCase):
         with contextlib.redirect_stdout(out):
             summarize(outcomes, 1.0, Path("a folder"))
         self.assertIn("--upgrade-from 'a folder' --trace", out.getvalue())
+        with contextlib.redirect_stdout(out):
+            summarize(outcomes, None)
+        self.assertIn("cartnet simulate --seed 6 --quick --trace", out.getvalue())
+
+    def test_duration(self) -> None:
+        """The faults last for a minute, for the given time, or as the seed says."""
+        seconds = []
+
+        def run(simulation: Simulation, minutes: float) -> RunResult:
+            seconds.append(60 * minutes)
+            return RunResult(1, 0, "", "0" * 64, 0.0, Tally())
+
+        self.patch(Simulation, "run", run)
+        for arguments in ("", "--minutes 0.5", "--quick", "--quick --seed 4"):
+            self.run_tool(*arguments.split())
+
+        self.assertEqual(seconds, [60, 30, 5, 15])
 
     @pytest.mark.full
     def test_killed(self) -> None:

@@ -47,12 +47,19 @@ def add_parser(commands: Subparsers) -> None:
     seed_options.add_argument(
         "--seeds", metavar="A..B", help="run one simulation for each seed from A to B"
     )
-    parser.add_argument(
+    duration_options = parser.add_mutually_exclusive_group()
+    duration_options.add_argument(
         "--minutes",
         type=_minutes,
         default=1.0,
         metavar="M",
         help="how many simulated minutes to inject faults for [default: 1]",
+    )
+    duration_options.add_argument(
+        "--quick",
+        action="store_true",
+        help="inject frequent faults for 5 simulated seconds; every fourth seed "
+        "runs as with --minutes 0.25",
     )
     parser.add_argument(
         "--jobs",

@@ -118,6 +118,16 @@ simulation has a flash sale or tests an upgrade.
 OFFSITE_PROBABILITY: Final = 0.3
 """The probability that a simulation has an off-site backup."""
 
+LONG_MINUTES: Final = 15 / 60
+SHORT_MINUTES: Final = 5 / 60
+SHORT_PAUSE_SECONDS: Final = 0.3
+"""The durations of the faults in a quick simulation, and the mean time between two
+faults of a short one.
+"""
+
+LONG_SEED_INTERVAL: Final = 4
+"""A quick simulation is long if its seed is a multiple of this number."""
+
 LABELS: Final = {
     "lexical": "preferred_leader",
     "objects_kept": "cache_size",
@@ -333,6 +343,20 @@ def draw(seed: int, former: Path | None = None) -> SimulationOptions:
         catalogue=catalogue,
         offsite=OffsiteOptions.draw(random) if has_offsite else None,
     )
+
+
+def draw_quick(
+    seed: int, former: Path | None = None
+) -> tuple[SimulationOptions, float]:
+    """Generate the options of a quick simulation, and its minutes of faults.
+
+    Most seeds are short and dense with faults. The others are long, and leave the
+    cluster time to recover between faults.
+    """
+    options = draw(seed, former)
+    if seed % LONG_SEED_INTERVAL == 0:
+        return options, LONG_MINUTES
+    return replace(options, pause_seconds=SHORT_PAUSE_SECONDS), SHORT_MINUTES
 
 
 def _terms(seed: int, *, is_sale: bool) -> Terms | None:
