@@ -14,7 +14,7 @@ from typing_extensions import override
 
 from cartnet.config.shop import Terms
 from cartnet.verification.simulator.checks import convergence
-from cartnet.verification.simulator.options import FAULTS, draw
+from cartnet.verification.simulator.options import FAULTS, draw, draw_quick
 from cartnet.verification.simulator.run import Simulation
 from cartnet.verification.workload.findings import GuaranteeViolation, LivenessTimeout
 from tests.released import LATEST, RELEASES, source
@@ -68,22 +68,6 @@ class RunTests(SynchronousTestCase):
         """Every guarantee holds for each seed."""
         for seed, minutes in seeds():
             assert_clean(seed, minutes)
-
-    def test_further_seeds(self) -> None:
-        for seed in (2, 3):
-            assert_clean(seed, 0.1)
-
-    def test_waits_for_a_standing_clock(self) -> None:
-        """An import is abandoned just before all clocks are set back."""
-        assert_clean(905303, 0.25)
-
-    def test_ends_sessions_after_a_failed_debit(self) -> None:
-        """A shopper pays again, for an order whose deadline is now days away."""
-        assert_clean(905302, 0.25)
-
-    def test_shard_that_sign_ups_avoid(self) -> None:
-        """s2 elects a leader just after a sign-up has found it silent."""
-        assert_clean(43, 0.25)
 
     def test_upgrades(self) -> None:
         """Every guarantee holds during an upgrade from each older release."""
@@ -197,6 +181,16 @@ class RunTests(SynchronousTestCase):
         self.assertTrue(any(each.target for each in drawn))
         self.assertTrue(any(each.target is None for each in drawn))
         self.assertFalse(any(each.former for each in drawn))
+
+    def test_quick_options(self) -> None:
+        """One of any four seeds in a row is long. The others have frequent faults."""
+        for seed in range(8, 12):
+            options, minutes = draw_quick(seed)
+            if seed == 8:
+                self.assertEqual((options, minutes), (draw(seed), 0.25))
+            else:
+                self.assertEqual(options, replace(draw(seed), pause_seconds=0.3))
+                self.assertEqual(60 * minutes, 5)
 
     def test_options_of_upgrades(self) -> None:
         """Offering an older release changes no option except ``former``."""

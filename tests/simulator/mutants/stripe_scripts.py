@@ -17,6 +17,14 @@ SETTINGS = {
 }
 
 
+def accept_cards(run: ScriptedRun) -> None:
+    """Open an idle shop that sells item A, and takes payments only through Stripe."""
+    run.open_idle_shop()
+    run.cluster.run_until_complete(run.workload.operator.put("A", ORDERS))
+    version = call_as_staff(run, "get_settings")["version"]
+    call_as_staff(run, "change_settings", expected_version=version, **SETTINGS)
+
+
 def pay_cancel_and_dispute(run: ScriptedRun) -> None:
     """A shopper tries to pay three times for each order, which staff then cancel.
 
@@ -25,10 +33,7 @@ def pay_cancel_and_dispute(run: ScriptedRun) -> None:
     """
     stripe, shopper = run.cluster.stripe, run.workload.devices[0]
     assert stripe is not None
-    run.open_idle_shop()
-    run.cluster.run_until_complete(run.workload.operator.put("A", ORDERS))
-    version = _call_as_staff(run, "get_settings")["version"]
-    _call_as_staff(run, "change_settings", expected_version=version, **SETTINGS)
+    accept_cards(run)
     for number in range(ORDERS):
         run.call("add_to_cart", item="A", quantity=1)
         order = run.call("checkout").response["id"]
@@ -45,17 +50,17 @@ def pay_cancel_and_dispute(run: ScriptedRun) -> None:
         for each in asked:
             stripe.disputes.inquire(each.payment, each.amount)
         is_partial = asked and number % 4 == 1
-        if is_partial and "payment" in _call_as_staff(run, "get_order", order=order):
-            _call_as_staff(run, "refund_order", order=order, amount=1)
+        if is_partial and "payment" in call_as_staff(run, "get_order", order=order):
+            call_as_staff(run, "refund_order", order=order, amount=1)
         else:
-            _call_as_staff(run, "cancel_order", order=order)
+            call_as_staff(run, "cancel_order", order=order)
     run.wait("Stripe has nothing under way", lambda: not stripe.busy)
     for number, session in enumerate(stripe.sessions.values()):
         if session.payment is not None and number % 3:
             stripe.disputes.open(session.payment, session.amount)
 
 
-def _call_as_staff(run: ScriptedRun, call: str, **args: object) -> Any:
+def call_as_staff(run: ScriptedRun, call: str, **args: object) -> Any:
     operator = run.workload.operator
     key = None if call.startswith("get_") else operator.new_key()
     operation = run.cluster.run_until_complete(

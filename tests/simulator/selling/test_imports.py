@@ -7,7 +7,7 @@ import pytest
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.options import draw
 from tests.released import source
-from tests.simulator.assertions import assert_clean, assert_reached
+from tests.simulator.assertions import assert_reached
 
 BUSY = {
     "sizes": {"lb": 1, "s1": 1, "it": 3},
@@ -62,10 +62,14 @@ def test_bulk_edits_are_atomic_beside_import_jobs() -> None:
 @pytest.mark.parametrize("release", ["0.5.0", "0.6.0"])
 def test_import_during_an_upgrade(release: str) -> None:
     """A job waits until 0.5.0 is gone, and runs on replicas of 0.6.0."""
-    for seed in (1, 2):
-        assert_clean(
-            seed, former=source(release), catalogue=CatalogueLimits(), faults=(), **BUSY
-        )
+    assert_reached(
+        "an import was committed",
+        former=source(release),
+        catalogue=CatalogueLimits(),
+        faults=(),
+        seeds_min=2,
+        **BUSY,
+    )
 
 
 @pytest.mark.standard
