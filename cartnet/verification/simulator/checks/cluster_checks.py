@@ -180,11 +180,7 @@ class ClusterChecks:
         return None
 
     def _applied_index(self, group: Group) -> int:
-        """Return the highest index that any replica of a group has applied.
-
-        The checkers do not run after network deliveries. If a message commits an entry,
-        they only learn of it at the replica's next timer or disk event.
-        """
+        """Return the highest index that any replica of a group has applied."""
         running = [
             replica.raft.applied_index
             for replica in self._cluster.replicas.values()
