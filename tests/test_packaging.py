@@ -7,6 +7,7 @@ import sys
 from importlib.metadata import metadata, version
 from pathlib import Path
 
+import pytest
 import twisted
 from twisted.application.service import IServiceMaker
 from twisted.plugin import getPlugins
@@ -14,6 +15,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 import cartnet
 from cartnet.base.resources import resource
+
+pytestmark = pytest.mark.standard
 
 ROOT = Path(__file__).resolve().parent.parent
 

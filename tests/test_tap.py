@@ -8,10 +8,13 @@ import sys
 import sysconfig
 from pathlib import Path
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet import __version__
 from cartnet.tap import Options
+
+pytestmark = pytest.mark.standard
 
 SECONDS_MAX = 60
 """A command that takes longer than this is considered hung."""

@@ -11,6 +11,10 @@ from importlib import import_module
 from pathlib import Path
 from typing import Final
 
+import pytest
+
+pytestmark = pytest.mark.standard
+
 ROOT: Final = Path(__file__).resolve().parents[2]
 PAGE: Final = ROOT / "docs" / "limits.md"
 SHARED_LIMITS: Final = ROOT / "cartnet" / "base" / "limits.py"

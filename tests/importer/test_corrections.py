@@ -87,6 +87,7 @@ def test_invalid_corrections(texts):
         correcting(*texts)
 
 
+@pytest.mark.standard
 def test_random_corrections_are_applied_or_refused():
     random, applied = Random(1), 0
     for _ in range(cases(1_000)):

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from decimal import Decimal
 from pathlib import Path
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
@@ -27,6 +28,8 @@ from tests.importer.files import (
     libreoffice,
     parse,
 )
+
+pytestmark = pytest.mark.standard
 
 CLEAN = [
     StagedItem("k-1", "Becher Größe M", 859, 120),

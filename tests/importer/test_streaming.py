@@ -91,6 +91,7 @@ def test_counts_do_not_depend_on_pages(seed: int) -> None:
         assert [item.id for item in plan.report("").items] == differing[:20]
 
 
+@pytest.mark.standard
 @pytest.mark.parametrize("new", ["I009000", "i9000"])
 def test_similar_id_is_found_in_a_skipped_page(new: str) -> None:
     shop = [f"i{n:06}" for n in range(100_000)]

@@ -13,7 +13,9 @@ import pytest
 from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, LATEST, source
 from tests.released.conversation import conversations_of, read
 
-pytestmark = pytest.mark.parametrize("release", [BEFORE_V7, BEFORE_V8, BEFORE_V9, LATEST])
+pytestmark = pytest.mark.parametrize(
+    "release", [BEFORE_V7, BEFORE_V8, BEFORE_V9, LATEST]
+)
 
 IMPORTS_BEFORE_V7: Final = """
 from cartnet.tools.main import _parser

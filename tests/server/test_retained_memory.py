@@ -5,6 +5,8 @@ from __future__ import annotations
 import subprocess
 import sys
 
+import pytest
+
 PROGRAM = """
 import resource
 from pathlib import Path
@@ -25,6 +27,7 @@ print(resident_bytes() - before)
 """
 
 
+@pytest.mark.standard
 def test_hashing_keeps_none_of_its_19_mebibytes() -> None:
     kept = int(subprocess.check_output([sys.executable, "-c", PROGRAM]))
 

@@ -63,7 +63,7 @@ class StuckRun(Simulation):
 class RunTests(SynchronousTestCase):
     """Runs with a fault phase, a healing phase and a verdict."""
 
-    @pytest.mark.standard
+    @pytest.mark.quick
     def test_seeds(self) -> None:
         """Every guarantee holds for each seed."""
         for seed, minutes in seeds():

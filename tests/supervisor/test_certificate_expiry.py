@@ -7,6 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+import pytest
 from twisted.internet import reactor
 from twisted.internet.task import Clock
 from twisted.logger import formatEvent
@@ -23,6 +24,8 @@ from cartnet.supervisor.certificate_expiry import (
 )
 from tests.replication.replica.listener_harness import logger
 from tests.replication.rpc.tls.authorities import root, trust
+
+pytestmark = pytest.mark.standard
 
 
 class ExpiryTests(SynchronousTestCase):

@@ -70,7 +70,7 @@ class FirstRunTests(SynchronousTestCase):
             logs = {path.stem for path in (cluster.folder / "logs").iterdir()}
             self.assertEqual(logs, {"cartnet", "audit", *cluster.addresses})
 
-    @pytest.mark.quick
+    @pytest.mark.standard
     def test_shop(self) -> None:
         """Every balancer sees the same session, cart and order, after restarts too."""
         with temporary_cluster(Path(self.mktemp())) as cluster:

@@ -23,6 +23,8 @@ from cartnet.tools.main import main
 from tests.config.samples import GROUPS
 from tests.replication.rpc.tls.authorities import openssl, root, trust
 
+pytestmark = pytest.mark.standard
+
 
 def test_two_authorities(tmp_path: Path) -> None:
     """If the file has two authorities, the one that matches the key signs."""

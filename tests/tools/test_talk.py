@@ -7,7 +7,10 @@ import subprocess
 import sys
 import threading
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
+
+pytestmark = pytest.mark.standard
 
 LINES = b'{"id":1,"call":"ping"}\n{"id":2,"call":"ping"}\n'
 

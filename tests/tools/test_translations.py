@@ -12,6 +12,7 @@ from cartnet.base.translations import BUILT_IN
 from cartnet.tools.main import main
 
 
+@pytest.mark.standard
 def test_built_in_languages_are_complete(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -6,10 +6,14 @@ import ast
 from collections.abc import Iterator
 from pathlib import Path
 
+import pytest
+
 import cartnet
 from cartnet.verification.simulator.rare_paths import RARE_PATHS, count_rare_paths
 from cartnet.verification.workload.findings import Tally
 from tests.released import source
+
+pytestmark = pytest.mark.standard
 
 
 def string_literals(*folders: Path) -> Iterator[str]:

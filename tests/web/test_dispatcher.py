@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
+import pytest
 from twisted.internet.defer import Deferred, succeed
 from twisted.logger import LogEvent
 from twisted.trial.unittest import SynchronousTestCase
@@ -345,6 +346,7 @@ class WatchTests(ConsoleTestCase):
         self.assertEqual(self.watch.ended.code, "unauthenticated")
         self.assertEqual(self.observed.watchers, [])
 
+    @pytest.mark.standard
     def test_ends_unconfirmed(self) -> None:
         """A watch ends an hour after its session was last confirmed."""
         self.no_leader()

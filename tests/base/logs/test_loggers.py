@@ -6,6 +6,7 @@ import re
 import stat
 from pathlib import Path
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from twisted.application.service import Application, Service
@@ -58,6 +59,7 @@ class FormatTests(SynchronousTestCase):
             line.endswith(" a\\nb\\r\\x1b[2J\\x9b\\u202e\\u2028\\\\n\n"), line
         )
 
+    @pytest.mark.standard
     @given(st.text(max_size=50))
     def test_one_event_is_one_line(self, text: str) -> None:
         """Any message becomes exactly one line of printable text."""

@@ -24,7 +24,7 @@ from tests.system.clusters import (
     temporary_cluster,
 )
 from tests.system.conditions import eventually
-from tests.system.shop.test_receivers import ScriptedWebhook
+from tests.system.webhooks import ScriptedWebhook
 
 STORED_RELEASES: Final = (BEFORE_V7, BEFORE_V8, BEFORE_V9)
 OPERATOR_PASSWORD: Final = "of the operator"

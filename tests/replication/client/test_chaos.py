@@ -4,6 +4,7 @@ from functools import partial
 from random import Random
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from twisted.python.failure import Failure
@@ -102,6 +103,7 @@ class FaultyGroup:
 class OutcomeAccuracyTests(SynchronousTestCase):
     """Callers get accurate outcomes, whatever happens to the group (S10)."""
 
+    @pytest.mark.standard
     @given(st.integers(0, 2**32))
     @examples(60)
     def test_reported_outcomes_are_accurate(self, seed: int) -> None:

@@ -6,6 +6,7 @@ from random import Random
 from typing import Any
 
 import msgspec
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects import tables
@@ -36,6 +37,8 @@ from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.machines import idempotency
 from tests import cases
 from tests.shop.log_fixture import START, MachineFixture
+
+pytestmark = pytest.mark.standard
 
 SMALL = {
     (idempotency, "KEYS_PER_USER_MAX"): 8,

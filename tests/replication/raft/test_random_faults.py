@@ -7,11 +7,14 @@ from __future__ import annotations
 
 import os
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.raft import leader, progress
 from tests import cases
 from tests.replication.raft.random_faults import FaultRun
+
+pytestmark = pytest.mark.standard
 
 SEEDS = int(os.environ.get("CARTNET_SEEDS", cases(60)))
 TICKS = 600

@@ -6,12 +6,15 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import Final
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.raft.messages import Incarnation
 from cartnet.replication.replica.bootstrap import Bootstrap
 from cartnet.replication.rpc.handshake import Identity
 from tests import cases
+
+pytestmark = pytest.mark.standard
 
 SCENARIO_COUNT: Final = cases(3_000)
 STEPS: Final = 80

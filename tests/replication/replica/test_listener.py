@@ -3,6 +3,7 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
+import pytest
 from twisted.internet.interfaces import IHalfCloseableProtocol
 from twisted.internet.testing import AccumulatingProtocol
 from twisted.test import iosim
@@ -87,6 +88,7 @@ class RequestTests(ListenerTestCase):
         self.responder.waiting[0].callback(msgspec.Raw(b'{"version":\n1}'))
         self.assertEqual(connection.read_replies(), [{"id": 1, "ok": {"version": 1}}])
 
+    @pytest.mark.standard
     def test_bad_lines_do_no_harm(self) -> None:
         """Each bad line gets one error reply, and the connection stays open."""
         connection = self.harness.connect()

@@ -2,6 +2,7 @@ from __future__ import annotations
 
 from typing import Any, Final, cast
 
+import pytest
 from twisted.logger import Logger
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -35,6 +36,7 @@ class ReplicaTests(SynchronousTestCase):
         self.cluster.run_until_serving()
         self.client = self.cluster.client()
 
+    @pytest.mark.standard
     def test_own_calls_take_no_arguments(self) -> None:
         """``status`` and ``heartbeat`` reject any arguments."""
         for call in ("status", "heartbeat"):
@@ -45,6 +47,7 @@ class ReplicaTests(SynchronousTestCase):
                 )
             self.assertEqual(raised.exception.code, "bad_request")
 
+    @pytest.mark.standard
     def test_time_after_a_sleep(self) -> None:
         """After a machine wakes from sleep, its wall clock is used at once."""
         replica, host = self.cluster.replicas["s1r0"], self.cluster.world.hosts["s1r0"]
@@ -55,6 +58,7 @@ class ReplicaTests(SynchronousTestCase):
         self.assertEqual(replica.now(), before + 3_600)
         self.assertNotIn("has jumped", "".join(self.cluster.logs.lines))
 
+    @pytest.mark.standard
     def test_duplicate_name(self) -> None:
         """A misconfigured empty replica with a member's name disturbs no connection."""
         cluster, address = self.cluster, "10.0.1.9:5005"
@@ -75,6 +79,7 @@ class ReplicaTests(SynchronousTestCase):
         self.assertEqual(logged.count("lost the connection"), 0)
         self.assertIn("s1r0 is configured with different members of group s1", logged)
 
+    @pytest.mark.standard
     def test_stop_waits_once(self) -> None:
         """A stop does not wait again for a drain that has already timed out."""
         self.cluster.kill("s1r0", "s1r1", "s1r2")

@@ -4,6 +4,7 @@ import json
 from typing import Any
 
 import msgspec
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
@@ -220,6 +221,7 @@ class GarbageTests(SynchronousTestCase):
             refused += rest[0] in ("bad_request", "forbidden")
         self.assertGreater(refused, 5_000)
 
+    @pytest.mark.standard
     def test_fast_and_strict_paths_agree(self) -> None:
         """The fast path and the strict path give the same result."""
         taken = 0

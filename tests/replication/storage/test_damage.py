@@ -29,6 +29,8 @@ from tests.replication.storage.doubles import (
     storage,
 )
 
+pytestmark = pytest.mark.standard
+
 STAGING_TABLE = "incoming"
 """The table that is emptied on opening, so that damage to it does not matter."""
 

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import APPLY_ENTRIES_MAX
@@ -120,6 +121,7 @@ class AtomicityTests(StorageCase):
         self.assertGreater(len(seen), 30)
         self.assertEqual(seen[-2:], [(True, True), (False, True)])
 
+    @pytest.mark.standard
     def test_retried_write_takes_effect_once(self) -> None:
         for step in range(1000):
             path = self.folder / f"{step}.db"

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+import pytest
 from hypothesis import strategies as st
 from hypothesis.stateful import (
     RuleBasedStateMachine,
@@ -48,6 +49,8 @@ from cartnet.shop.orders.commands import MarkOrder
 from cartnet.shop.sessions.rules import session_user
 from tests import examples
 from tests.shop.log_fixture import shard
+
+pytestmark = pytest.mark.standard
 
 NAMES = st.sampled_from(("copa", "сора", "zoë", "ada@example.com"))
 CHOICES = st.integers(0, 1000)

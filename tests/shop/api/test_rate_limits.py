@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
@@ -43,6 +44,7 @@ class RateTests(SynchronousTestCase):
         self.market.run(61)
         self.assertEqual(self.admitted("get_shop", "192.0.2.1"), 2)
 
+    @pytest.mark.standard
     def test_account_limit_spans_addresses(self) -> None:
         """A session's first call is not counted, because its user is not known yet."""
         self.open(account_limit="whoami=3")

@@ -20,6 +20,8 @@ from cartnet.shop.orders.rules import parse_log_index
 from cartnet.shop.refunds.commands import RefundOrder, UpdateRefund
 from tests.shop.sales import GERMANY, Sales
 
+pytestmark = pytest.mark.standard
+
 
 def random_command(random, order):
     staff = (None, None, order.id)

@@ -20,6 +20,8 @@ from tests.shop.books.bookshop import Bookshop
 from tests.shop.books.entries import entry
 from tests.shop.log_fixture import inventory
 
+pytestmark = pytest.mark.standard
+
 
 def numbers(entries):
     return [each["number"] for each in entries]

@@ -6,6 +6,7 @@ from typing import Any
 from unittest.mock import Mock, patch
 
 import msgspec
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from twisted.internet.defer import Deferred
@@ -27,6 +28,8 @@ from cartnet.shop.carts.tables import CartRow
 from tests import examples
 from tests.shop.api.groups_fixture import STRANGER, ShopFixture
 from tests.shop.api.shard_case import ADA, FOLLOWER, LEADER, ShardTestCase
+
+pytestmark = pytest.mark.standard
 
 
 class CartSink:

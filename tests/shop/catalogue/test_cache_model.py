@@ -26,6 +26,8 @@ from tests.shop.catalogue.encoded import raw
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
+pytestmark = pytest.mark.standard
+
 IDS = [f"i{at}" for at in range(12)]
 SMALL_ITEMS_MAX = 5
 CAPACITY = 4

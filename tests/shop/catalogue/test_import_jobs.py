@@ -40,6 +40,8 @@ from tests.shop.catalogue.import_steps import (
 from tests.shop.catalogue.job_scenarios import IDS, Scenario, appearance
 from tests.shop.log_fixture import LogFixture, inventory
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture
 def group() -> LogFixture:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
@@ -22,6 +23,8 @@ from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
 from tests import examples
 from tests.shop.log_fixture import LogFixture
 from tests.shop.log_fixture import inventory as inventory_group
+
+pytestmark = pytest.mark.standard
 
 IDS = st.sampled_from("ABCDEF")
 TEXTS = st.none() | st.sampled_from(["", "x", "Zoë\nline"])

@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import msgspec
+import pytest
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -324,6 +325,7 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(world.taken(), world.placed())
         self.assertEqual(world.stock_of("A"), 98)
 
+    @pytest.mark.standard
     def test_concurrent_sagas_are_limited_and_all_finish(self) -> None:
         world = self.world
         world.inventory.holds = True
@@ -342,6 +344,7 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(world.pending(), ())
         self.assertEqual(world.stock_of("C"), 0)
 
+    @pytest.mark.standard
     def test_step_down_releases_the_slots_of_queued_sagas(self) -> None:
         world = self.world
         world.inventory.holds = True
@@ -360,6 +363,7 @@ class CoordinatorTests(SynchronousTestCase):
 
         self.assertEqual(world.inventory.orders_in_flight, SETTLEMENTS_AT_ONCE_MAX)
 
+    @pytest.mark.standard
     def test_undecidable_orders_do_not_starve_others(self) -> None:
         world = self.world
         for number in range(SETTLEMENTS_AT_ONCE_MAX):

@@ -4,6 +4,7 @@ import itertools
 from collections import Counter
 from typing import TYPE_CHECKING, cast
 
+import pytest
 from hypothesis import HealthCheck
 from hypothesis import strategies as st
 from hypothesis.stateful import (
@@ -32,6 +33,8 @@ if TYPE_CHECKING:
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.checkout.saga import SagaOutcome
+
+pytestmark = pytest.mark.standard
 
 USERS = ("ada", "bob", "eve")
 ITEMS = ("A", "B")

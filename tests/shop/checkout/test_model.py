@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import strategies as st
 from hypothesis.stateful import (
     RuleBasedStateMachine,
@@ -42,6 +43,8 @@ from tests.shop.accounting import assert_conserved
 from tests.shop.log_fixture import LogFixture
 from tests.shop.log_fixture import inventory as inventory_group
 from tests.shop.log_fixture import shard as shard_group
+
+pytestmark = pytest.mark.standard
 
 USERS = ("ada", "bob", "eve")
 ITEMS = st.sampled_from(("A", "B"))

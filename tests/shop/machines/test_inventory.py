@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import msgspec
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import (
@@ -241,6 +242,7 @@ class ChangesTests(InventoryCase):
         self.assertEqual(self.changes(self.group.index + 1), everything)
         self.assertEqual(self.changes(-1), everything)
 
+    @pytest.mark.standard
     def test_too_many_changes_become_a_full_update(self) -> None:
         before = self.items().revision
         for at in range(SMALL_CATALOGUE_ITEMS_MAX + 1):

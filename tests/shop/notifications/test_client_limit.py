@@ -14,6 +14,8 @@ from tests.shop.api.groups_fixture import FakeConnection
 from tests.shop.market import PASSWORD
 from tests.shop.notifications.mail_queue_case import ANN, BOB, UNKNOWN, MailQueueCase
 
+pytestmark = pytest.mark.standard
+
 LIMIT = 3
 CLIENT = "203.0.113.7"
 DAY = 24 * 3600

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 import msgspec
+import pytest
 from twisted.internet.defer import Deferred, maybeDeferred
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -25,6 +26,8 @@ from cartnet.shop.notifications.errors import SubscriberGone, Undelivered
 from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
 from tests.shop.market import TIMEOUT, Market
+
+pytestmark = pytest.mark.standard
 
 
 class FakeSubscriber:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from twisted.internet.defer import Deferred
 
 from cartnet.base import versions
@@ -16,6 +17,8 @@ from tests.shop.notifications.mail_queue_case import (
     MailQueueCase,
     ScriptedMailer,
 )
+
+pytestmark = pytest.mark.standard
 
 
 class MailLimitTests(MailQueueCase):

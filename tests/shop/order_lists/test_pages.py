@@ -25,6 +25,7 @@ def shop():
     shop.stop()
 
 
+@pytest.mark.standard
 def test_random_pages_are_slices_of_the_sorted_list(shop, monkeypatch):
     monkeypatch.setattr(routes, "_STRIDE_MIN", 2)
     monkeypatch.setattr(queries, "_SORTED_MAX", 30)
@@ -61,6 +62,7 @@ def test_random_pages_are_slices_of_the_sorted_list(shop, monkeypatch):
         ) == {"total": len(listed), "numbers": listed[offset : offset + 5]}
 
 
+@pytest.mark.standard
 def test_sql_and_python_agree_on_statuses():
     shop, random, seen = Bookshop(has_stripe=True), Random(2), set()
     group = shop.groups["s1"]

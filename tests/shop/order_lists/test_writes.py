@@ -13,6 +13,8 @@ from tests.shop.books.bookshop import Bookshop
 from tests.shop.market import Market
 from tests.shop.refusals import refusal
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture
 def shop():

@@ -17,6 +17,8 @@ from tests.shop.books.bookshop import ADDRESS, Bookshop
 from tests.shop.market import Market
 from tests.shop.refusals import refusal
 
+pytestmark = pytest.mark.standard
+
 MOVED = {**ADDRESS, "line1": "Nebenweg 22", "postcode": "10117"}
 OFFICE = {
     "name": "Accounts",

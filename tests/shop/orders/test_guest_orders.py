@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from cartnet.config.shop import ShopConfig, Terms
 from tests.shop.orders.cases import MarketCase
+
+pytestmark = pytest.mark.standard
 
 CONTACT = {"email": "guest@example.org"}
 PASSWORD = "correct horse"

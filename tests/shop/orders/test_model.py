@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+import pytest
 from hypothesis import strategies as st
 from hypothesis.stateful import (
     RuleBasedStateMachine,
@@ -38,6 +39,8 @@ from cartnet.shop.orders.results import Change, Order, Paid, ShownLine
 from cartnet.shop.refunds.results import Refund, RefundedLine
 from tests import examples
 from tests.shop.log_fixture import shard
+
+pytestmark = pytest.mark.standard
 
 PAYMENT_SECONDS = 60
 ANY = st.integers(0, 1000)

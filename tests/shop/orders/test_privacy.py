@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 
 import msgspec
+import pytest
 
 from cartnet.base import versions
 from cartnet.config.shop import ShopConfig, Terms
@@ -13,6 +14,8 @@ from cartnet.shop.api.session_watch import OPERATOR_WATCH_SECONDS
 from tests.shop.api.groups_fixture import STRANGER
 from tests.shop.market import Sink
 from tests.shop.orders.cases import MarketCase
+
+pytestmark = pytest.mark.standard
 
 CONTACT = {"name": "Ann Secret", "email": "secret@example.org", "address": "Secret St"}
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import msgspec
+import pytest
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import CART_LINES_MAX, ORDERS_PAGE_BYTES_MAX
@@ -230,6 +231,7 @@ class ListingTests(OrderCase):
                 self.page(1, before)
             self.assertEqual(caught.exception.code, "not_found")
 
+    @pytest.mark.standard
     def test_page_size_is_limited(self) -> None:
         """A page ends before it would exceed the size limit of a response."""
         lines = [(f"{number:032}", 1_000_000) for number in range(CART_LINES_MAX)]

@@ -19,6 +19,8 @@ from tests.shop import market as market_module
 from tests.shop import memory
 from tests.shop.market import Market
 
+pytestmark = pytest.mark.standard
+
 BERLIN = ZoneInfo("Europe/Berlin")
 METHODS = [{"id": "bank_transfer", "days": 14}, {"id": "on_delivery"}]
 

@@ -9,6 +9,8 @@ from tests.fake_stripe import errors
 from tests.fake_stripe.account import DAY
 from tests.fake_stripe.server import LIVE_KEY, TEST_KEY
 
+pytestmark = pytest.mark.standard
+
 SEND = "POST /v1/refunds"
 
 

@@ -15,6 +15,8 @@ from cartnet.shop.orders.results import Order
 from cartnet.shop.settings.cache import SettingsCache
 from tests.fake_stripe.account import DAY
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture
 def paid(shop):

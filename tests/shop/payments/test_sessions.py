@@ -14,6 +14,8 @@ from tests.fake_stripe.account import DAY
 from tests.fake_stripe.errors import RequestError
 from tests.shop.payments.card_shop import URL
 
+pytestmark = pytest.mark.standard
+
 DEADLINE = 30 * 60
 
 

@@ -8,6 +8,8 @@ from cartnet.base.errors import ApiError
 from tests.fake_stripe import errors
 from tests.fake_stripe.server import LIVE_KEY, sign
 
+pytestmark = pytest.mark.standard
+
 
 def problems(shop):
     return " ".join(shop.staff("get_stripe_status")["problems"])

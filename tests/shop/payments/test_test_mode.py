@@ -15,6 +15,8 @@ from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.files.order_rows import OrderCsvFormat
 from tests.fake_stripe.server import LIVE_KEY, TEST_KEY
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture(autouse=True)
 def _test_mode(shop):

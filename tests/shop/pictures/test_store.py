@@ -17,6 +17,8 @@ from cartnet.shop.pictures.store import CHUNK_BYTES
 from tests.shop.pictures.photos import name_of, result_of, small
 from tests.shop.pictures.replicas import PictureGroup
 
+pytestmark = pytest.mark.standard
+
 ALL = ["it0", "it1", "it2"]
 DATA = small(0).ljust(2 * CHUNK_BYTES, b"x")
 NAME = name_of(DATA)

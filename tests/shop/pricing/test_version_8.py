@@ -9,6 +9,8 @@ from cartnet.base.errors import ApiError
 from tests.shop.market import Market
 from tests.shop.pricing.samples import ADDRESS
 
+pytestmark = pytest.mark.standard
+
 PICKUP = {"id": "shop", "name": "Pickup", "price": 0, "pickup": True}
 
 

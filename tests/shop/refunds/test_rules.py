@@ -289,6 +289,7 @@ def test_shipping_refunded_in_halves_leaves_each_line_its_own_rate():
     assert [tax.rate for tax in after.refunds[-1].taxes] == ["7"]
 
 
+@pytest.mark.standard
 @examples(100)
 @given(st.lists(st.tuples(st.sampled_from("RDFCX"), st.integers(1, 3000)), max_size=10))
 def test_all_that_stripe_has_refunded_is_recorded_as_done(steps):
@@ -425,6 +426,7 @@ class RefundLifecycle(RuleBasedStateMachine):
         assert [each.payment for each in feed] == [each.payment for each in self.events]
 
 
+@pytest.mark.standard
 def test_random_refunds_conserve_money_tax_and_stock():
     run_state_machine_as_test(
         RefundLifecycle, settings=examples(80, stateful_step_count=20)

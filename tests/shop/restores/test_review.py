@@ -18,6 +18,8 @@ from tests.fake_stripe.account import DAY
 from tests.fake_stripe.server import FakeStripe
 from tests.shop.restores.recovered_shop import RecoveredShop
 
+pytestmark = pytest.mark.standard
+
 HOUR = 3600
 
 

@@ -31,6 +31,8 @@ from tests.shop.search import model
 from tests.shop.search.harness import new_inventory
 from tests.shop.search.memory_index import MemoryIndex
 
+pytestmark = pytest.mark.standard
+
 READY = "the search index is ready"
 CANNOT_BUILD = "cannot build a new search index, so the old one is updated"
 

@@ -6,6 +6,7 @@ from base64 import urlsafe_b64encode
 from typing import Any
 
 import msgspec
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
@@ -98,6 +99,7 @@ class SearchTests(SynchronousTestCase):
         self.put("v2", "Shirt", group="Shirt")
         self.assertEqual(revision(), 0)
 
+    @pytest.mark.standard
     def test_a_search_that_takes_too_much_work_is_refused_once(self) -> None:
         for n in range(200):
             self.put(f"i{n}", "Shirt", description="cotton tonic")

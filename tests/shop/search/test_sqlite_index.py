@@ -21,6 +21,8 @@ from cartnet.shop.search.sqlite_index import SqliteIndex, index_path
 from tests.shop.memory import MemoryLog
 from tests.shop.search.harness import CLOCK, ModelCase, Searcher, new_inventory, until
 
+pytestmark = pytest.mark.standard
+
 
 class SqliteIndexTests(ModelCase):
     def setUp(self) -> None:

@@ -7,6 +7,8 @@ from cartnet.shop.withdrawals.job import WithdrawalsJob
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.withdrawals.conftest import ADA
 
+pytestmark = pytest.mark.standard
+
 STRANGER = "eve@example.com"
 
 

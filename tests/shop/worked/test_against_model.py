@@ -15,6 +15,8 @@ from tests.shop.worked.modelled_shop import (
     refund_units,
 )
 
+pytestmark = pytest.mark.standard
+
 DAY = 24 * 3600
 
 

@@ -21,6 +21,8 @@ from cartnet.shop.orders.results import Order
 from cartnet.web.files.order_rows import OrderCsvFormat
 from tests.shop.market import Market
 
+pytestmark = pytest.mark.standard
+
 PICKUP = {"id": "pickup", "name": "Pickup", "price": 0, "pickup": True}
 GERMANY = {
     "currency": "EUR",

@@ -6,6 +6,7 @@ from collections import Counter
 from dataclasses import replace
 from fractions import Fraction
 
+import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
@@ -20,6 +21,8 @@ from tests.shop.worked.random_carts import (
     PlacedCart,
     rounded,
 )
+
+pytestmark = pytest.mark.standard
 
 
 def share(amount, part, whole):

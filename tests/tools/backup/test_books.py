@@ -31,6 +31,8 @@ from tests.shop.log_fixture import START
 from tests.tools.backup.history import History
 from tests.verification.offline.trade import TERMS
 
+pytestmark = pytest.mark.standard
+
 LETTERHEAD = Letterhead(Issuer("Shop"), "en", "UTC", None, None)
 TODAY = "2026-12-31"
 

@@ -24,6 +24,8 @@ from tests.verification.offline.cluster_files import ClusterFiles, topology
 if TYPE_CHECKING:
     from pathlib import Path
 
+pytestmark = pytest.mark.standard
+
 
 def test_shared_pictures(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(archive, "SHARED_PICTURES_CHECK_DAYS", 1)

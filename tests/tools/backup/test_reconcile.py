@@ -24,6 +24,8 @@ from cartnet.verification.offline import check
 from tests.replication.storage.doubles import sqlite
 from tests.verification.offline.cluster_files import ClusterFiles, done, topology
 
+pytestmark = pytest.mark.standard
+
 NOW = 2_000
 
 

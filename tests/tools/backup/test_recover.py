@@ -10,6 +10,7 @@ from contextlib import closing
 from pathlib import Path
 
 import msgspec
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
@@ -27,6 +28,8 @@ from cartnet.verification.offline import check
 from tests.replication.storage.doubles import InlineDisk, sqlite
 from tests.repository import TOP
 from tests.verification.offline.cluster_files import GroupFiles, done, topology
+
+pytestmark = pytest.mark.standard
 
 GROUP = topology().group("s1")
 NOW_MS = 5_000

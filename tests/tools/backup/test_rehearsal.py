@@ -24,6 +24,8 @@ from tests.tools.backup.shops import NOW, elsewhere
 from tests.tools.backup.small_disk import quiet
 from tests.verification.offline.cluster_files import ClusterFiles, topology
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture
 def real(tmp_path):

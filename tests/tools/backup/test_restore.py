@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+import pytest
 from twisted.internet.task import Clock
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
@@ -35,6 +36,8 @@ from cartnet.verification.offline import check
 from tests.replication.storage.doubles import sqlite
 from tests.tools.backup.shops import NOW, elsewhere
 from tests.verification.offline.cluster_files import ClusterFiles, topology
+
+pytestmark = pytest.mark.standard
 
 
 class RestoreTests(SynchronousTestCase):

@@ -20,6 +20,8 @@ from tests.tools.backup.shops import NOW, TwoShardShop, checked, elsewhere
 from tests.tools.backup.small_disk import quiet
 from tests.verification.offline.cluster_files import ADDED_SHARD, topology
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture
 def shop(tmp_path: Path) -> Iterator[TwoShardShop]:

@@ -11,6 +11,8 @@ from cartnet.shop.shards.tables import State
 from tests.tools.backup.shops import TwoShardShop, checked, take_dans_name
 from tests.verification.offline.cluster_files import ADDED_SHARD, topology
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.mark.parametrize("state", ["lost", "joining", "open"])
 @pytest.mark.full

@@ -20,6 +20,8 @@ from tests.verification.offline.cluster_files import ClusterFiles, topology
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
+pytestmark = pytest.mark.standard
+
 Output = pytest.CaptureFixture[str]
 BACKUP = Path("shop.backup")
 

@@ -8,6 +8,7 @@ from collections import Counter
 from html.parser import HTMLParser
 from typing import Any
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
@@ -147,6 +148,7 @@ class PageTests(ReportCase):
         self.assertIn("add_to_cart A 2 · done · 100 ms · at 0.400 s", parsed.text)
         self.assertIn(f"{unknown.call} · outcome unknown", parsed.text)
 
+    @pytest.mark.standard
     def test_many_operations(self) -> None:
         """With too many operations, only the failed and the slowest ones are drawn."""
         self.run_.shop()

@@ -26,6 +26,8 @@ from tests.replication.storage.doubles import InlineDisk, sqlite
 from tests.verification.offline.check_case import CheckCase
 from tests.verification.offline.cluster_files import ClusterFiles, names, topology
 
+pytestmark = pytest.mark.standard
+
 
 class HealthyTests(CheckCase):
     def test_clean(self) -> None:

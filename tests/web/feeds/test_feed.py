@@ -6,6 +6,7 @@ import io
 from http.client import HTTPResponse, IncompleteRead
 from types import SimpleNamespace
 
+import pytest
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
@@ -14,6 +15,8 @@ from cartnet.shop.catalogue import calls
 from cartnet.web.feeds import build, routes
 from tests.web.feeds.reader import parse
 from tests.web.pages.shop_fixture import PICTURES, PagesTestCase
+
+pytestmark = pytest.mark.standard
 
 URL = "https://shop.example"
 

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
@@ -26,6 +27,8 @@ from tests.web.http_harness import (
     HttpResponse,
     asset_folder,
 )
+
+pytestmark = pytest.mark.standard
 
 PATH = "/api/v1/catalogue"
 PRICES = "Artikelnummer;Titel;Preis;Farbe\nmug;Becher;8,59;rot\nlamp;Lampe;1.279,00;\n"

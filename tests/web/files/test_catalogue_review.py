@@ -13,6 +13,8 @@ import pytest
 from tests.importer.files import csv_text, workbook
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
+pytestmark = pytest.mark.standard
+
 Rows = list[dict[str, str]]
 
 POTTERY = "id,name,price,stock\nmug,Mug,12.95,5\njug,Jug,25.00,5\n"

@@ -8,6 +8,7 @@ from pathlib import Path
 from unittest.mock import patch
 from zoneinfo import ZoneInfo
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.contact import Contact
@@ -21,6 +22,8 @@ from cartnet.web.files.csv_format import escape_cell
 from cartnet.web.files.order_rows import OrderCsvFormat
 from cartnet.web.files.shop_client import EXPORT_RETRY_SECONDS
 from tests.web.http_harness import ConsoleHarness, asset_folder
+
+pytestmark = pytest.mark.standard
 
 CONTACT = {
     "name": "=1+1",

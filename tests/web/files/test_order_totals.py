@@ -16,6 +16,8 @@ from cartnet.web.files.shop_client import ShopClient
 from tests.shop.books.bookshop import ADDRESS, Bookshop
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
+pytestmark = pytest.mark.standard
+
 
 class TotalsShop(Bookshop):
     def place(self, email, user=None, *, pays=True):

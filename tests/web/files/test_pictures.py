@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from unittest.mock import patch
 
+import pytest
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -17,6 +18,8 @@ from cartnet.web.http import app
 from tests.shop.pictures.photos import decode, encode, name_of, noise, small
 from tests.shop.pictures.replicas import PictureGroup
 from tests.web.http_harness import ConsoleHarness, HttpResponse, asset_folder
+
+pytestmark = pytest.mark.standard
 
 
 class PictureTests(SynchronousTestCase):

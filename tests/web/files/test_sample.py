@@ -16,6 +16,8 @@ from cartnet.web.files.sample.items import sample_items
 from tests.shop.pictures.replicas import PictureGroup
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
+pytestmark = pytest.mark.standard
+
 COUNT = len(list(sample_items()))
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import HTTP_BODY_BYTES_MAX
@@ -17,6 +18,8 @@ from tests.web.http_harness import (
     HttpResponse,
     asset_folder,
 )
+
+pytestmark = pytest.mark.standard
 
 ANN = {"username": "ann", "password": PASSWORD}
 

@@ -13,6 +13,8 @@ from tests.shop.pictures.photos import encode, name_of, noise, small
 from tests.shop.pictures.replicas import PictureGroup
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
+pytestmark = pytest.mark.standard
+
 PICTURE = f"/pictures/{name_of(small(0))}"
 
 

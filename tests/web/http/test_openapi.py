@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import jsonschema_rs
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.shop.assembly.definitions import CALLS
@@ -17,6 +18,8 @@ from cartnet.web.http.routes import PREFIX, ROUTES
 from tests.shop.pictures.replicas import PictureGroup
 from tests.web.http.openapi_client import Contract
 from tests.web.http_harness import PASSWORD, ConsoleHarness, asset_folder
+
+pytestmark = pytest.mark.standard
 
 SAMPLES = {
     "{item}": "A",

@@ -11,6 +11,8 @@ from cartnet.base.limits import HTTP_BODY_BYTES_MAX
 from cartnet.config.configuration import parse
 from tests.web.http_harness import HOST, PASSWORD, ConsoleHarness, asset_folder
 
+pytestmark = pytest.mark.standard
+
 SITE = "https://www.example.com"
 ALLOW = "access-control-allow-origin"
 

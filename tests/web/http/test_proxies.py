@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from twisted.internet.address import IPv4Address
@@ -14,6 +15,8 @@ from twisted.web.http_headers import Headers
 from cartnet.shop.accounts.routes import REGISTRATIONS_PER_MINUTE_MAX
 from cartnet.web.http.proxies import TrustedProxies
 from tests.web.http_harness import PASSWORD, ConsoleHarness, asset_folder
+
+pytestmark = pytest.mark.standard
 
 PROXY, OTHER = "10.1.2.3", "192.0.2.7"
 LOGIN = {"username": "ann", "password": PASSWORD}

@@ -20,6 +20,8 @@ from cartnet.web.http.request_queue import (
     RequestQueue,
 )
 
+pytestmark = pytest.mark.standard
+
 
 class Requests:
     """Requests that hang until the test finishes them."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import pytest
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -33,6 +34,8 @@ from tests.web.http_harness import (
     HttpResponse,
     asset_folder,
 )
+
+pytestmark = pytest.mark.standard
 
 ANN = {"username": "ann", "password": PASSWORD}
 UPGRADE: dict[str, Any] = {

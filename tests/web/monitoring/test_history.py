@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.web.definitions import HISTORY_SECONDS_MAX
@@ -52,6 +53,7 @@ class HistoryTests(SynchronousTestCase):
 
         self.assertEqual(history.read(2000, 2000).samples[0].stock, {"A": 2, "": 900})
 
+    @pytest.mark.standard
     def test_week_is_downsampled(self) -> None:
         """A week is downsampled across rotated files, keeping its worst p99."""
         history = self.start()

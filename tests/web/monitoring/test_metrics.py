@@ -5,10 +5,13 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.web.monitoring.report import Event
 from tests.web.http_harness import PASSWORD, ConsoleHarness, asset_folder
+
+pytestmark = pytest.mark.standard
 
 
 class MonitorTests(SynchronousTestCase):

@@ -132,6 +132,7 @@ export class View { constructor() { use("fr"); console.log(locale); } }""",
         assert output == 'once\nmain en import("./none.js")\nde\nlazy\nfr\n'
 
 
+@pytest.mark.standard
 @needs_acorn
 def test_stripping_keeps_the_storefronts_syntax() -> None:
     files = shipped_files()

@@ -10,6 +10,8 @@ from cartnet.config.shop import ShopConfig
 from tests.web.pages.documents import Document, crawl, sitemap_urls
 from tests.web.pages.shop_fixture import ORIGIN, PICTURES, PROXY, PagesTestCase
 
+pytestmark = pytest.mark.standard
+
 AWKWARD = (
     "</script><script>alert(1)</script>",
     "<!--<script>",

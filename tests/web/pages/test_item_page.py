@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import random
 
+import pytest
 from msgspec.structs import replace
 
 from cartnet.shop.settings.model import Settings, ShippingMethod, TaxRate
@@ -14,6 +15,8 @@ from cartnet.web.pages.prices import price_note
 from cartnet.web.pages.variants import VariantChoice
 from tests.web.pages.documents import Document, crawl
 from tests.web.pages.shop_fixture import ORIGIN, PICTURES, PagesTestCase
+
+pytestmark = pytest.mark.standard
 
 SCHEMA = "https://schema.org"
 

@@ -7,11 +7,14 @@ import re
 from pathlib import Path
 from unittest.mock import patch
 
+import pytest
 from msgspec.structs import replace
 
 from cartnet.base.translations import install_translations
 from cartnet.web.pages.static_files import StaticFile
 from tests.web.pages.shop_fixture import PagesTestCase
+
+pytestmark = pytest.mark.standard
 
 
 class LanguageTests(PagesTestCase):

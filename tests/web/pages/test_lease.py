@@ -22,6 +22,8 @@ from cartnet.web.pages.templates import Templates
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import PagesTestCase
 
+pytestmark = pytest.mark.standard
+
 STAFF = "cartnet_session=s1.token; cartnet_device=s1.token"
 
 

@@ -11,6 +11,8 @@ from cartnet.web.pages.listings import CATEGORY_LINKS_MAX, PRODUCTS_PER_PAGE
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import ORIGIN, PICTURES, PagesTestCase
 
+pytestmark = pytest.mark.standard
+
 CHIPS = "nav[@class='categories']/a"
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from twisted.internet.defer import Deferred, fail
 from twisted.internet.task import Clock
 
@@ -16,6 +17,8 @@ from cartnet.web.pages.catalogue import (
 )
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import PagesTestCase
+
+pytestmark = pytest.mark.standard
 
 
 class OutageTests(PagesTestCase):

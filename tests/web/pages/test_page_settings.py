@@ -6,12 +6,15 @@ import json
 from typing import Any
 from unittest.mock import Mock
 
+import pytest
 from twisted.internet.defer import Deferred
 
 from cartnet.shop.settings.cache import SETTINGS_WAIT_SECONDS
 from cartnet.web.pages import storefront
 from tests.web.pages.documents import Document, crawl
 from tests.web.pages.shop_fixture import ORIGIN, PagesTestCase
+
+pytestmark = pytest.mark.standard
 
 
 class SettingsTests(PagesTestCase):

@@ -19,6 +19,8 @@ from cartnet.web.pages.unit_prices import UNITS, unit_price
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import PagesTestCase
 
+pytestmark = pytest.mark.standard
+
 UNIT_PRICE = "div[@class='unit-price small muted']"
 RELATED = "section[@id='related']/ul/li"
 

@@ -9,6 +9,8 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.redirects.routes import REDIRECT_DELAY_SECONDS_MAX
 from tests.web.pages.shop_fixture import PagesTestCase
 
+pytestmark = pytest.mark.standard
+
 
 class RedirectTests(PagesTestCase):
     def redirect(self, targets: dict[str, str]) -> int:

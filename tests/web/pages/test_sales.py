@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from cartnet.shop.search.indexer import Indexer
 from tests.web.pages.shop_fixture import PagesTestCase
+
+pytestmark = pytest.mark.standard
 
 LABEL = "Lowest price in the 30 days before the reduction:"
 

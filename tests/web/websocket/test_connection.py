@@ -469,6 +469,7 @@ class BackpressureTests(SocketTestCase):
         self.assertEqual(client.codes(), [(1, "ok"), (2, "ok")])
         self.assertTrue(client.is_read)
 
+    @pytest.mark.standard
     def test_large_responses_wait(self) -> None:
         """A burst of calls with large responses is dispatched a few at a time."""
         client = self.harness.open()

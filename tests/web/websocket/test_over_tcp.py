@@ -43,6 +43,8 @@ from tests.replication.replica.listener_harness import (
 )
 from tests.web.websocket_harness import ScriptedDispatcher
 
+pytestmark = pytest.mark.standard
+
 reactor: Any = global_reactor
 SECONDS_MAX = 30
 

@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.calls import GET_RIGHTS
 from cartnet.web.woocommerce import api
 from cartnet.web.woocommerce.wire import AppRequest, Route, run_batch
 from tests.web.woocommerce.app_fixture import AppTestCase, basic
+
+pytestmark = pytest.mark.standard
 
 
 async def _list(request: AppRequest) -> object:

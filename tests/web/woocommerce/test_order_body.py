@@ -26,6 +26,8 @@ from tests.shop.worked.random_carts import (
     rounded,
 )
 
+pytestmark = pytest.mark.standard
+
 SITE = Site("https://shop.test", Settings(currency="EUR", timezone="Europe/Berlin"))
 
 

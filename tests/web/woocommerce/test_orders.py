@@ -14,6 +14,8 @@ from cartnet.web.woocommerce.notes import plain_text, tracking_numbers
 from tests.shop.books.bookshop import ADDRESS, GERMANY
 from tests.web.woocommerce.app_fixture import AppTestCase
 
+pytestmark = pytest.mark.standard
+
 
 class OrderTests(AppTestCase):
     """Order 1 awaits a transfer, 2 is paid, and 3 is shipped."""

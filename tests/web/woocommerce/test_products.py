@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
+import pytest
+
 from cartnet.base.errors import ApiError
 from cartnet.shop.product_ids import job, queries
 from cartnet.web.woocommerce import products
 from cartnet.web.woocommerce.wire import AppRequest
 from tests.web.woocommerce.app_fixture import AppTestCase
+
+pytestmark = pytest.mark.standard
 
 
 class ProductTests(AppTestCase):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import socket
 import ssl
 
+import pytest
 from twisted.internet.threads import deferToThread
 from twisted.logger import formatEvent
 from typing_extensions import override
@@ -14,6 +15,8 @@ from cartnet.tools.line_client import start_tls
 from tests.replication.rpc.tls.authorities import Issued, root, trust
 from tests.replication.rpc.tls.replica_port import ReplicaPortCase
 from tests.system.conditions import eventually
+
+pytestmark = pytest.mark.standard
 
 
 class ChainTests(ReplicaPortCase):
