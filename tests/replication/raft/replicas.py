@@ -57,6 +57,13 @@ class Contents:
         )
 
 
+class NoJitter(Random):
+    """Adds nothing to election timeouts, so that a test does not depend on a seed."""
+
+    def randrange(self, *_: int) -> int:
+        return 0
+
+
 class Replica:
     """One voter: its Raft, its file, and the Ready that is being written.
 

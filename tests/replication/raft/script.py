@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Callable
-from random import Random
 
 import msgspec
 
@@ -23,7 +22,7 @@ from cartnet.replication.raft.messages import (
     PeerMessage,
 )
 from tests.replication.raft.formats import describe, entries
-from tests.replication.raft.replicas import Contents, Replica
+from tests.replication.raft.replicas import Contents, NoJitter, Replica
 
 ROUNDS_MAX = 1_000
 """The rounds of message delivery after which a group is assumed never to stabilise."""
@@ -81,7 +80,7 @@ class ScriptRunner:
         """``group a b c``: create connected replicas. ``leader=a`` also elects a."""
         self.flight.clear()
         for name in names:
-            replica = Replica(name, names, Random(name))
+            replica = Replica(name, names, NoJitter())
             replica.lexical = lexical == "yes"
             self.replicas[name] = replica
             self._start(name)

@@ -7,17 +7,18 @@ from random import Random
 import pytest
 
 from cartnet.base.limits import TICK_SECONDS
-from tests.replication.raft.replicas import Replica
+from tests.replication.raft.replicas import NoJitter, Replica
 
 
-def elect(voters: str, sync_seconds: dict[str, float], seed: int) -> tuple[float, int]:
+def elect(
+    voters: str, sync_seconds: dict[str, float], random: Random
+) -> tuple[float, int]:
     """Return the seconds and the term in which a leader commits its first entry.
 
     Every message takes one tick. The result is infinite after one minute.
 
     :param sync_seconds: how long a sync takes on each voter that is running.
     """
-    random = Random(seed)
     replicas = {name: Replica(name, tuple(voters), random) for name in sync_seconds}
     for name, replica in replicas.items():
         for other in sorted(replicas.keys() - {name}):
@@ -47,12 +48,15 @@ def elect(voters: str, sync_seconds: dict[str, float], seed: int) -> tuple[float
     [("abc", "abc"), ("abc", "bc"), ("abcd", "abc"), ("abcde", "abcde")],
 )
 def test_equally_slow_disks(voters: str, running: str, seconds: float) -> None:
-    """One term is enough. It takes three syncs: own vote, other votes, first entry."""
-    for seed in range(10):
-        took, term = elect(voters, dict.fromkeys(running, seconds), seed)
+    """One term is enough. It takes three syncs: own vote, other votes, first entry.
 
-        assert term == 1
-        assert took < 3 * seconds + 1
+    This needs timeouts that are a whole rank apart. Jitter can bring two so close that
+    the votes split, which docs/guarantees.md lists as a known limit.
+    """
+    took, term = elect(voters, dict.fromkeys(running, seconds), NoJitter())
+
+    assert term == 1
+    assert took < 3 * seconds + 1
 
 
 @pytest.mark.parametrize("voters", ["abc", "abcd", "abcde"])
@@ -63,7 +67,7 @@ def test_unequal_disks(voters: str) -> None:
         running = random.sample(voters, len(voters) // 2 + 1)
         disks = {name: random.choice([0.005, 0.4, 0.9, 1.9]) for name in running}
 
-        took, _ = elect(voters, disks, seed)
+        took, _ = elect(voters, disks, Random(seed))
 
         # Votes can still split, and each further term costs two syncs.
         assert took < 10 * max(disks.values()) + 1, disks
