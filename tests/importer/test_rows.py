@@ -9,7 +9,8 @@ import pytest
 
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import read_sheets
-from tests.importer.files import csv_text, excel, libreoffice
+from cartnet.importer.rows.workbooks import MergedCell
+from tests.importer.files import csv_text, excel, libreoffice, workbook
 
 
 @pytest.mark.parametrize("separator", ",;\t|")
@@ -33,6 +34,28 @@ def test_tax_table_in_a_workbook(build) -> None:
     (sheet,) = read_sheets(BytesIO(build(rows)))
 
     assert list(sheet.rows()) == list(enumerate(rows, 1))
+
+
+def test_merged_cells_are_loaded() -> None:
+    rows = [["State", "ZIP code", "Rate"], ["MA", "02108", 6.25], [None, "02109"]]
+
+    (sheet,) = read_sheets(BytesIO(workbook({"Rates": rows}, merged=["A2:A3"])))
+
+    assert sheet.merged_cells() == {2: [MergedCell(columns=range(1), last_row=3)]}
+
+
+def test_libreoffice_workbook_has_no_merged_cells() -> None:
+    (sheet,) = read_sheets(BytesIO(libreoffice([["State", "Rate"], ["MA", "6.25"]])))
+
+    assert sheet.merged_cells() == {}
+
+
+def test_errors_and_gaps_in_a_workbook_are_empty_text() -> None:
+    error = '<row r="2"><c r="A2" t="e"><v>#N/A</v></c><c r="C2"><v>7</v></c></row>'
+
+    (sheet,) = read_sheets(BytesIO(excel([["State", "ZIP code", "Rate"]], more=error)))
+
+    assert dict(sheet.rows())[2] == ["", "", Decimal(7)]
 
 
 def test_expected_titles_decide_an_ambiguous_separator() -> None:

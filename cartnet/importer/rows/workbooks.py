@@ -141,7 +141,9 @@ class Workbook:
         """Yield a sheet's rows from column A, with their numbers counting from 1."""
         sheet = self._sheet(name)
         margin = [""] * (sheet.start[1] if sheet.start else 0)
-        for number, row in enumerate(sheet.iter_rows(), 1):
+        # An empty cell, and one with an error such as #N/A, both become "".
+        rows = sheet.iter_rows(preserve_errors=False, empty_as_none=False)
+        for number, row in enumerate(rows, 1):
             if number > IMPORT_WORKBOOK_ROWS_MAX:
                 raise UnreadableFile(
                     f"a workbook can have at most {IMPORT_WORKBOOK_ROWS_MAX} rows:"
@@ -150,8 +152,13 @@ class Workbook:
             yield number, [*margin, *map(to_cell, row)]
 
     def merged_cells(self, name: str) -> MergedCells:
+        """Return a sheet's merged cells. Calamine finds none in an .ods file."""
+        try:
+            ranges = self._sheet(name).merged_cell_ranges
+        except python_calamine.MergedCellsNotSupported:
+            return {}
         merged: MergedCells = defaultdict(list)
-        for (top, left), (bottom, right) in self._sheet(name).merged_cell_ranges or ():
+        for (top, left), (bottom, right) in ranges:
             merged[top + 1].append(MergedCell(range(left, right + 1), bottom + 1))
         return merged
 
@@ -190,11 +197,17 @@ class Workbook:
         if self._loaded is None or self._loaded.name != name:
             self._loaded = None
             with _explained_errors():
-                sheet = self._workbook.get_sheet_by_name(name)
+                sheet = self._load_sheet(name)
             if sheet.end is not None:
                 _check_cells(sheet.end[0] + 1, sheet.end[1] + 1)
             self._loaded = sheet
         return self._loaded
+
+    def _load_sheet(self, name: str) -> python_calamine.CalamineSheet:
+        try:
+            return self._workbook.get_sheet_by_name(name, load_merged_cells=True)
+        except python_calamine.MergedCellsNotSupported:
+            return self._workbook.get_sheet_by_name(name, load_merged_cells=False)
 
 
 @contextmanager
