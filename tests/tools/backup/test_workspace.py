@@ -11,13 +11,15 @@ import pytest
 from cartnet.tools.backup.workspace import workspace
 
 COMMAND = """
-import pathlib, signal, sys
+import pathlib, select, signal, sys
 from cartnet.tools.backup.workspace import workspace
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
 with workspace("restoring-", pathlib.Path(sys.argv[1])) as folder:
     (folder / "shop.backup").write_text("customers")
     print("ready", flush=True)
-    sys.stdin.read()
+    # Python handles a signal that arrives just before a blocking call only after it.
+    while not select.select([sys.stdin], [], [], 0.1)[0]:
+        pass
 """
 
 
