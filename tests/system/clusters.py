@@ -240,13 +240,13 @@ class ProcessCluster:
         self.start("all", "--role", "all", *options)
         self.wait_until_serving()
 
-    def start_replica(self, name: str) -> None:
-        self.start(name, "--replica", name, "--admin", "none")
+    def start_replica(self, name: str, wrapper: Sequence[str] = ()) -> None:
+        self.start(name, "--replica", name, "--admin", "none", wrapper=wrapper)
 
-    def start_each(self) -> None:
+    def start_each(self, wrapper: Sequence[str] = ()) -> None:
         """Start one process per replica and wait until the cluster serves."""
         for name in self.addresses:
-            self.start_replica(name)
+            self.start_replica(name, wrapper)
         self.wait_until_serving()
 
     def kill(self, *names: str) -> None:
@@ -255,6 +255,11 @@ class ProcessCluster:
             self.processes[name].kill()
         for name in names:
             self.processes.pop(name).wait()
+
+    def wait_until_killed(self, name: str) -> None:
+        """Wait until a process has killed itself at a failpoint."""
+        assert self.processes[name].wait(CONDITION_SECONDS_MAX) == -signal.SIGKILL
+        del self.processes[name]
 
     def stop(self, *names: str) -> None:
         """Stop the named processes, or all, and check for a clean exit."""

@@ -30,7 +30,7 @@ import cartnet
 from tests.system import fork_server
 from tests.system.conditions import CONDITION_SECONDS_MAX
 
-SCRIPTS: Final = {"twistd", "cartnet", "clock.py", "proxy_launcher.py"}
+SCRIPTS: Final = {"twistd", "cartnet", "clock.py", "failpoint.py", "proxy_launcher.py"}
 """The scripts that a fork may run. Others may patch a name before it is imported."""
 
 LATE_VARIABLES: Final = re.compile(r"PYTEST_CURRENT_TEST|STRIPE_\w+")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import threading
-import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -11,14 +10,16 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from tests.system import failpoint
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import GIVE_UP_SECONDS, PASSWORD, RetryingClient
-from tests.system.line_clients import ErrorResponse, LineClient
+from tests.system.line_clients import ErrorResponse
 
 CLIENTS = 50
 SHOPPERS = 200
 EMAIL = "guest@example.org"
+SELL = "cartnet.shop.catalogue.rules:sell"
 
 
 class RaceTests(SynchronousTestCase):
@@ -100,11 +101,11 @@ class RaceTests(SynchronousTestCase):
     def test_last_uses_of_a_code(self) -> None:
         """Of 200 checkouts with a five-use code, five succeed, though a leader dies.
 
-        The inventory's leader is killed as soon as it has sold the first hat.
+        The inventory's leader dies as it is about to sell the second hat.
         """
         groups = {"lb": 1, "s1": 1, "s2": 1, "it": 3}
         with temporary_cluster(Path(self.mktemp()), groups) as cluster:
-            cluster.start_each()
+            cluster.start_each(failpoint.wrapper(SELL))
             with cluster.operator() as operator:
                 item = {"item": "hat", "name": "Hat", "price": 1_000, "stock": 500}
                 operator.call("put_item", item)
@@ -112,8 +113,8 @@ class RaceTests(SynchronousTestCase):
                 operator.call("put_discount", code)
             ready = threading.Barrier(SHOPPERS + 1, timeout=GIVE_UP_SECONDS)
 
-            def race(_: int) -> tuple[str, list[int], float]:
-                """Return the checkout's outcome, the orders' totals, and its end."""
+            def race(_: int) -> tuple[str, list[int]]:
+                """Return the checkout's outcome, and the orders' totals."""
                 with RetryingClient("", cluster.balancers) as shopper:
                     shopper.session = shopper.call("create_guest")["session"]
                     shopper.call("add_to_cart", {"item": "hat", "quantity": 1})
@@ -123,30 +124,21 @@ class RaceTests(SynchronousTestCase):
                         outcome = shopper.call("checkout", args)["status"]
                     except ErrorResponse as error:
                         outcome = error.details["reason"]
-                    ended = time.monotonic()
-                    return outcome, [each["total"] for each in shopper.orders()], ended
+                    return outcome, [each["total"] for each in shopper.orders()]
 
-            def revision() -> int:
-                return int(leader.call("get_inventory", stale=True)["revision"])
-
-            cluster.wait_until_leads("it0")
-            leader = LineClient(cluster.addresses["it0"])
-            with leader, ThreadPoolExecutor(SHOPPERS) as pool:
+            with ThreadPoolExecutor(SHOPPERS) as pool:
                 races = [pool.submit(race, n) for n in range(SHOPPERS)]
                 eventually(lambda: ready.n_waiting == SHOPPERS, "all carts are filled")
-                idle = revision()
+                cluster.wait_until_leads("it0")
+                failpoint.arm(cluster, "it0", after_calls=1)
                 ready.wait()
-                while revision() == idle and not any(each.done() for each in races):
-                    pass  # A pause would let most checkouts finish.
-                cluster.kill("it0")
-                killed = time.monotonic()
+                cluster.wait_until_killed("it0")
                 results = [each.result() for each in races]
 
             self.assertEqual(
-                Counter((outcome, *totals) for outcome, totals, _ in results),
+                Counter((outcome, *totals) for outcome, totals in results),
                 {("placed", 700): 5, ("code_used_up",): SHOPPERS - 5},
             )
-            self.assertGreater(max(ended for *_, ended in results), killed)
             with cluster.operator() as operator:
                 (discount,) = operator.call("list_discounts")["discounts"]
                 items = operator.call("get_inventory")["items"]

@@ -10,6 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from tests.system import failpoint
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.line_clients import LineClient
@@ -17,6 +18,7 @@ from tests.system.shoppers import ShopperGroup
 from tests.tools.balancers import FakeBalancer
 
 ITEMS = 10_000
+MERGE_FAILPOINT = failpoint.wrapper("cartnet.shop.catalogue.import_jobs:_merge_rows")
 
 PATIENT_COMMAND = """
 from cartnet.tools import main, operator_client
@@ -94,7 +96,7 @@ class RelayedShop:
     def kill_leader(self) -> None:
         leader = self.cluster.wait_for_leader("it")
         self.cluster.kill(leader)
-        self.cluster.start_replica(leader)
+        self.cluster.start_replica(leader, MERGE_FAILPOINT)
 
     def run_import(
         self, version: int, actions: dict[Moment, Callable[[], object]]
@@ -138,7 +140,7 @@ class RelayedShop:
 def test_kill_at_ten_moments(tmp_path: Path) -> None:
     """Customers see the old catalogue or the new one, and no unit is lost."""
     with temporary_cluster(tmp_path / "shop", {"lb": 1, "s1": 1, "it": 3}) as cluster:
-        cluster.start_each()
+        cluster.start_each(MERGE_FAILPOINT)
         cluster.wait_until_upgraded()
         shop = RelayedShop(cluster)
         with shop.operator, cluster.crowd(2) as crowd:
@@ -146,13 +148,9 @@ def test_kill_at_ten_moments(tmp_path: Path) -> None:
             def kill_importer() -> None:
                 shop.importer.kill()
 
-            def kill_leader_while_merging() -> None:
-                eventually(
-                    lambda: shop.job()["state"] != "staging",
-                    "it is committed",
-                    pause=0.02,
-                )
-                shop.kill_leader()
+            def restart_leader() -> None:
+                cluster.wait_until_killed("it0")
+                cluster.start_replica("it0")
 
             assert shop.run_import(1, {}) == (0, [])
             shop.await_merge()
@@ -173,7 +171,9 @@ def test_kill_at_ten_moments(tmp_path: Path) -> None:
             shop.await_merge()
             crowd.wait_for_progress()
 
-            assert shop.run_import(4, {COMMIT: kill_leader_while_merging}) == (0, [4])
+            cluster.wait_until_leads("it0")
+            failpoint.arm(cluster, "it0", after_calls=3)
+            assert shop.run_import(4, {COMMIT: restart_leader}) == (0, [4])
             shop.await_merge()
             assert shop.version() == 4
             crowd.close()
