@@ -1,7 +1,9 @@
-"""A hook for the Schemathesis command that ``test_openapi_conformance.py`` runs."""
+"""Hooks for the Schemathesis command that ``test_openapi_conformance.py`` runs."""
 
 from __future__ import annotations
 
+import json
+import time
 from urllib.parse import unquote
 
 import jsonschema_rs
@@ -24,3 +26,16 @@ def filter_case(context: schemathesis.HookContext, case: schemathesis.Case) -> b
         if is_encoded and not jsonschema_rs.is_valid(schema, unquote(value)):
             return False
     return True
+
+
+@schemathesis.hook
+def after_call(
+    context: schemathesis.HookContext,
+    case: schemathesis.Case,
+    response: schemathesis.Response,
+) -> None:
+    """Record when each request began and ended, for the test to judge."""
+    ended = time.monotonic()
+    request = f"{case.method} {response.request.url[:200]}"
+    with open("response-times", "a") as file:
+        print(json.dumps([ended - response.elapsed, ended, request]), file=file)

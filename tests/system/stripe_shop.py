@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from tests.fake_stripe.server import WEBHOOK_SECRET, FakeStripe
-from tests.system.conditions import eventually
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import RetryingClient
 
 OPERATOR = "the operator's password"
@@ -82,6 +82,8 @@ class StripeShop:
 def press_pay(page):
     """Submit the form on Stripe's page, and return where it leads."""
     parts = urlsplit(page)
-    with closing(http.client.HTTPConnection(parts.netloc, timeout=30)) as connection:
+    with closing(
+        http.client.HTTPConnection(parts.netloc, timeout=CONDITION_SECONDS_MAX)
+    ) as connection:
         connection.request("POST", parts.path)
         return connection.getresponse().getheader("Location")

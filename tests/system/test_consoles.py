@@ -11,7 +11,7 @@ from typing import Any
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.system.clusters import ProcessCluster, temporary_cluster
-from tests.system.conditions import eventually
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 
 CATALOGUE = "id,name,price,stock\nmug,Mug,450,7\nteapot,Teapot,2300,2\n"
 
@@ -97,7 +97,7 @@ class StandaloneConsoleTests(SynchronousTestCase):
     def ready(self, cluster: ProcessCluster) -> bool:
         url = f"http://127.0.0.1:{cluster.console_port}/readyz"
         try:
-            with urllib.request.urlopen(url, timeout=10) as response:
+            with urllib.request.urlopen(url, timeout=CONDITION_SECONDS_MAX) as response:
                 return bool(json.load(response) == {"status": "ready"})
         except OSError:
             return False

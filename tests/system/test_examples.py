@@ -13,7 +13,7 @@ from typing import Any
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
-from tests.system.conditions import eventually
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import RetryingClient
 from tests.system.order_events import events
 
@@ -135,7 +135,9 @@ class PaymentsTests(SynchronousTestCase):
 
     def page(self, url: str, data: bytes | None = None) -> str:
         try:
-            with urllib.request.urlopen(url, data, timeout=30) as response:
+            with urllib.request.urlopen(
+                url, data, timeout=CONDITION_SECONDS_MAX
+            ) as response:
                 return str(response.read().decode())
         except OSError:
             return ""

@@ -1,7 +1,13 @@
-"""Schemathesis checks that the HTTP API conforms to its OpenAPI document."""
+"""Schemathesis checks that the HTTP API conforms to its OpenAPI document.
+
+The seed does not fix the requests. Schemathesis reuses values from the responses, and
+the shop's ids, tokens and times differ in each run. To reproduce a failure, send the
+request that the report prints.
+"""
 
 from __future__ import annotations
 
+import json
 import os
 import subprocess
 import sys
@@ -12,6 +18,8 @@ from typing import Any
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import CONDITION_SECONDS_MAX
+from tests.system.storm.cpu_meter import CpuMeter
 from tests.system.web import api
 
 SMALL = {"lb": 1, "s1": 1, "it": 1}
@@ -20,6 +28,9 @@ SHOPPING = "^/api/v1/(account|cart|checkout|orders|session)"
 """The paths that customers use. The operator's run covers all others."""
 
 HOOKS = Path(__file__).with_name("schemathesis_hooks.py")
+
+RESPONSE_SECONDS_MAX = 4
+"""The limit for each response, in available CPU time."""
 
 RUN_TIMEOUT_SECONDS = 1800
 """The operator's run takes over ten minutes on a busy machine."""
@@ -63,7 +74,10 @@ class OpenApiConformanceTests(SynchronousTestCase):
             [
                 *(sys.executable, str(script), "run", url),
                 *("--seed=1", "--max-examples=10", "--no-color"),
-                *("--continue-on-failure", "--max-response-time=4"),
+                *(
+                    "--continue-on-failure",
+                    f"--request-timeout={CONDITION_SECONDS_MAX}",
+                ),
                 # The shop would post its orders to the generated URLs.
                 "--exclude-operation-id=put_webhook",
                 *options,
@@ -85,7 +99,10 @@ class OpenApiConformanceTests(SynchronousTestCase):
 
     def test_schemathesis(self) -> None:
         """No violation is found anonymously, as a customer or as the operator."""
-        with temporary_cluster(Path(self.mktemp()), SMALL, console=True) as cluster:
+        with (
+            temporary_cluster(Path(self.mktemp()), SMALL, console=True) as cluster,
+            CpuMeter(cluster.folder / "cpu-meter") as meter,
+        ):
             cluster.start_all()
             password = cluster.operator_password()
             operator = {"username": "operator", "password": password}
@@ -97,3 +114,13 @@ class OpenApiConformanceTests(SynchronousTestCase):
             # Skip the stateful phase, which would kill the replicas named in responses.
             phases = "--phases=examples,coverage,fuzzing"
             self.fuzz(cluster, *self.bearer(cluster, operator), phases)
+
+            lines = (cluster.folder / "response-times").read_text().splitlines()
+            times = map(json.loads, lines)
+            slow = [
+                request
+                for began, ended, request in times
+                if ended - began > RESPONSE_SECONDS_MAX
+                and meter.seconds(began, ended) > RESPONSE_SECONDS_MAX
+            ]
+            self.assertEqual(slow, [])

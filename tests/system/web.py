@@ -6,6 +6,8 @@ import http.client
 import json
 from typing import TYPE_CHECKING, Any
 
+from tests.system.conditions import CONDITION_SECONDS_MAX
+
 if TYPE_CHECKING:
     from tests.system.clusters import ProcessCluster
 
@@ -15,7 +17,7 @@ def api(
 ) -> Any:
     """Send one request and return its JSON body. An error status fails the test."""
     connection = http.client.HTTPConnection(
-        "127.0.0.1", cluster.console_port, timeout=10
+        "127.0.0.1", cluster.console_port, timeout=CONDITION_SECONDS_MAX
     )
     try:
         data = None if body is None else json.dumps(body)

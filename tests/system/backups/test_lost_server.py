@@ -15,6 +15,7 @@ from tests.system.deployment import shop
 from tests.system.deployment.internet import DOMAIN, ORIGIN, internet_of, needs_servers
 from tests.system.deployment.servers import GUIDE, blocks
 from tests.system.minio import needs_minio
+from tests.system.storm.cpu_meter import CpuMeter
 
 pytestmark = [
     needs_servers,
@@ -24,6 +25,7 @@ pytestmark = [
 
 COMMANDS_MAX = 6
 LOST_SECONDS_MAX = 10
+"""The manual's limit. The test counts it in available CPU time."""
 
 
 def order_in_chromium(server):
@@ -68,7 +70,7 @@ def test_a_shop_opens_and_survives_the_loss_of_its_server(tmp_path, capsys):
         shutil.copy(old.path(shop.INI), tmp_path / "copy.ini")
         shop.wait_until_uploaded(old)
         picture = shop.add_lamp(internet, old)
-        with shop.Guests(old) as guests:
+        with CpuMeter(tmp_path / "cpu-meter") as meter, shop.Guests(old) as guests:
             guests.wait_for_order()
             shop.wait_until_uploaded(old)
             eventually(lambda: shop.backup_lag(old) >= 4, "the worst moment")
@@ -93,7 +95,7 @@ def test_a_shop_opens_and_survives_the_loss_of_its_server(tmp_path, capsys):
 
     assert first_order in restored
     lost = [at for order, at in guests.orders.items() if order not in restored]
-    lost_seconds = killed_at - min(lost, default=killed_at)
+    lost_seconds = meter.seconds(min(lost, default=killed_at), killed_at)
     with capsys.disabled():
         print(
             f"\nLost {len(lost)} of {len(guests.orders)} acknowledged orders, from the"

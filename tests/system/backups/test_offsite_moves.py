@@ -6,7 +6,6 @@ import os
 import re
 import shutil
 import signal
-import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from itertools import count
@@ -33,6 +32,7 @@ from tests.system.garage import needs_garage, running_garage
 from tests.system.line_clients import ErrorResponse, LineClient, NoResponse
 from tests.system.minio import BUCKET, needs_minio, running_minio
 from tests.system.picture_client import request
+from tests.system.storm.cpu_meter import time_limit
 
 NOT_UPLOADED = "The last changes could not be uploaded"
 SELDOM = "seconds = 300\n"
@@ -187,10 +187,9 @@ def test_a_stop_says_that_the_bucket_does_not_answer(tmp_path):
         with minio.frozen(), operator(old) as staff:
             staff.call("change_item", {"item": "A", "price": 7})
             old.warnings.append(f"warning  {NOT_UPLOADED}.*\n")
-            began = time.monotonic()
-            old.terminate()
-            eventually(lambda: NOT_UPLOADED in old.out("all"), "the warning")
-            assert time.monotonic() - began < 10
+            with time_limit(10, tmp_path):
+                old.terminate()
+                old.wait_for_output("all", NOT_UPLOADED)
             old.wait_for_exit()
 
 

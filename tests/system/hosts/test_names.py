@@ -13,6 +13,7 @@ from tests.system import resolver
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
+from tests.system.storm.cpu_meter import time_limit
 
 GROUPS = {"lb": 1, "s1": 3, "it": 1}
 HOSTS = ("here.test", "here.test", "here.test", "away.test", "here.test")
@@ -54,9 +55,8 @@ class NamesTests(SynchronousTestCase):
                     cluster.admin_command("restart s1r1"), "restarted s1r1\n"
                 )
                 ann.log_in()
-            cluster.terminate()
-            cluster.processes["here"].wait(STOP_SECONDS_MAX)
-            cluster.wait_for_exit()
+            with time_limit(STOP_SECONDS_MAX, cluster.folder):
+                cluster.stop()
 
     def set_dns(self, cluster: ProcessCluster, names: dict[str, list[str]]) -> None:
         """Set the names that resolve. Lookups of all other names hang."""

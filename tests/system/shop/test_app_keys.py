@@ -12,7 +12,7 @@ import pytest
 from tests.released import BEFORE_V9, source
 from tests.system.bookkeeping import OPERATOR, run_tool, running, use_engine
 from tests.system.clusters import temporary_cluster
-from tests.system.conditions import eventually
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.line_clients import ErrorResponse
 from tests.system.second_factor import call
 from tests.system.webhooks import PRIVATE, Endpoint
@@ -54,7 +54,9 @@ def status_of(cluster, path, authorization, body=None):
         "X-Forwarded-Proto": "https",
         "X-Forwarded-For": "127.0.0.1",
     }
-    with closing(HTTPConnection("127.0.0.1", cluster.console_port, timeout=60)) as http:
+    with closing(
+        HTTPConnection("127.0.0.1", cluster.console_port, timeout=CONDITION_SECONDS_MAX)
+    ) as http:
         http.request(
             "POST" if body else "GET", path, body and json.dumps(body), headers
         )

@@ -15,7 +15,7 @@ from socket import socket
 
 from tests.system.bookkeeping import run_tool
 from tests.system.clusters import temporary_cluster
-from tests.system.conditions import eventually
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import RetryingClient
 from tests.system.https import certify, endpoint
 from tests.system.mail import (
@@ -54,7 +54,7 @@ class App:
             # Wrap the socket before it connects. Older Pythons leak one that the
             # server has already reset.
             link.sock = self._tls.wrap_socket(socket(), server_hostname="localhost")
-            link.sock.settimeout(30)
+            link.sock.settimeout(CONDITION_SECONDS_MAX)
             with closing(link), suppress(OSError, HTTPException):
                 link.sock.connect(("127.0.0.1", self._port))
                 content = body and json.dumps(body)

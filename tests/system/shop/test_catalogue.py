@@ -12,6 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX, STAGED_ITEMS_MAX
 from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import CONDITION_SECONDS_MAX
 from tests.system.line_clients import LineClient
 from tests.tools.balancers import FakeBalancer
 
@@ -130,7 +131,7 @@ class KilledImportTests(SynchronousTestCase):
                 cwd=cluster.folder,
                 env={**os.environ, **cluster.environment},
             )
-            self.assertEqual(process.wait(30), -9)
+            self.assertEqual(process.wait(CONDITION_SECONDS_MAX), -9)
         line.close()
         last: str = relay.requests[-1]["call"]
         return last

@@ -8,7 +8,7 @@ from urllib.request import urlopen
 import pytest
 
 from tests.system.clusters import temporary_cluster
-from tests.system.conditions import eventually
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import RetryingClient
 from tests.system.line_clients import LineClient
 from tests.system.shop.large_catalogue import import_items, read_until, shows
@@ -30,7 +30,7 @@ def cluster(request, tmp_path):
 def test_sale_on_a_large_catalogue(cluster):
     def page_is_reduced():
         url = f"http://127.0.0.1:{cluster.console_port}/items/I9000"
-        with urlopen(url, timeout=10) as response:
+        with urlopen(url, timeout=CONDITION_SECONDS_MAX) as response:
             return b"43.20" in response.read()
 
     with (

@@ -8,7 +8,7 @@ import pytest
 
 from tests.released import BEFORE_V7, source
 from tests.system.clusters import temporary_cluster
-from tests.system.conditions import eventually
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.line_clients import LineClient
 from tests.system.web import api
 
@@ -43,7 +43,9 @@ def name_at(balancer):
 
 
 def shop_page(cluster):
-    with urlopen(f"http://127.0.0.1:{cluster.console_port}/", timeout=10) as response:
+    with urlopen(
+        f"http://127.0.0.1:{cluster.console_port}/", timeout=CONDITION_SECONDS_MAX
+    ) as response:
         return response.read().decode()
 
 

@@ -6,7 +6,7 @@ import json
 from urllib.request import Request, urlopen
 
 from tests.system.clusters import temporary_cluster
-from tests.system.conditions import eventually
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import RetryingClient
 from tests.system.mail import SMALL, engine, mail_section, smtp
 
@@ -48,7 +48,9 @@ def test_the_owner_is_told_despite_an_outage_and_a_crash(tmp_path, engine, smtp)
             eve.call("change_settings", {"expected_version": 1, "iban": NEW})
             url = f"http://127.0.0.1:{cluster.console_port}/api/v1/orders.csv"
             headers = {"Authorization": f"Bearer {eve.session}"}
-            urlopen(Request(url, headers=headers), timeout=30).close()
+            urlopen(
+                Request(url, headers=headers), timeout=CONDITION_SECONDS_MAX
+            ).close()
         eventually(lambda: "orders.csv" in log.read_text(), "the download's record")
         cluster.kill("all")
         smtp.replies.clear()

@@ -11,7 +11,8 @@ import subprocess
 import sys
 import time
 from bisect import bisect_right
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from itertools import pairwise
 from pathlib import Path
 from statistics import fmean
@@ -79,6 +80,9 @@ class CpuMeter:
             self._process = subprocess.Popen(
                 [sys.executable, __file__, f"{self._path}.synced"], stdout=out
             )
+        while not self._pieces():  # The time before the first piece is not scaled.
+            assert self._process.poll() is None, "the CPU meter has failed"
+            time.sleep(WORK_SECONDS)
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -90,12 +94,16 @@ class CpuMeter:
         """Return the monotonic clock, scaled by the available CPU time."""
         return CpuClock([(due, done) for due, done, _ in self._pieces()])
 
+    def seconds(self, begin: float, end: float) -> float:
+        """Return the length of an interval, scaled by the available CPU time."""
+        cpu_clock = self.cpu_clock()
+        return cpu_clock(end) - cpu_clock(begin)
+
     def machine(self, begin: float, end: float) -> MachineCapacity:
         """Return the resources that were available in an interval."""
-        cpu_clock = self.cpu_clock()
         synced = [took for due, _, took in self._pieces() if begin <= due < end]
         longest = max(synced, default=0.0)
-        return MachineCapacity(cpu_clock(end) - cpu_clock(begin), end - begin, longest)
+        return MachineCapacity(self.seconds(begin, end), end - begin, longest)
 
     def _pieces(self) -> list[tuple[float, float, float]]:
         lines = self._path.read_text().splitlines(keepends=True)
@@ -136,6 +144,21 @@ class CpuClock:
         if piece < 0:
             return at
         return self._given[piece] + (at - self._begins[piece]) * self._speeds[piece]
+
+
+@contextmanager
+def time_limit(seconds: float, folder: Path) -> Iterator[None]:
+    """Fail if the block takes longer than ``seconds`` of available CPU time.
+
+    Use it only where the limit is what the test is about.
+
+    :param folder: the folder for the meter's files.
+    """
+    with CpuMeter(folder / "cpu-meter") as meter:
+        began = time.monotonic()
+        yield
+        took = meter.seconds(began, time.monotonic())
+    assert took < seconds, f"that took {took:.1f} s of available CPU time"
 
 
 def measure(path: str) -> None:
