@@ -6,7 +6,7 @@ from typing import Final
 
 from playwright.sync_api import Page
 
-from tests.browser.browsers import Theme, violations
+from tests.browser.browsers import Theme, expect_to_fit, violations
 
 SMALL_TARGETS = """() => [...document.querySelectorAll(
         "#main :is(a, button, input, select, [role=button]), header :is(a, button)")]
@@ -25,14 +25,8 @@ def check_accessibility(page: Page, name: str = "") -> None:
     """Check for overflow, small targets and axe violations at all widths and themes."""
     for width in WIDTHS:
         page.set_viewport_size({"width": width, "height": 860})
-        assert overflow_pixels(page) <= 0, (name, width)
+        expect_to_fit(page)
         assert page.evaluate(SMALL_TARGETS) == [], (name, width)
     for theme in THEMES:
         page.emulate_media(color_scheme=theme)
         assert violations(page) == [], (name, theme)
-
-
-def overflow_pixels(page: Page) -> int:
-    """Return the number of pixels by which the page is wider than the window."""
-    pixels: int = page.evaluate("document.documentElement.scrollWidth - innerWidth")
-    return pixels

@@ -14,6 +14,7 @@ from playwright.sync_api import Browser, BrowserContext, Page, Route, expect
 
 from cartnet.web.pages.lease import STAFF_WRITES
 from tests.system.clusters import ProcessCluster
+from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 
 PASSWORD = "correct horse battery"
@@ -117,7 +118,8 @@ class ShopHelper:
     def _refresh_pages(self, call: str) -> None:
         """Reload a page after a change, or guests could see old ones for a second."""
         if call in STAFF_WRITES:
-            console = HTTPConnection("127.0.0.1", self.cluster.console_port, timeout=5)
+            port = self.cluster.console_port
+            console = HTTPConnection("127.0.0.1", port, timeout=WAIT_MS / 1000)
             with closing(console), suppress(OSError, HTTPException):  # It may be down.
                 console.request(
                     "HEAD", "/withdraw", headers={"Cache-Control": "no-cache"}
@@ -178,6 +180,12 @@ def route_settings(page: Page, respond: Callable[[Route], object]) -> None:
         });"""
     )
     page.route("**/api/v1/shop", respond)
+
+
+def expect_to_fit(page: Page) -> None:
+    """Wait until the page fits the window's width, as it may redraw after a resize."""
+    fits = "document.documentElement.scrollWidth <= innerWidth"
+    eventually(lambda: page.evaluate(fits), f"{page.url} fits {page.viewport_size}")
 
 
 def violations(page: Page) -> list[Any]:

@@ -1,10 +1,14 @@
-"""Checks that a page can be used with the keyboard alone."""
+"""Keyboard actions that wait, and a check that the keyboard is enough to use a page.
+
+Playwright's own ``focus``, ``press`` and ``press_sequentially`` do not wait until their
+element can take the focus. On a busy machine the keys then go somewhere else.
+"""
 
 from __future__ import annotations
 
 from typing import Final
 
-from playwright.sync_api import Page
+from playwright.sync_api import Locator, Page
 
 _START_WALK: Final = """() => {
   const within = document.querySelector("dialog:modal") ?? document.body;
@@ -41,6 +45,32 @@ _START_WALK: Final = """() => {
 
 _ROUNDS_MAX: Final = 12
 """Tab also stops in the browser's own interface, so one round may not be enough."""
+
+
+def focus(control: Locator) -> None:
+    """Focus a control, once it is visible and enabled."""
+    _when_usable(control).focus()
+
+
+def press(control: Locator, key: str) -> None:
+    """Press a key in a control, once it is visible and enabled."""
+    _when_usable(control).press(key)
+
+
+def type_into(control: Locator, text: str) -> None:
+    """Type into a control key by key, once it is visible and enabled."""
+    _when_usable(control).press_sequentially(text)
+
+
+def type_text(page: Page, text: str) -> None:
+    """Type at the cursor, once the page has put the focus into a field."""
+    page.locator("input:focus, textarea:focus").wait_for()
+    page.keyboard.type(text)
+
+
+def _when_usable(control: Locator) -> Locator:
+    """Return a locator that matches a control only while it can take the focus."""
+    return control.locator(":scope:visible:not(:disabled)")
 
 
 def keyboard_problems(page: Page) -> list[str]:

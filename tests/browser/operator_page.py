@@ -12,6 +12,7 @@ from PIL import Image
 from playwright.sync_api import Locator, Page, WebSocketRoute, expect
 
 from tests.browser.browsers import Browsers, ShopHelper
+from tests.browser.keyboard import press
 
 SHOP_VIEWS = (
     "sales",
@@ -169,7 +170,7 @@ def add_chip(parent: Page | Locator, label: str, text: str) -> None:
     """Type a name into a field for several values, and wait until it is accepted."""
     control = parent.get_by_label(label, exact=True)
     control.fill(text)
-    control.press("Enter")
+    press(control, "Enter")
     expect(control).to_have_value("")
 
 

@@ -15,6 +15,7 @@ from tests.browser.browsers import (
     route_settings,
     violations,
 )
+from tests.browser.keyboard import press, type_into
 from tests.browser.operator_page import dialog, open_page, row, stock_input
 
 THOUSANDS = ("1.000", "1,000", "1'000", "1\u202f000", " １０００ ", "١٠٠٠", "1000,00")
@@ -88,7 +89,7 @@ def test_quantities(browsers: Browsers, shop: ShopHelper) -> None:
     expect(field).to_have_accessible_description(re.compile("whole number"))
     assert violations(page) == []
     enter(field, "１２")
-    field.press("ArrowUp")
+    press(field, "ArrowUp")
     expect(page.locator(".line-sum")).to_have_text("32.50")
     expect(field).to_have_accessible_description("")
 
@@ -147,7 +148,7 @@ def test_export_dates(browsers: Browsers, shop: ShopHelper) -> None:
         ("04/31/2024", "valid date"),
     ):
         until.blur()
-        until.press_sequentially(keys)
+        type_into(until, keys)
         modal.get_by_role("button", name="Export").click()
         expect(until).to_have_accessible_description(re.compile(error_text))
     assert modal.evaluate("each => each.scrollWidth <= each.clientWidth"), "it fits"

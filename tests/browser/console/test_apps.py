@@ -4,6 +4,7 @@ from urllib.parse import urlencode, urljoin
 
 from playwright.sync_api import expect
 
+from tests.browser.keyboard import press
 from tests.browser.operator_page import dialog, open_page
 from tests.browser.settings_page import click
 from tests.web.woocommerce.app_fixture import basic
@@ -63,6 +64,6 @@ def test_approval(browsers, shop):
     password = page.get_by_label("Password", exact=True)
     page.get_by_label("Username").fill("operator")
     password.fill(shop.cluster.operator_password())
-    password.press("Enter")
+    press(password, "Enter")
     click(page, "Approve")
     expect(page).to_have_url(f"{back}&success=1&user_id=7")

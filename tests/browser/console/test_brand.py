@@ -56,7 +56,9 @@ def test_brand(browsers: Browsers, shop: ShopHelper) -> None:
         upload(page, label, encode(Image.new("RGB", size, "teal"), "PNG"))
         expect(page.get_by_role("img", name=label)).to_be_visible()
     fill(page, {"Accent colour": "FC0", "Headline": "Hello", "Footer text": "Open"})
-    for button in page.locator(".brand-preview .primary").all():
+    buttons = page.locator(".brand-preview .primary")
+    expect(buttons).not_to_have_count(0)
+    for button in buttons.all():
         expect(button).to_have_css("background-color", YELLOW)
     field(page, "Shop language").select_option(label="German")
     field(page, "Formats").select_option("de-CH")

@@ -9,6 +9,7 @@ from playwright.sync_api import Route, WebSocketRoute, expect
 
 from cartnet.base import versions
 from tests.browser.browsers import Browsers, ShopHelper, log_in, violations
+from tests.browser.keyboard import press, type_text
 from tests.browser.operator_page import (
     dialog,
     expect_leader,
@@ -35,7 +36,7 @@ def test_log_in_and_out(browsers: Browsers, shop: ShopHelper) -> None:
     password = page.get_by_label("Password")
     expect(password).to_be_focused()
     password.fill("not the password")
-    password.press("Enter")
+    press(password, "Enter")
     expect(page.get_by_role("alert")).to_have_text("Incorrect operator password.")
     password.fill(shop.cluster.operator_password())
     page.get_by_role("button", name="Log in").click()
@@ -193,7 +194,7 @@ def test_losing_a_majority_needs_typed_confirmation(
     name_input = modal.get_by_label("Type s2r1 to confirm")
     expect(name_input).to_be_focused()
     name_input.fill("s2r")
-    name_input.press("Enter")
+    press(name_input, "Enter")
     expect(modal.get_by_role("alert").first).to_contain_text("Type s2r1")
     page.keyboard.press("Escape")
     expect(node(page, "s2r1")).to_be_focused()
@@ -201,7 +202,7 @@ def test_losing_a_majority_needs_typed_confirmation(
 
     open_menu(page, "s2r1").get_by_role("button", name="Kill").click()
     name_input.fill("s2r1")
-    name_input.press("Enter")
+    press(name_input, "Enter")
     expect(page.locator(".health")).to_contain_text("s2 has no majority.")
     expect(page.get_by_role("article", name="s2")).to_contain_text(
         "no majority: 1 of 3 alive"
@@ -250,7 +251,7 @@ def test_keyboard_only_operation(browsers: Browsers, shop: ShopHelper) -> None:
     page = browsers.page()
     page.goto("/operator#overview")
     expect(page.get_by_label("Password")).to_be_focused()
-    page.keyboard.type(shop.cluster.operator_password())
+    type_text(page, shop.cluster.operator_password())
     page.keyboard.press("Enter")
     expect(node(page, "lb2")).to_be_visible()
     for label in ("Kill", "Start"):

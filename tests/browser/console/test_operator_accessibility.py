@@ -12,6 +12,7 @@ from tests.browser.accessibility import (
     check_accessibility,
 )
 from tests.browser.browsers import Browsers, ShopHelper, violations
+from tests.browser.keyboard import focus
 from tests.browser.operator_page import (
     CLUSTER_VIEWS,
     SHOP_VIEWS,
@@ -67,7 +68,7 @@ def test_every_view_is_accessible(
         if view == "charts":  # The stock is only fetched once this view is open.
             expect(page.get_by_role("slider", name="Stock:")).to_be_visible()
         page.evaluate(CLEAR_MARKS)
-        page.locator(".skip").focus()
+        focus(page.locator(".skip"))
         while page.evaluate(MARK_FOCUSED):
             page.keyboard.press("Tab")
         assert page.evaluate(UNVISITED) == [], view

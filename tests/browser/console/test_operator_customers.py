@@ -5,6 +5,7 @@ from __future__ import annotations
 from playwright.sync_api import expect
 
 from tests.browser.browsers import PASSWORD, Browsers, ShopHelper, log_in, violations
+from tests.browser.keyboard import press
 from tests.browser.operator_page import dialog, open_page, open_view, tab_to
 
 NEW_PASSWORD = "a few new words"
@@ -27,11 +28,11 @@ def test_staff_permission_is_granted_and_revoked(
     owner.get_by_role("button", name="Add staff member").click()
     modal = dialog(owner, "Add staff member")
     modal.get_by_label("Username").fill(f"{packer}-mistyped")
-    modal.get_by_label("Username").press("Enter")
+    press(modal.get_by_label("Username"), "Enter")
     expect(modal.get_by_role("alert")).to_contain_text("There is no such account")
     assert violations(owner) == []
     modal.get_by_label("Username").fill(packer)
-    modal.get_by_label("Username").press("Enter")
+    press(modal.get_by_label("Username"), "Enter")
     staff = owner.get_by_role("table", name="Staff")
     expect(staff).to_contain_text(packer)
 
@@ -71,7 +72,7 @@ def test_customer_support_actions(browsers: Browsers, shop: ShopHelper) -> None:
     page = open_page(browsers, shop, "people")
     expect(page.get_by_role("table", name="Customers")).to_contain_text(user)
     page.get_by_label("Search").fill(f"celik {user}")
-    page.get_by_label("Search").press("Enter")
+    press(page.get_by_label("Search"), "Enter")
     expect(page.get_by_role("heading", level=1)).to_have_text(user)
     expect(page.get_by_role("table", name="Orders")).to_contain_text("To pack")
     page.get_by_role("button", name="Reset password …").click()
@@ -91,12 +92,12 @@ def test_customer_support_actions(browsers: Browsers, shop: ShopHelper) -> None:
     page.get_by_role("button", name="Delete account …").click()
     modal = dialog(page, f"Delete the account of {user}?")
     modal.get_by_role("textbox").fill("somebody")
-    modal.get_by_role("textbox").press("Enter")
+    press(modal.get_by_role("textbox"), "Enter")
     expect(modal.get_by_role("alert")).to_contain_text(
         f"The text does not match {user}"
     )
     modal.get_by_role("textbox").fill(user)
-    modal.get_by_role("textbox").press("Enter")
+    press(modal.get_by_role("textbox"), "Enter")
     expect(page.get_by_role("heading", level=1)).to_have_text("Customers")
     credentials = {"username": user, "password": NEW_PASSWORD}
     assert (
@@ -119,7 +120,7 @@ def test_operator_password_change(browsers: Browsers, shop: ShopHelper) -> None:
             modal.get_by_label("Current password").fill(current)
             modal.get_by_label("New password", exact=True).fill(NEW_PASSWORD)
             modal.get_by_label("Confirm new password").fill(NEW_PASSWORD)
-            modal.get_by_label("Confirm new password").press("Enter")
+            press(modal.get_by_label("Confirm new password"), "Enter")
             if error_text:
                 expect(modal.get_by_role("alert")).to_contain_text(error_text)
         expect(modal).to_have_count(0)

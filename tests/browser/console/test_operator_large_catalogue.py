@@ -12,7 +12,7 @@ from playwright.sync_api import Browser, Page, Request, Response, WebSocket, exp
 
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
-from tests.browser.keyboard import keyboard_problems
+from tests.browser.keyboard import focus, keyboard_problems, press
 from tests.browser.operator_page import (
     SHOP_VIEWS,
     choose_files,
@@ -85,7 +85,7 @@ def test_paging_search_filters_and_sorting(
     page = open_page(large_browsers, large_shop, "items")
     expect_rows(page, *range(50))
     expect(page.get_by_text("1\u201350 of 4,210 products")).to_be_visible()
-    page.get_by_role("button", name="Next").press("Enter")
+    press(page.get_by_role("button", name="Next"), "Enter")
     expect_rows(page, *range(50, 100))
     expect(page.get_by_role("table", name="Products")).to_be_focused()
     open_item(page, "p0060")
@@ -126,11 +126,11 @@ def test_list_is_live_and_keeps_the_row_in_use(
     expect(stock_input(page, "p0500")).to_have_value("0")
     expect(stock).to_be_focused()
     expect(stock).to_have_value("+4")
-    stock.press("Enter")
+    press(stock, "Enter")
     expect(stock).to_have_value("35")
     call("update_inventory", {"item": "p2000", "quantity_change": 5})
     expect(stock).to_have_value("40")
-    page.get_by_label("Search").focus()
+    focus(page.get_by_label("Search"))
     expect(row(page, "p2000")).to_have_count(0)
     call("change_item", {"item": "p2000", "stock": 1})
     call("change_item", {"item": "p0500", "stock": 50})

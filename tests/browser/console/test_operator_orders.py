@@ -18,6 +18,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
+from tests.browser.keyboard import press
 from tests.browser.operator_page import dialog, open_page
 from tests.browser.order_pages import (
     click_action,
@@ -106,7 +107,7 @@ def test_find_pack_ship_and_return(browsers: Browsers, shop: ShopHelper) -> None
     modal = dialog(page, f"Ship order {order['number']}")
     expect(modal.get_by_label("Tracking number")).to_be_focused()
     modal.get_by_label("Tracking number").fill("99.00.1")
-    modal.get_by_label("Tracking number").press("Enter")
+    press(modal.get_by_label("Tracking number"), "Enter")
     expect(page.get_by_role("region", name="Shipping")).to_contain_text("99.00.1")
     expect(page.get_by_role("region", name="History")).to_contain_text("Shipped")
 

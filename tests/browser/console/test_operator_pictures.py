@@ -10,7 +10,7 @@ from playwright.sync_api import Page, Route, expect
 
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import Browsers, ShopHelper
-from tests.browser.keyboard import keyboard_problems
+from tests.browser.keyboard import focus, keyboard_problems, press
 from tests.browser.operator_page import choose_files, open_page, png, save_item, stored
 
 COLOURS = {(255, 0, 0): "red", (0, 255, 0): "lime", (0, 0, 255): "blue"}
@@ -40,7 +40,7 @@ def test_upload_reorder_and_remove(browsers: Browsers, shop: ShopHelper) -> None
     assert stored_colours(page, shop, item) == ["red", "lime", "blue"]
     assert keyboard_problems(page) == []
 
-    page.get_by_role("button", name="Move image 3 earlier").focus()
+    focus(page.get_by_role("button", name="Move image 3 earlier"))
     for _ in range(3):  # The third press finds the image at the start.
         page.keyboard.press("Enter")
     expect(page.get_by_role("button", name="Move image 1 earlier")).to_be_focused()
@@ -48,14 +48,14 @@ def test_upload_reorder_and_remove(browsers: Browsers, shop: ShopHelper) -> None
     assert stored_colours(page, shop, item) == ["blue", "red", "lime"]
 
     tiles.nth(2).drag_to(tiles.nth(0))
-    page.get_by_role("button", name="Remove image 2").press("Enter")
+    press(page.get_by_role("button", name="Remove image 2"), "Enter")
     expect(page.get_by_role("button", name="Remove image 2")).to_be_focused()
     save_item(page)
     assert stored_colours(page, shop, item) == ["lime", "red"]
     check_accessibility(page)
 
     for number in (2, 1):
-        page.get_by_role("button", name=f"Remove image {number}").press("Enter")
+        press(page.get_by_role("button", name=f"Remove image {number}"), "Enter")
     expect(page.get_by_role("button", name="Add photos")).to_be_focused()
     save_item(page)
     assert not {"picture", "pictures"} & {*stored(shop, item)}
@@ -107,7 +107,7 @@ def test_urls_and_limits(browsers: Browsers, shop: ShopHelper) -> None:
         ("https://cdn.example/more.png", "A product can have at most 12 images."),
     ):
         field.fill(text)
-        field.press("Enter")
+        press(field, "Enter")
         expect(field).to_have_accessible_description(error)
     field.fill("")
     choose_files(page, {"extra.png": png("blue")})

@@ -9,6 +9,7 @@ import pytest
 from playwright.sync_api import Route, expect
 
 from tests.browser.browsers import Browsers, ShopHelper, violations
+from tests.browser.keyboard import press
 from tests.browser.operator_page import (
     choose_files,
     dialog,
@@ -49,7 +50,7 @@ def test_add_edit_and_remove_a_product(browsers: Browsers, shop: ShopHelper) -> 
     page.get_by_label("SKU").fill(item)
     page.get_by_label("Price", exact=True).fill("12,5")
     page.get_by_label("In stock").fill("40")
-    page.get_by_label("In stock").press("Enter")
+    press(page.get_by_label("In stock"), "Enter")
     expect(page.get_by_role("heading", level=1)).to_have_text("Teapot, glazed")
     expect(row(other, item)).to_contain_text("12.50")
     shopper.goto("/")
@@ -79,14 +80,14 @@ def test_edit_stock_in_the_list(browsers: Browsers, shop: ShopHelper) -> None:
     item = shop.put_item(shop.unique_name("BOWL"), "Bowl", stock=30)
     page = open_page(browsers, shop, "items")
     stock = stock_input(page, item)
-    stock.press("4")
+    press(stock, "4")
     shop.operator.call("update_inventory", {"item": item, "quantity_change": -7})
     expect(stock).not_to_have_value("23")
     stock.fill("40")
-    stock.press("Enter")
+    press(stock, "Enter")
     expect(stock).to_have_value("33")
     stock.fill("+12")
-    stock.press("Enter")
+    press(stock, "Enter")
     expect(stock).to_have_value("45")
     page.get_by_role("button", name="Undo").click()
     expect(stock).to_have_value("33")
@@ -98,7 +99,7 @@ def test_edit_stock_in_the_list(browsers: Browsers, shop: ShopHelper) -> None:
         ("two", "Enter a whole number"),
     ):
         stock.fill(typed)
-        stock.press("Enter")
+        press(stock, "Enter")
         expect(row(page, item).locator(".item-note")).to_contain_text(error_text)
     assert shop.stock(item) == 33
 
@@ -138,7 +139,7 @@ def test_concurrent_changes_are_kept(browsers: Browsers, shop: ShopHelper) -> No
     shop.operator.call("remove_item", {"item": item})
     page.get_by_role("button", name="Continue editing").click()
     expect(page.get_by_text("This product has been removed")).to_be_visible()
-    stock.press("Enter")
+    press(stock, "Enter")
     expect(page.get_by_text("This product has been removed")).to_have_count(2)
     assert shop.operator.call("get_items", {"ids": [item]})["items"] == []
     page.get_by_role("button", name="Add it again").click()
@@ -169,14 +170,14 @@ def test_sale_price_untracked_stock_and_category(
     former = page.get_by_label("Compare-at price")
     for text, error in (("10000000000000.01", "at most"), ("5", "more than the price")):
         former.fill(text)
-        former.press("Enter")
+        press(former, "Enter")
         expect(former).to_have_accessible_description(re.compile(error))
     former.fill("10000000000000")
     sku.fill("yacht")
-    sku.press("Enter")
+    press(sku, "Enter")
     expect(page.get_by_text("The SKU yacht is in use")).to_be_visible()
     sku.fill("big")
-    sku.press("Enter")
+    press(sku, "Enter")
     expect(page.get_by_role("heading", level=1)).to_have_text("Yacht")
     expect(page.get_by_label("Price", exact=True)).to_have_value("9999999999999.99")
     expected = {
@@ -214,7 +215,7 @@ def test_import_export_and_reset(browsers: Browsers, shop: ShopHelper) -> None:
     choose_files(page, {"export.csv": SHOPIFY.format(price="89.00").encode()})
     expect(page.get_by_text("The demo products A, B and C will be")).to_be_visible()
     page.get_by_label("Stock for new products").fill("3")
-    page.get_by_label("Stock for new products").press("Tab")
+    press(page.get_by_label("Stock for new products"), "Tab")
     expect(page.get_by_text("Used if the file gives no stock.")).to_be_visible()
     assert violations(page) == []
     assert shop.price("A")
@@ -312,7 +313,7 @@ def test_page_works_without_an_inventory_leader(
     expect(page.get_by_text(re.compile(r"^Stock as of \d\d:\d\d$"))).to_be_visible()
     expect(page.locator("#connection")).to_have_text("Live")
     stock.fill("+10")
-    stock.press("Enter")
+    press(stock, "Enter")
     note = row(page, item).locator(".item-note")
     expect(note).to_be_visible()
     other = page.context.new_page()

@@ -9,6 +9,7 @@ from playwright.sync_api import expect
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import violations
 from tests.browser.console.selections import confirm
+from tests.browser.keyboard import press
 from tests.browser.operator_page import add_shirts, dialog, open_page, row, stored
 
 
@@ -80,7 +81,7 @@ def test_reprice(browsers, shop):
         modal.get_by_label("Change").select_option(method)
         amount.fill(text)
         expect(preview).to_contain_text(prices)
-    amount.press("Enter")
+    press(amount, "Enter")
     expect(amount).to_have_accessible_description(
         re.compile("Item B would be negative")
     )
@@ -95,6 +96,6 @@ def test_reprice(browsers, shop):
     modal = start(page, "Reprice", "A", "B")
     shop.operator.call("remove_item", {"item": "B"})
     amount.fill("7")
-    amount.press("Enter")
+    press(amount, "Enter")
     expect(modal).to_contain_text("There is no item B.")
     assert shop.price("A") == 100

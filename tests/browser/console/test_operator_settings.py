@@ -20,6 +20,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
+from tests.browser.keyboard import type_text
 from tests.browser.operator_page import dialog, open_page, open_view, row, save_item
 from tests.browser.settings_page import (
     GROUPS,
@@ -167,7 +168,7 @@ def test_new_york_shop(browsers: Browsers, shop: ShopHelper) -> None:
     field(page, "Prices").select_option(index=1)
     add_method(page, "Counter", "0").get_by_label("Pickup").check()
     click(page, "Add tax rate")
-    page.keyboard.type("190")
+    type_text(page, "190")
     click(page, "Save")
     expect_error(field(page, "Standard rate"), "from 0 to 99.9999")
     fill(page, {"Standard rate": "8.875"})

@@ -7,12 +7,15 @@ from pathlib import Path
 from playwright.sync_api import Browser, Page, expect
 
 from tests.browser.browsers import ShopHelper, open_browsers
+from tests.browser.keyboard import press
 from tests.browser.operator_page import dialog, node, open_page, open_view
 from tests.system.clusters import temporary_cluster
 from tests.system.customers import RetryingClient
 
 
-def press(page: Page, button: str, title: str, confirm: str, typed: str = "") -> None:
+def confirm_action(
+    page: Page, button: str, title: str, confirm: str, typed: str = ""
+) -> None:
     page.get_by_role("button", name=button).click()
     if typed:
         dialog(page, title).get_by_role("textbox").fill(typed)
@@ -36,10 +39,10 @@ def test_add_close_and_lose_a_shard(chromium: Browser, tmp_path: Path) -> None:
         ):
             page = open_page(browsers, ShopHelper(cluster, operator))
             old, new = (page.locator(f'[data-shard="{s}"]') for s in ("s1", "s2"))
-            press(page, "Add shard", "Add a shard", "Add shard")
+            confirm_action(page, "Add shard", "Add a shard", "Add shard")
             expect(new.locator(".badge")).to_have_text("open")
             expect(node(page, "s2r0")).to_be_visible()
-            press(page, "Close s1", "Close s1?", "Close")
+            confirm_action(page, "Close s1", "Close s1?", "Close")
             with RetryingClient("ada", cluster.balancers) as ada:
                 ada.sign_up()
             expect(new.locator('[data-label="Users"]')).to_have_text("1")
@@ -49,7 +52,9 @@ def test_add_close_and_lose_a_shard(chromium: Browser, tmp_path: Path) -> None:
             notice = page.get_by_text("The order feed is waiting for s1.")
             expect(notice).to_be_visible()
             assert page.request.get("/readyz").status == 503
-            press(page, "Declare lost s1", "Declare s1 lost?", "Declare lost", "s1")
+            confirm_action(
+                page, "Declare lost s1", "Declare s1 lost?", "Declare lost", "s1"
+            )
             expect(page.locator(".entry", has_text="shard s1 is lost")).to_be_visible()
             expect(notice).to_be_hidden()
             assert page.request.get("/readyz").status == 200
@@ -102,7 +107,7 @@ def test_orders_of_a_dead_shard_and_its_taken_names(
             shopper.goto("/#/login")
             shopper.locator("#login-username").fill("bob")
             shopper.locator("#login-password").fill("correct horse")
-            shopper.locator("#login-password").press("Enter")
+            press(shopper.locator("#login-password"), "Enter")
             summary = shopper.locator(".summary:visible")
             expect(summary).to_contain_text("Create it again")
             expect(summary).not_to_contain_text("Your entries have been kept")
@@ -111,7 +116,7 @@ def test_orders_of_a_dead_shard_and_its_taken_names(
             cluster.admin_command("start s2r0")
             cluster.wait_for_leader("s2")
             open_view(page, "Overview")
-            press(page, "Open s2", "Open s2?", "Open")
+            confirm_action(page, "Open s2", "Open s2?", "Open")
             expect(page.get_by_text("The new accounts keep them: bob.")).to_be_visible()
 
             page.evaluate("location.hash = '#orders?show=all'")

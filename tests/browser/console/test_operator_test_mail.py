@@ -5,6 +5,7 @@ from __future__ import annotations
 from playwright.sync_api import expect
 
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers, violations
+from tests.browser.keyboard import press
 from tests.browser.operator_page import open_page
 from tests.system.clusters import temporary_cluster
 from tests.system.plain_mail import mail_section, smtp
@@ -35,11 +36,11 @@ def test_the_owner_sees_what_the_mail_server_says(chromium, tmp_path, smtp):
             assert smtp.recipients() == ["ann@shop.test"]
 
             to.fill("eve")
-            to.press("Enter")
+            press(to, "Enter")
             expect(card).to_contain_text("Enter a valid email address.")
 
             to.fill("eve@else.test")
-            to.press("Enter")
+            press(to, "Enter")
             expect(card).to_contain_text("Set [mail] user and password")
             expect(card).to_contain_text("<b>Relay</b> access denied")
             expect(page.get_by_text("No unsaved changes")).to_be_attached()

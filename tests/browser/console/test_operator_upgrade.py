@@ -5,6 +5,7 @@ from __future__ import annotations
 from playwright.sync_api import expect
 
 from tests.browser.browsers import ShopHelper, open_browsers
+from tests.browser.keyboard import type_text
 from tests.browser.operator_page import add_shirts, open_page, save_item
 from tests.released import source
 from tests.system.clusters import temporary_cluster
@@ -37,7 +38,7 @@ def test_product_form_with_older_replicas(chromium, tmp_path):
             page.get_by_label("In stock of S").fill("25")
             page.get_by_role("button", name="Remove L").click()
             page.get_by_role("button", name="Add variant").click()
-            page.keyboard.type("XL")
+            type_text(page, "XL")
             save_item(page)
 
             assert [guest.get(url).status for url in urls] == [404, 200, 404]

@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility
-from tests.browser.keyboard import keyboard_problems
+from tests.browser.keyboard import keyboard_problems, type_text
 from tests.browser.operator_page import (
     UPGRADING,
     add_shirts,
@@ -170,9 +170,9 @@ def test_add_and_remove_variants(browsers, shop):
     expect(page.get_by_alt_text("Image 1 of 1")).to_be_visible()
     click(page, "Add variant")
     expect(field(page, "Option 1")).to_be_focused()
-    page.keyboard.type("Size")
+    type_text(page, "Size")
     click(page, "Add option")
-    page.keyboard.type("size")
+    type_text(page, "size")
     click(page, "Save")
     expect(field(page, "Option 2")).to_be_focused()
     expect(page.get_by_text("Each option needs a different name.")).to_be_visible()
@@ -295,7 +295,7 @@ def test_lost_response(browsers, shop, is_upgrading):
     shop.operator.call("update_inventory", {"item": medium, "quantity_change": -1})
     click(page, "Remove L")
     click(page, "Add variant")
-    page.keyboard.type("XL")
+    type_text(page, "XL")
     click(page, "Save")
     expect(page.get_by_text("The change may have been saved anyway")).to_be_visible()
     expect(field(page, "In stock of S")).to_be_disabled()

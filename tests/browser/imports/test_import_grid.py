@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.browsers import violations
+from tests.browser.browsers import expect_to_fit, violations
+from tests.browser.keyboard import press
 from tests.browser.operator_page import open_page
 from tests.importer.files import workbook
 
@@ -56,7 +57,7 @@ def test_choices_are_made_remembered_and_forgotten(browsers, shop, width):
     page.get_by_label("Use headings as categories").check()
     expect(page.get_by_text("Left out as headings")).to_have_count(0)
     assert violations(page) == []
-    assert page.evaluate("document.documentElement.scrollWidth") <= width
+    expect_to_fit(page)
     page.get_by_role("button", name="Import 2 items").or_(
         page.get_by_role("button", name="Import 1 item")
     ).click()
@@ -85,7 +86,7 @@ def test_text_file_without_a_header_by_keyboard(browsers, shop):
     # On the way to Price and SKU, the selection passes through the fields before them.
     for column, presses in (("A", 1), ("B", 2), ("C", 3)):
         for _ in range(presses):
-            field(page, column).press("ArrowDown")
+            press(field(page, column), "ArrowDown")
     expect(products).to_contain_text("h-1")
     expect(field(page, "C")).to_be_focused()
     page.get_by_role("button", name="Read it as Windows-1250").click()
@@ -162,7 +163,7 @@ def test_header_and_first_product_are_in_view_however_far_down(browsers, shop):
     choose_file(page, "far.csv", "\n".join(lines).encode())
     page.get_by_label("Header row", exact=True).select_option(label="Another row …")
     page.get_by_label("Row number").fill("80")
-    page.get_by_label("Row number").press("Enter")
+    press(page.get_by_label("Row number"), "Enter")
     field(page, "A, Ware").select_option(label="Name")
     field(page, "C").select_option(label="Price")
     expect(page.get_by_text("The first product is Far jug")).to_be_visible()
@@ -201,7 +202,7 @@ def test_prices_become_variants_and_rows_are_left_out(browsers, shop, width):
     page.get_by_role("button", name="Add the prices in D as variants").click()
     expect(products).to_contain_text("Delivery - 36 cm")
     page.get_by_label("Rows to leave out").fill("5-")
-    page.get_by_label("Rows to leave out").press("Enter")
+    press(page.get_by_label("Rows to leave out"), "Enter")
     expect(products).not_to_contain_text("Delivery")
     page.get_by_label("Put headings before the names").check()
     expect(products).to_contain_text("Pizza Funghi - 36 cm")
@@ -234,7 +235,7 @@ def test_cells_are_corrected(browsers, shop, width):
     expect(corrections).to_contain_text('"Few" in column D is read as "3"')
     page.get_by_role("cell", name="2/3").dblclick()
     dialog.get_by_label("New text").fill("2.50")
-    dialog.get_by_label("New text").press("Enter")
+    press(dialog.get_by_label("New text"), "Enter")
     expect(corrections).to_contain_text('Cell C3 is read as "2.50"')
     assert violations(page) == []
     page.get_by_role("button", name="Import 2 items").click()

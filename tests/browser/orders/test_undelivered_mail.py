@@ -24,6 +24,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
+from tests.browser.keyboard import type_into
 from tests.browser.operator_page import open_page
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import temporary_cluster
@@ -93,7 +94,7 @@ def test_checkout_validates_the_address(
     before = len(smtp.received)
 
     field.clear()
-    field.press_sequentially(typed)
+    type_into(field, typed)
     page.locator("#confirm:not([aria-disabled])").click()
 
     assert eventually(lambda: smtp.recipients()[before:], "it is mailed") == [sent]
@@ -124,14 +125,14 @@ def test_operator_sees_undelivered_email(
     smtp.replies["MAIL", SENDER] = "451 4.3.0 Try again later"
     order(shop, "ann@example.org")
     card.locator(f"a[href$='{delayed}']").click()
-    expect(page.get_by_text("answers MAIL with 451")).to_be_visible(timeout=30_000)
+    expect(page.get_by_text("answers MAIL with 451")).to_be_visible()
     expect(card).to_contain_text("Delayed")
     expect(card).not_to_contain_text("Failed")
     assert violations(page) == []
 
     smtp.replies.clear()
     card.get_by_role("button", name="Retry now").click()
-    expect(card).to_be_hidden(timeout=30_000)
+    expect(card).to_be_hidden()
     assert smtp.recipients().count("bob@example.org") == 1
 
 

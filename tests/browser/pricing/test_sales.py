@@ -11,6 +11,7 @@ from playwright.sync_api import expect
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import violations
 from tests.browser.console.selections import confirm
+from tests.browser.keyboard import press
 from tests.browser.operator_page import (
     UPGRADING,
     add_chip,
@@ -55,7 +56,7 @@ def test_weekend_sale(browsers, shop):
 
     fill(modal, {"Starts": "2099-10-31T00:00"})
     add_chip(modal, "Categories", "home")
-    field(modal, "Ends").press("Enter")  # This must not create the sale.
+    press(field(modal, "Ends"), "Enter")  # This must not create the sale.
     add_chip(modal, "Products", "Shirt")
     add_chip(modal, "Products", "POT")
     expect(modal).to_contain_text("Preview: 5 items")

@@ -12,6 +12,7 @@ from tests.browser.browsers import (
     Browsers,
     ShopHelper,
     Theme,
+    expect_to_fit,
     open_browsers,
     violations,
 )
@@ -104,7 +105,7 @@ def test_unit_prices_and_related_products_are_live(
     related.get_by_role("button", name="Add Pot to cart").click()
     expect(related).to_contain_text("1 in cart")
     assert violations(page) == []
-    assert page.evaluate("document.documentElement.scrollWidth") <= width
+    expect_to_fit(page)
 
 
 def test_private_stock(browsers: Browsers, shop: ShopHelper) -> None:

@@ -13,7 +13,13 @@ from playwright.sync_api import Page, expect
 from cartnet.base.currencies import Currency
 from cartnet.base.i18n import format_money
 from cartnet.web.pages.placeholders import placeholder
-from tests.browser.browsers import Browsers, ShopHelper, log_in, violations
+from tests.browser.browsers import (
+    Browsers,
+    ShopHelper,
+    expect_to_fit,
+    log_in,
+    violations,
+)
 from tests.browser.storefront.steps import IMPORT
 
 
@@ -93,7 +99,7 @@ def test_extreme_items_fit_a_phone(browsers: Browsers, shop: ShopHelper) -> None
 
     for url in ("/", "/categories", f"/categories/{'W' * 255}", "/items/LONG"):
         page.goto(url)
-        assert page.evaluate("document.documentElement.scrollWidth") == 360, url
+        expect_to_fit(page)
         assert violations(page) == [], url
 
     expect(page.get_by_role("heading", level=1)).to_have_text(name)

@@ -14,6 +14,7 @@ from tests.browser.browsers import (
     log_in,
     route_settings,
 )
+from tests.browser.keyboard import press, type_into, type_text
 from tests.browser.storefront.steps import item, line, quantity
 
 
@@ -43,7 +44,7 @@ def test_register_shop_and_check_out(browsers: Browsers, shop: ShopHelper) -> No
     ann.get_by_role("button", name="Add Desk lamp to cart").click()
     expect(line(ann, lamp)).to_contain_text("12.50 each")
     quantity(line(ann, lamp)).fill("3")
-    quantity(line(ann, lamp)).press("Enter")
+    press(quantity(line(ann, lamp)), "Enter")
     expect(ann.locator("#cart-total")).to_have_text("37.50")
 
     log_in(phone, user)
@@ -85,9 +86,9 @@ def test_keyboard_only_checkout(browsers: Browsers, shop: ShopHelper) -> None:
         raise AssertionError(f"{target} is not reached by Tab")
 
     tab_to(page.get_by_label("Username"))
-    page.keyboard.type(user)
+    type_text(page, user)
     page.keyboard.press("Tab")
-    page.keyboard.type(PASSWORD)
+    type_text(page, PASSWORD)
     page.keyboard.press("Enter")
     expect(page.get_by_role("heading", level=1)).to_have_text("Shop")
     page.keyboard.press("?")
@@ -95,7 +96,7 @@ def test_keyboard_only_checkout(browsers: Browsers, shop: ShopHelper) -> None:
     page.keyboard.press("Escape")
     expect(page.get_by_role("dialog")).to_have_count(0)
     page.keyboard.press("/")
-    page.keyboard.type(mug)
+    type_text(page, mug)
     expect(page.locator(".item")).to_have_count(1)
     tab_to(item(page, mug).get_by_role("button", name="Add"))
     page.keyboard.press("Enter")
@@ -132,8 +133,8 @@ def test_keyboard_reaches_the_cart(browsers: Browsers, shop: ShopHelper) -> None
     for _ in range(7):
         page.keyboard.press("Tab")
     expect(page.get_by_role("link", name="Check out")).to_be_focused()
-    page.get_by_role("button", name="Hide cart").press("Enter")
-    page.get_by_role("link", name="Skip to cart").press("Enter")
+    press(page.get_by_role("button", name="Hide cart"), "Enter")
+    press(page.get_by_role("link", name="Skip to cart"), "Enter")
 
     expect(title).to_be_focused()
 
@@ -151,7 +152,7 @@ def test_live_updates_keep_focus_and_input(
     item(page, live_item).get_by_role("button", name="Add").click()
     field = quantity(line(page, live_item))
     field.fill("")
-    field.press_sequentially("1")
+    type_into(field, "1")
 
     shop.put_item(live_item, "Live item, renamed", price=777, stock=2)
 
@@ -159,9 +160,9 @@ def test_live_updates_keep_focus_and_input(
     expect(item(page, live_item)).to_contain_text("Only 2 left")
     expect(item(page, live_item).locator(".item-price")).to_have_text("7.77")
     expect(field).to_be_focused()
-    field.press_sequentially("2")
+    type_into(field, "2")
     expect(field).to_have_value("12")
-    field.press("Enter")
+    press(field, "Enter")
     expect(quantity(line(page, live_item))).to_have_value("12")
     expect(line(page, live_item)).to_contain_text("Only 2 left")
     line(page, live_item).get_by_role("button", name="Set to 2").click()
@@ -184,7 +185,7 @@ def test_removing_a_line_can_be_undone(browsers: Browsers, shop: ShopHelper) -> 
     log_in(page, user)
     page.goto("/#/cart")
 
-    page.get_by_role("button", name="Remove First thing").press("Enter")
+    press(page.get_by_role("button", name="Remove First thing"), "Enter")
     expect(line(page, first)).to_have_count(0)
     expect(page.get_by_role("button", name="Remove Second thing")).to_be_focused()
     page.get_by_role("button", name="Undo").click()
@@ -250,7 +251,7 @@ def test_form_errors_link_to_their_fields(browsers: Browsers, shop: ShopHelper) 
     page.get_by_role("button", name="Create account").click()
     page.get_by_role("link", name="Enter a username.").click()
     expect(page.get_by_label("Username")).to_be_focused()
-    page.keyboard.type(taken)
+    type_text(page, taken)
     page.get_by_label("Password", exact=True).fill(PASSWORD)
     page.keyboard.press("Enter")
     expect(page.get_by_role("alert")).to_contain_text("taken")

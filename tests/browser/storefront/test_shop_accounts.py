@@ -15,7 +15,7 @@ from tests.browser.browsers import (
     route_settings,
     violations,
 )
-from tests.browser.keyboard import keyboard_problems
+from tests.browser.keyboard import keyboard_problems, type_text
 from tests.browser.storefront.steps import account_page, item, line, quantity
 
 NEW_PASSWORD = "another horse battery"
@@ -41,11 +41,11 @@ def test_guest_checkout(browsers: Browsers, shop: ShopHelper) -> None:
     confirm = page.get_by_role("button", name="Place order for 12.50")
     confirm.click()
     expect(page.get_by_label("Email address")).to_be_focused()
-    page.keyboard.type("robin@example")
+    type_text(page, "robin@example")
     confirm.click()
     expect(page.locator("#contact .field-error")).to_contain_text("valid email")
     expect(page.get_by_text("You will be charged")).to_have_count(0)
-    page.keyboard.type(".org")
+    type_text(page, ".org")
     confirm.click()
     expect(page.get_by_label("I accept: Terms")).to_be_focused()
     page.keyboard.press("Space")

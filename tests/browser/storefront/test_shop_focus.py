@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import Browser, Locator, Page, expect
 
 from tests.browser.browsers import UNREPLICATED, Browsers, ShopHelper, open_browsers
+from tests.browser.keyboard import focus, press
 from tests.browser.shops import (
     BERLIN,
     GERMANY,
@@ -37,12 +38,8 @@ def browsers(chromium: Browser, own_shop: ShopHelper) -> Iterator[Browsers]:
         yield browsers
 
 
-def press(parent: Page | Locator, name: str) -> None:
-    """Press a button with the keyboard, once it is visible.
-
-    ``Locator.press`` does not wait for that, but only visible buttons have their role.
-    """
-    parent.get_by_role("button", name=name).last.press("Enter")
+def press_button(parent: Page | Locator, name: str) -> None:
+    press(parent.get_by_role("button", name=name).last, "Enter")
 
 
 def expect_heading_focused(page: Page, name: str) -> None:
@@ -52,7 +49,7 @@ def expect_heading_focused(page: Page, name: str) -> None:
 def order_a_lamp(browsers: Browsers) -> Page:
     page = open_guest_checkout(browsers.page(width=375), {"LAMP": 1})
     fill_address(page, BERLIN)
-    press(page, "Place order for")
+    press_button(page, "Place order for")
     expect(page.locator("#to-pay")).to_be_visible()
     return page
 
@@ -65,11 +62,11 @@ def test_removing_sold_out_lines(browsers: Browsers, own_shop: ShopHelper) -> No
         own_shop.put_item(name, name, stock=0)
 
     page.goto("/#/cart")
-    press(page.locator("#cart .line-note"), "Remove Cup")
+    press_button(page.locator("#cart .line-note"), "Remove Cup")
     expect(page.locator(".line-buy").get_by_label("Remove Jug")).to_be_focused()
 
     page.goto("/#/checkout")
-    press(page.locator(".review"), "Remove Jug")
+    press_button(page.locator(".review"), "Remove Jug")
     expect_heading_focused(page, "Your cart is empty")
 
 
@@ -81,7 +78,7 @@ def test_a_redrawn_review_keeps_the_focus(
     page = open_guest_checkout(browsers.page(), {"Bowl": 1, "Plate": 1})
     own_shop.put_item("Plate", "Plate", stock=0)
     remove = page.get_by_role("button", name="Remove Plate")
-    remove.focus()
+    focus(remove)
 
     own_shop.put_item("Bowl", "Bowl", stock=0)
 
@@ -97,9 +94,9 @@ def test_dismissing_an_error(browsers: Browsers, own_shop: ShopHelper) -> None:
     error = {"error": {"code": "conflict", "message": "No.", "details": {}}}
     page.route("**/cart/items", lambda route: route.fulfill(status=409, json=error))
     page.goto("/")
-    press(page, "Add Pot to cart")
+    press_button(page, "Add Pot to cart")
 
-    item(page, "Pot").get_by_role("button", name="Dismiss").press("Enter")
+    press(item(page, "Pot").get_by_role("button", name="Dismiss"), "Enter")
 
     expect(item(page, "Pot").get_by_role("heading")).to_be_focused()
 
@@ -107,8 +104,10 @@ def test_dismissing_an_error(browsers: Browsers, own_shop: ShopHelper) -> None:
 def test_cancelling_an_order(browsers: Browsers) -> None:
     page = order_a_lamp(browsers)
 
-    press(page, "Cancel order")
-    page.get_by_role("dialog").get_by_role("button", name="Cancel order").press("Enter")
+    press_button(page, "Cancel order")
+    press(
+        page.get_by_role("dialog").get_by_role("button", name="Cancel order"), "Enter"
+    )
 
     expect_heading_focused(page, "This order was cancelled")
 
@@ -120,7 +119,7 @@ def test_copying_the_bank_details(browsers: Browsers, own_shop: ShopHelper) -> N
 
     def copy(name: str) -> object:
         button = page.get_by_role("button", name=name).element_handle()
-        button.press("Enter")
+        press_button(page, name)
         page.wait_for_function("button => button.textContent === 'Copied'", arg=button)
         return page.evaluate("navigator.clipboard.readText()")
 

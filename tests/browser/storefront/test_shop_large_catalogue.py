@@ -15,6 +15,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
+from tests.browser.keyboard import focus
 from tests.browser.storefront.steps import item, line
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
@@ -130,7 +131,7 @@ def test_back_returns_to_the_same_card(shoppers: Browsers) -> None:
     expect(page.locator(".item").nth(48).get_by_role("button")).to_be_focused()
     assert violations(page) == []
     link = page.locator(".item-name a").nth(60)
-    link.focus()
+    focus(link)
     expect(link).to_be_in_viewport()
     name, place = link.inner_text(), link.bounding_box()
 

@@ -19,6 +19,7 @@ from tests.browser.browsers import (
     route_settings,
     violations,
 )
+from tests.browser.keyboard import press, type_into
 from tests.browser.shops import BERLIN, EMAIL, fill_address
 from tests.system.clusters import ProcessCluster, temporary_cluster
 
@@ -247,13 +248,13 @@ def test_typing_is_not_disturbed(browsers: Browsers, shop: ShopHelper) -> None:
     fill_in(page)
     email = page.get_by_label("Email address")
     email.clear()
-    email.press_sequentially("robin@")
+    type_into(email, "robin@")
 
     shop.put_item(item, "Live item", stock=1)
     expect(page.locator(".review-line")).to_contain_text("Only 1 left")
     expect(email).to_be_focused()
-    email.press_sequentially("example.org")
-    email.press("Enter")
+    type_into(email, "example.org")
+    press(email, "Enter")
 
     expect(email).to_have_value("robin@example.org")
     assert shop.operator.call("find_orders", {"user": user})["orders"] == []

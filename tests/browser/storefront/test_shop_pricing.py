@@ -14,10 +14,11 @@ from tests.browser.browsers import (
     UNREPLICATED,
     Browsers,
     ShopHelper,
+    expect_to_fit,
     open_browsers,
     violations,
 )
-from tests.browser.keyboard import keyboard_problems
+from tests.browser.keyboard import focus, keyboard_problems, press, type_into, type_text
 from tests.browser.shops import (
     BANK_ACCOUNT,
     BERLIN,
@@ -68,7 +69,7 @@ def browsers(chromium: Browser, own_shop: ShopHelper) -> Iterator[Browsers]:
 
 
 def assert_accessible(page: Page) -> None:
-    assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+    expect_to_fit(page)
     assert violations(page) == []
     assert keyboard_problems(page) == []
 
@@ -123,13 +124,13 @@ def test_new_york_order_by_keyboard(browsers: Browsers, new_york: ShopHelper) ->
         page.keyboard.press("Tab")
         page.keyboard.type(text)
     expect_totals(page, {**estimate, "Tax 8.875 %": "$6.70", "Total": "$82.20"})
-    page.get_by_label("Discount code").focus()
-    page.keyboard.type("WELCOME\n")
+    focus(page.get_by_label("Discount code"))
+    type_text(page, "WELCOME\n")
     expect(page.get_by_role("button", name="Remove code")).to_be_focused()
     page.keyboard.press("Tab")
     expect(page.get_by_role("button", name="Place order for $74.74")).to_be_focused()
     assert_accessible(page)
-    page.locator("#confirm").press("Enter")
+    press(page.locator("#confirm"), "Enter")
 
     order = shown_order(page, new_york)
     assert (order["total"], order["tax"], order["address"]) == (7474, 609, BROOKLYN)
@@ -158,7 +159,7 @@ def test_tax_follows_a_complete_postcode(
     expect_totals(page, {**net, "Tax 8.875 %": "$6.70", "Estimated total": "$82.20"})
 
     with page.expect_request(QUOTE) as first:
-        page.locator("#address-postcode").press_sequentially("11201")
+        type_into(page.locator("#address-postcode"), "11201")
 
     assert first.value.post_data_json["address"]["postcode"] == "11201"
     expect_totals(page, {**net, "Tax 10 %": "$7.55", "Total": "$83.05"})

@@ -9,7 +9,7 @@ from PIL import Image
 from playwright.sync_api import Locator, Page, Route, expect
 
 from tests.browser.browsers import Browsers, ShopHelper, log_in, violations
-from tests.browser.keyboard import keyboard_problems
+from tests.browser.keyboard import keyboard_problems, press, type_into, type_text
 from tests.browser.storefront.steps import item, line, quantity
 
 DESCRIPTION = "Woven from linen.\n\nWash at 40 degrees.\nDo not tumble dry."
@@ -224,7 +224,7 @@ def test_previous_variant_is_never_added(browsers: Browsers, shop: ShopHelper) -
         option(page, "Red").click()
     add = page.get_by_role("button", name="Add to cart")
     expect(add).to_be_disabled()
-    add.press("Enter")
+    press(add, "Enter")
 
     held[0].continue_()
     add.click()
@@ -319,7 +319,7 @@ def test_gallery_and_thumbnails(browsers: Browsers, shop: ShopHelper) -> None:
     page.goto("/items/CAP-S")
 
     third = page.get_by_role("link", name="Picture 3 of 3")
-    third.press("Enter")
+    press(third, "Enter")
     expect(third).to_have_attribute("aria-current", "true")
     expect(page.locator("#picture-3")).to_be_in_viewport(ratio=0.9)
     expect(page).to_have_url(f"{browsers.url}/items/CAP-S")
@@ -388,13 +388,13 @@ def test_navigation_keeps_the_connection(browsers: Browsers, shop: ShopHelper) -
     page.on("load", lambda loaded: loads.append(loaded))
     names = page.locator(".item-name")
 
-    page.get_by_role("searchbox").press_sequentially("shi")
+    type_into(page.get_by_role("searchbox"), "shi")
     expect(page).to_have_url(f"{browsers.url}/search?q=shi")
-    page.keyboard.type("rt")
+    type_text(page, "rt")
     expect(page).to_have_url(f"{browsers.url}/search?q=shirt")
     page.get_by_label("Sort by").select_option("price")
     expect(names).to_have_text(["Sold-out shirt", "Linen shirt"])
-    page.get_by_role("switch").press("Space")
+    press(page.get_by_role("switch"), "Space")
     expect(names).to_have_text(["Linen shirt"])
     expect(page.get_by_role("switch")).to_be_focused()
     page.get_by_role("link", name="Choose Linen shirt").click()
@@ -402,7 +402,7 @@ def test_navigation_keeps_the_connection(browsers: Browsers, shop: ShopHelper) -
     expect(page.get_by_role("heading", level=1)).to_be_focused()
     page.keyboard.press("/")
     expect(page.get_by_role("searchbox")).to_have_value("")
-    page.keyboard.type("sold\n")
+    type_text(page, "sold\n")
     expect(names).to_have_text(["Sold-out shirt"])
     page.go_back()
     expect(page.get_by_role("heading", level=1)).to_have_text("Linen shirt")

@@ -16,6 +16,7 @@ from tests.browser.browsers import (
     UNREPLICATED,
     Browsers,
     ShopHelper,
+    expect_to_fit,
     open_browsers,
     violations,
 )
@@ -84,7 +85,7 @@ def test_example_is_accessible(browsers: Browsers, shop: ShopHelper, name: str) 
     for is_dark, width in product((False, True), (320, 1280)):
         page.set_viewport_size({"width": width, "height": 800})
         page.emulate_media(color_scheme="dark" if is_dark else "light")
-        assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+        expect_to_fit(page)
         assert violations(page) == [], (is_dark, width)
 
 

@@ -11,6 +11,7 @@ from tests.browser.browsers import (
     UNREPLICATED,
     Browsers,
     ShopHelper,
+    expect_to_fit,
     open_browsers,
     violations,
 )
@@ -107,7 +108,7 @@ def test_guest_withdraws_on_a_phone_and_staff_resolve_it(browsers, shop, smtp) -
     phone.get_by_label("Email address").fill("other@example.org")
     phone.get_by_label("Items or message").fill("<b>Only</b> the first")
     assert violations(phone) == []
-    assert phone.evaluate("document.documentElement.scrollWidth") <= PHONE
+    expect_to_fit(phone)
     phone.get_by_role("button", name="Confirm withdrawal", exact=True).click()
     expect(phone.get_by_role("heading", name="We have received")).to_be_focused()
     expect(phone.get_by_role("main")).to_contain_text("<b>Only</b> the first")
@@ -201,7 +202,7 @@ def test_staff_discard_junk_statements(browsers, shop) -> None:
     staff.get_by_role("button", name="Select all").click()
     cards.filter(has_text="Typo").get_by_label("Select as junk").uncheck()
     staff.set_viewport_size({"width": PHONE, "height": 740})
-    assert staff.evaluate("document.documentElement.scrollWidth") <= PHONE
+    expect_to_fit(staff)
     staff.get_by_role("button", name="Discard selected").click()
     dialog(staff, "Discard").get_by_role("button", name="Discard").click()
 
