@@ -108,6 +108,7 @@ def test_billing_details_at_checkout(browsers, shop):
     expect(page.locator(".receipt")).to_contain_text("FR40303265045")
 
 
+@pytest.mark.parametrize("shop", ["replicas"], indirect=True)
 def test_the_order_waits_for_the_billing_countries(browsers, shop):
     page, held = browsers.page(), []
     page.route("**/api/v1/countries", lambda route: held.append(route))

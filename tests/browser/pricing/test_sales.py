@@ -6,6 +6,7 @@ import re
 from datetime import datetime
 from zoneinfo import ZoneInfo
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility
@@ -110,6 +111,7 @@ def test_product_form_during_a_sale(browsers, shop):
     assert not item.keys() & {"compare_at_price", "extra_categories"}
 
 
+@pytest.mark.parametrize("shop", ["replicas"], indirect=True)
 def test_product_form_during_an_upgrade(browsers, shop):
     """A new price is sent without any field that older releases lack."""
     browsers.allow_error("status of 503")

@@ -1,39 +1,14 @@
-"""Accessibility and themes of the shop."""
+"""The shop's themes, and its use without scripts.
+
+``test_shop_translation.py`` checks the accessibility of every scene.
+"""
 
 from __future__ import annotations
 
-import pytest
 from playwright.sync_api import expect
 
-from tests.browser.browsers import Browsers, ShopHelper, Theme, violations
-from tests.browser.keyboard import keyboard_problems
-from tests.browser.scenes import ITEM, MAIN, STATES
-
-LAYOUTS: tuple[tuple[Theme, int], ...] = (("light", 320), ("dark", 1280))
-
-
-@pytest.mark.parametrize("name", [*MAIN, *STATES])
-def test_scene_is_accessible(
-    browsers: Browsers, sample_shop: ShopHelper, name: str
-) -> None:
-    """Each scene fits the screen, has no axe violations and works by keyboard.
-
-    To save time, axe and the keyboard check run in both layouts only for the main
-    views, and in one layout for each of the others.
-    """
-    browsers.allow_error("status of [45]")
-    browsers.allow_error("WebSocket connection to")
-    page = browsers.page()
-    (MAIN | STATES)[name](page, sample_shop)
-
-    for n, (theme, width) in enumerate(LAYOUTS):
-        page.set_viewport_size({"width": width, "height": 800})
-        page.emulate_media(color_scheme=theme)
-        fits = "document.documentElement.scrollWidth <= innerWidth"
-        assert page.evaluate(fits), f"{name} does not fit {width}"
-        if name in MAIN or list(STATES).index(name) % len(LAYOUTS) == n:
-            assert violations(page) == [], (name, theme, width)
-            assert keyboard_problems(page) == [], (name, width)
+from tests.browser.browsers import Browsers, ShopHelper
+from tests.browser.scenes import ITEM
 
 
 def test_chosen_theme_survives_a_reload(browsers: Browsers) -> None:

@@ -213,6 +213,7 @@ def test_back_button_leads_to_the_order_on_any_device(browsers, shop):
         expect(phone.locator(field)).to_have_value(text)
 
 
+@pytest.mark.parametrize("card_shop", ["replicas"], indirect=True)
 def test_page_from_the_back_forward_cache_can_change_the_order(browsers, shop, stripe):
     """Playwright turns that cache off. A 204 also leaves the page as it was."""
     page = fill_checkout(browsers.page(), shop)

@@ -4,6 +4,8 @@ The shop speaks a pseudo-language: English with a soft hyphen before each word.
 Playwright ignores soft hyphens, so the English scenes work unchanged. The language
 poses as Greek, so that dates and countries have no Latin letters. Any other Latin word
 must be the shop's own data.
+
+The scenes are slow to play, so the same test checks their accessibility.
 """
 
 from __future__ import annotations
@@ -21,11 +23,22 @@ from playwright.sync_api import Browser, Page
 from cartnet.base.resources import resource
 from cartnet.tools.translations import source_messages
 from tests.browser import scenes, shops
-from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers
+from tests.browser.browsers import (
+    UNREPLICATED,
+    ShopHelper,
+    Theme,
+    expect_to_fit,
+    open_browsers,
+    violations,
+)
+from tests.browser.keyboard import keyboard_problems
+from tests.browser.scenes import MAIN, STATES
 from tests.system.clusters import temporary_cluster
 
 MARK = "\N{SOFT HYPHEN}"
 WORD = "[A-Za-z]{2,}"
+
+LAYOUTS: tuple[tuple[Theme, int], ...] = (("light", 320), ("dark", 1280))
 
 RECORD_TEXTS = """
 const untranslatable = "script, kbd, .mono, #address-region-list *";
@@ -145,10 +158,25 @@ def test_every_marked_text_is_extracted() -> None:
     assert marked - extracted == set()
 
 
-@pytest.mark.parametrize("name", [*scenes.MAIN, *scenes.STATES])
-def test_scene(chromium: Browser, own_shop: ShopHelper, name: str) -> None:
+@pytest.mark.parametrize("name", [*MAIN, *STATES])
+def test_scene_is_translated_and_accessible(
+    chromium: Browser, own_shop: ShopHelper, name: str
+) -> None:
+    """Each scene also fits the screen, has no axe violations and works by keyboard.
+
+    To save time, axe and the keyboard check run in both layouts only for the main
+    views, and in one layout for each of the others.
+    """
     with checked_page(chromium, own_shop) as page:
-        {**scenes.MAIN, **scenes.STATES}[name](page, own_shop)
+        (MAIN | STATES)[name](page, own_shop)
+
+        for n, (theme, width) in enumerate(LAYOUTS):
+            page.set_viewport_size({"width": width, "height": 800})
+            page.emulate_media(color_scheme=theme)
+            expect_to_fit(page)
+            if name in MAIN or list(STATES).index(name) % len(LAYOUTS) == n:
+                assert violations(page) == [], (name, theme, width)
+                assert keyboard_problems(page) == [], (name, width)
 
 
 def test_purchase(chromium: Browser, translations: Path, tmp_path: Path) -> None:

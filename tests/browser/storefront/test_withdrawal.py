@@ -156,6 +156,7 @@ def test_guest_withdraws_on_a_phone_and_staff_resolve_it(browsers, shop, smtp) -
         ("fr", "Renoncer au contrat ici", "Confirmer la rétractation"),
     ],
 )
+@pytest.mark.parametrize("shop", ["replicas"], indirect=True)
 def test_form_has_the_labels_of_the_directive(
     browsers, shop, smtp, language, link, confirm
 ) -> None:
