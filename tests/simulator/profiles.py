@@ -159,12 +159,14 @@ class Profile:
         its script.
     :ivar script: starts the cluster and injects faults, in place of the random ones.
     :ivar upgrade: whether the cluster is upgraded from a former release.
+    :ivar early_checks: whether the logs are also checked amid random faults.
     """
 
     options: SimulationOptions
     seconds: float
     script: Script | None = None
     upgrade: bool = False
+    early_checks: bool = True
 
     def run(self, seed: int, former: Path | None = None) -> RunResult:
         """:param former: the source of the former release; an upgrade needs it."""
@@ -174,7 +176,8 @@ class Profile:
             options = replace(options, former=former)
         with lift_login_limit():
             if self.script is None:
-                return EarlyCheckedRun(seed, options).run(self.seconds / 60)
+                kind = EarlyCheckedRun if self.early_checks else Simulation
+                return kind(seed, options).run(self.seconds / 60)
             return ScriptedRun(seed, options, self.script).run(self.seconds / 60)
 
 

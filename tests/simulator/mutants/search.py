@@ -5,7 +5,7 @@ from __future__ import annotations
 import gc
 from collections import Counter
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from cartnet.verification.simulator.run import RunResult
@@ -68,7 +68,7 @@ class Result:
         self.seeds += 1
         if outcome.status:
             check = _failed_check(outcome)
-            expected = {*PLANS[self.name].checks.split()} & {*check.split()}
+            expected = _is_expected(self.name, check)
             (self.caught if expected else self.unexpected)[check] += 1
 
     def __str__(self) -> str:
@@ -80,12 +80,16 @@ class Result:
 
 
 def run(name: str, seed: int, former: Path) -> RunResult:
-    """Run a mutant's profile once, with the mutant applied.
+    """Run a mutant's profile with one seed, with the mutant applied.
 
     :param former: the source of the release that upgrades start from.
     """
+    profile = PROFILES[PLANS[name].profile]
     with MUTANTS[name].applied():
-        outcome = PROFILES[PLANS[name].profile].run(seed, former)
+        outcome = profile.run(seed, former)
+        if outcome.status and not _is_expected(name, _failed_check(outcome)):
+            # An early check may have ended the run before the expected check failed.
+            outcome = replace(profile, early_checks=False).run(seed, former)
     gc.collect()  # Unhandled errors of this run must not be logged during another.
     return outcome
 
@@ -104,6 +108,11 @@ def measure(name: str, former: Path, seeds: Iterable[int]) -> Result:
     for seed in seeds:
         result.add(run(name, seed, former))
     return result
+
+
+def _is_expected(name: str, check: str) -> bool:
+    """Return whether a mutant's plan names this check."""
+    return not {*PLANS[name].checks.split()}.isdisjoint(check.split())
 
 
 def _failed_check(outcome: RunResult) -> str:
