@@ -14,9 +14,9 @@ from typing import Final
 from tests import released
 from tests.postgres import server as postgresql
 from tests.released import LATEST
-from tests.released.stored.books import Books
 from tests.released.stored.record import Record
 from tests.released.stored.shop import Shop, shop_in
+from tests.released.stored.version_9 import Version9
 from tests.released.write_files import lose_file, without_owner
 from tests.system.backups.offsite_shop import wait_until_uploaded
 from tests.system.conditions import eventually
@@ -40,6 +40,17 @@ ImportMerger._look = look
 """
 """A patch that keeps committed import jobs from being merged."""
 
+UNSENT: Final = """
+from twisted.internet.defer import Deferred
+from cartnet.shop.notifications.notice_job import NoticeJob
+
+async def wait(self):
+    await Deferred()
+
+NoticeJob.run = wait
+"""
+"""A patch that keeps the notices to the owner in their queue."""
+
 HURRIED: Final = """
 from cartnet.shop.payments.stripe import job as stripe
 from cartnet.supervisor.alerts import job as alerts
@@ -54,9 +65,9 @@ from cartnet.base.errors import ApiError
 
 decided = Coordinator._allocate
 
-async def take(self, take):
+async def take(self, take, postcode):
     if take.expected_total is not None:
-        await decided(self, take)
+        await decided(self, take, postcode)
     raise ApiError("unavailable", "on purpose")
 
 Coordinator._allocate = take
@@ -71,7 +82,7 @@ def patched(*patches: str) -> tuple[str, ...]:
     return sys.executable, "-c", "".join([*patches, _RUN_THE_REST])
 
 
-def open_shop(shop: Shop) -> Books:
+def open_shop(shop: Shop) -> Version9:
     """Start the release on an earlier day, and stop it after the first order."""
     shop.use_release()
     assert shop.mail is not None
@@ -79,7 +90,7 @@ def open_shop(shop: Shop) -> Books:
     shop.set_clock(shop.now() - DAYS_AGO * 86_400)
     shop.start()
     assert f"cartnet {LATEST}," in shop.cluster.out("all")
-    history = Books(shop)
+    history = Version9(shop)
     history.open_shop()
     history.leave_unpaid()
     shop.cluster.stop()
@@ -108,12 +119,13 @@ def write_replicas(shop: Shop, kept: Path) -> Record:
     shop.set_members(without="s1r3")
     history = open_shop(shop)
     shop.start()
+    history.leave_to_review()
     replace_member(shop)
     shop.tool("recover", "s2", "--yes")
     bucket = kept / "offsite" / "bucket"
     bucket.mkdir(parents=True)
-    with shop.using_bucket(bucket):
-        shop.start(wrapper=patched(UNMERGED, HURRIED))
+    with shop.using_bucket(bucket), shop.answering_at_its_url():
+        shop.start(wrapper=patched(UNMERGED, UNSENT, HURRIED))
         lose_file(cluster, "it1")
         # it2 keeps its write-ahead log, and will need a snapshot.
         cluster.admin_command("kill it2")
@@ -136,7 +148,7 @@ def write_replicas(shop: Shop, kept: Path) -> Record:
     cluster.stop()
 
     alive = [f"--replica={name}" for name in cluster.addresses if name != "it2"]
-    shop.start(*alive, wrapper=patched(UNMERGED, UNFINISHED))
+    shop.start(*alive, wrapper=patched(UNMERGED, UNSENT, UNFINISHED))
     history.begin_checkouts()
     cluster.stop()
     keep(shop, history, kept / "replicas")
@@ -146,7 +158,8 @@ def write_replicas(shop: Shop, kept: Path) -> Record:
 def write_postgresql(shop: Shop, kept: Path) -> None:
     """Write the folder ``postgresql``."""
     history = open_shop(shop)
-    shop.start(wrapper=patched(UNMERGED, HURRIED))
+    with shop.answering_at_its_url():
+        shop.start(wrapper=patched(UNMERGED, UNSENT, HURRIED))
     history.sell()
     history.use_features()
     history.leave_loose_ends()
@@ -160,7 +173,7 @@ def write_postgresql(shop: Shop, kept: Path) -> None:
     (kept / "postgresql" / "dump.sql").write_text(dump, "utf-8")
 
 
-def keep(shop: Shop, history: Books, folder: Path) -> None:
+def keep(shop: Shop, history: Version9, folder: Path) -> None:
     """Copy a stopped shop's data folder, then start it to record its responses."""
     # With the cache, a lost picture would still be served.
     ignore = shutil.ignore_patterns("picture-cache")

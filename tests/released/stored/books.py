@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any, Final
 
 from typing_extensions import override
@@ -95,21 +96,28 @@ class Books(Features):
         order = self.record.orders[state]
         eventually(lambda: has(self._call("provider", "get_order", order=order)), state)
 
+    def _pay(
+        self,
+        stripe: FakeStripe,
+        state: str,
+        method: str = "card",
+        *,
+        livemode: bool = True,
+    ) -> str:
+        """Place an order, pay it at Stripe, and return the payment's id."""
+        contact = {"email": f"{state.replace(' ', '.')}@example.org"}
+        order = self._order(BUYER, state, payment_method="stripe", contact=contact)
+        page = self._call(BUYER, "start_payment", order=order)["url"]
+        stripe.account.session(page)["livemode"] = livemode
+        payment = stripe.account.pay(page, method)
+        self._call(BUYER, "check_payment", order=order)
+        return payment
+
     @override
     def _take_cards(self, stripe: FakeStripe) -> None:
         """Also leave clearing payments, a test payment, and disputes in each state."""
         super()._take_cards(stripe)
-        account = stripe.account
-
-        def pay(state: str, method: str = "card", *, livemode: bool = True) -> str:
-            contact = {"email": f"{state.replace(' ', '.')}@example.org"}
-            order = self._order(BUYER, state, payment_method="stripe", contact=contact)
-            page = self._call(BUYER, "start_payment", order=order)["url"]
-            account.session(page)["livemode"] = livemode
-            payment = account.pay(page, method)
-            self._call(BUYER, "check_payment", order=order)
-            return payment
-
+        account, pay = stripe.account, partial(self._pay, stripe)
         pay("clearing", "sepa_debit")
         pay("voucher", "multibanco")
         pay("test payment", livemode=False)

@@ -117,14 +117,17 @@ class History:
 
         eventually(reached, f"the webhook has {field}")
 
-    def sell(self) -> None:
-        """Bring an order into each state. The first order must be overdue by now."""
-        self._wait_for_webhook("stopped")
+    def _wait_for_expiry(self) -> None:
         expired = {"order": self.record.orders["expired"]}
         eventually(
             lambda: self._call("ann", "get_order", **expired)["status"] == "cancelled",
             "the unpaid order expires",
         )
+
+    def sell(self) -> None:
+        """Bring an order into each state. The first order must be overdue by now."""
+        self._wait_for_webhook("stopped")
+        self._wait_for_expiry()
         ann, bob, coco, zoe, clerk, leaver = USERS
         self._order(ann, "unpaid")
         self._order("guest", "of a guest", paid=True)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import re
 import shutil
@@ -11,6 +12,8 @@ from pathlib import Path
 from typing import Any, Final
 
 import msgspec
+from cryptography.hazmat.primitives.hashes import SHA1
+from cryptography.hazmat.primitives.twofactor.totp import TOTP
 
 from tests.released.corrections import hide_staff
 from tests.released.files import without_new_fields, without_volatile
@@ -47,7 +50,11 @@ class Record(msgspec.Struct):
     :ivar terms: the arguments that a checkout needs under the shop's last settings.
     :ivar import_job: the batch of a committed import job that was not merged yet.
     :ivar events: the number of order events once no order is pending.
+    :ivar app_key: an app's key and secret, joined by a colon.
+    :ivar totp_secrets: the secret of each second factor, by username.
+    :ivar recovery_codes: the unused recovery codes of each second factor, by username.
     :ivar questions: requests that change nothing. ``as`` names the user who sends one.
+        For the user ``app``, ``call`` is a path in WooCommerce's API.
     :ivar answers: the response to each of those requests.
     """
 
@@ -61,6 +68,9 @@ class Record(msgspec.Struct):
     terms: dict[str, Any] = msgspec.field(default_factory=lambda: {"contact": CONTACT})
     import_job: str = ""
     events: int = 0
+    app_key: str = ""
+    totp_secrets: dict[str, str] = {}
+    recovery_codes: dict[str, list[str]] = {}
     questions: list[dict[str, Any]] = []
     answers: list[dict[str, Any]] = []
 
@@ -79,6 +89,8 @@ class Record(msgspec.Struct):
 
     def send(self, shop: Shop, question: dict[str, Any]) -> dict[str, Any]:
         """Send a request with the session of the user that it names."""
+        if question["as"] == "app":
+            return {"ok": shop.get_as_app(question["call"], self.app_key)}
         request = dict(question)
         if user := request.pop("as"):
             request["session"] = self.sessions[user]
@@ -88,7 +100,14 @@ class Record(msgspec.Struct):
         """Log these users in. The default is every user who has a password."""
         for user in users or self.passwords:
             account = {"username": user, "password": self.passwords[user]}
+            if user in self.recovery_codes:
+                account["code"] = self.recovery_codes[user].pop()
             self.sessions[user] = self.call(shop, "", "login", **account)["session"]
+
+    def totp(self, user: str, at: int) -> str:
+        """Return the code that a user's authenticator app shows at a Unix time."""
+        key = base64.b32decode(self.totp_secrets[user])
+        return TOTP(key, 6, SHA1(), 30).generate(at).decode()
 
     def feed(self, shop: Shop) -> list[dict[str, Any]]:
         """Return all order events."""

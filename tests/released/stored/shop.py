@@ -3,19 +3,31 @@
 from __future__ import annotations
 
 import asyncio
+import base64
+import json
 import sys
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager, nullcontext
 from pathlib import Path
 from typing import Any, Final
+from urllib.error import HTTPError
 from urllib.request import ProxyHandler, Request, build_opener
 from uuid import uuid4
 
 from typing_extensions import override
 
+from cartnet.base import versions
 from tests.postgres.server import Server
-from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, clock, source
+from tests.released import (
+    BEFORE_V7,
+    BEFORE_V8,
+    BEFORE_V9,
+    FORMATS,
+    LATEST,
+    clock,
+    source,
+)
 from tests.released.files import reserved_ports, send_with_retry
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import (
@@ -26,13 +38,13 @@ from tests.system.clusters import (
 from tests.system.conditions import eventually
 from tests.system.webhooks import ScriptedWebhook
 
-STORED_RELEASES: Final = (BEFORE_V7, BEFORE_V8, BEFORE_V9)
+STORED_RELEASES: Final = (BEFORE_V7, BEFORE_V8, BEFORE_V9, LATEST)
 OPERATOR_PASSWORD: Final = "of the operator"
 GROUPS: Final = {"lb": 1, "s1": 4, "s2": 1, "it": 3}
 """Shard s1 has three members at a time: s1r3 replaces s1r0."""
 
-LOCK_PORT, ADDED_SHARD_PORT = range(19_520, 19_522)
-"""The added shard s3 has a fixed port, because only the shard map knows its address."""
+LOCK_PORT, ADDED_SHARD_PORT, WEBHOOK_PORT = range(19_520, 19_523)
+"""The added shard s3 and a paused webhook have fixed ports, which the data names."""
 
 UNKNOWN_ADDRESS: Final = "gone@example.org"
 FULL_MAILBOX: Final = "full@example.org"
@@ -67,6 +79,13 @@ owner = owner@example.org
 [console]
 listen = tcp:{console}:interface=127.0.0.1
 """
+
+APP_SETTINGS: Final = """proxies = 127.0.0.1
+private_webhooks = yes
+"""
+"""Further keys of ``[console]``, since release 0.8.0."""
+
+PROXY_HEADERS: Final = {"X-Forwarded-Proto": "https", "X-Forwarded-For": "192.0.2.7"}
 
 STRIPE_SETTINGS: Final = """[stripe]
 secret_key = sk_live_fake
@@ -133,9 +152,12 @@ class Shop:
             mail=mail_port if self.mail is None else self.mail.port,
             console=cluster.console_port,
         )
+        if FORMATS[release] >= versions.V9:
+            self._settings += APP_SETTINGS
         if release != BEFORE_V7:
             self._settings += STRIPE_SETTINGS.format(port=self.stripe_port)
             cluster.warnings.append(r"warning  cartnet.ini: \[shop\] .+\n")
+        self._console = f"http://127.0.0.1:{cluster.console_port}"
         self._addresses = dict(cluster.addresses)
         self._offset = 0.0
         self.runs_release = False
@@ -163,6 +185,16 @@ class Shop:
         path = self.cluster.folder / "cartnet.ini"
         settings = path.read_text()
         path.write_text(settings + BUCKET_SETTINGS.format(folder=folder))
+        yield
+        path.write_text(settings)
+
+    @contextmanager
+    def answering_at_its_url(self) -> Iterator[None]:
+        """Make the processes that start in this context check their own address."""
+        path = self.cluster.folder / "cartnet.ini"
+        settings, url = path.read_text(), self._console
+        local = settings.replace("https://shop.example", url)
+        path.write_text(f"{local}[alerts]\nping = {url}/healthz\n")
         yield
         path.write_text(settings)
 
@@ -228,11 +260,36 @@ class Shop:
 
     def http(self, path: str, session: str = "", picture: bytes | None = None) -> bytes:
         """Get a path from the console, or post a picture to it."""
-        request = Request(
-            f"http://127.0.0.1:{self.cluster.console_port}{path}",
-            picture,
-            {"Authorization": f"Bearer {session}", "Content-Type": "image/gif"},
-        )
+        headers = {"Authorization": f"Bearer {session}", "Content-Type": "image/gif"}
+        return self._fetch(path, picture, headers)
+
+    def post_through_proxy(self, path: str, session: str, body: object) -> Any:
+        """Post JSON as a customer who has an address on the internet."""
+        headers = {"Authorization": f"Bearer {session}", **PROXY_HEADERS}
+        headers["Content-Type"] = "application/json"
+        return json.loads(self._fetch(path, json.dumps(body).encode(), headers))
+
+    def get_as_app(self, path: str, key: str) -> Any:
+        """Get a resource of WooCommerce's API, once the products are indexed.
+
+        :param key: the app's key and secret, joined by a colon.
+        """
+        basic = base64.b64encode(key.encode()).decode()
+        headers = {"Authorization": f"Basic {basic}", **PROXY_HEADERS}
+
+        def get() -> bytes | None:
+            try:
+                return self._fetch(f"/wp-json/wc/v3/{path}", None, headers)
+            except HTTPError as error:
+                error.close()
+                if error.status != 503:
+                    raise
+                return None
+
+        return json.loads(eventually(get, path))
+
+    def _fetch(self, path: str, body: bytes | None, headers: dict[str, str]) -> bytes:
+        request = Request(self._console + path, body, headers)
         with build_opener(ProxyHandler({})).open(request, timeout=60) as response:
             return bytes(response.read())
 

@@ -14,10 +14,21 @@ from typing import Any
 
 import pytest
 
+from cartnet.base import versions
 from tests.postgres.server import Server
-from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, extract, source
+from tests.released import (
+    BEFORE_V7,
+    BEFORE_V8,
+    BEFORE_V9,
+    FORMATS,
+    LATEST,
+    extract,
+    source,
+)
 from tests.released.stored.record import Record, install
 from tests.released.stored.shop import STORED_RELEASES, Shop, shop_in
+from tests.released.stored.version_9 import APP, MUG_PRICE, STAGED_BATCH, WEBHOOK_SECRET
+from tests.system.clusters import free_ports
 from tests.system.conditions import eventually
 from tests.system.webhooks import ScriptedWebhook
 
@@ -28,11 +39,12 @@ TABLES_MODULE = {
     BEFORE_V7: "shop.state",
     BEFORE_V8: "shop.machines.tables",
     BEFORE_V9: "shop.assembly.machines",
+    LATEST: "shop.assembly.machines",
 }
 
 LATEST_IS_STANDARD = pytest.mark.parametrize(
     "release",
-    [BEFORE_V7, BEFORE_V8, pytest.param(BEFORE_V9, marks=pytest.mark.standard)],
+    [BEFORE_V7, BEFORE_V8, BEFORE_V9, pytest.param(LATEST, marks=pytest.mark.standard)],
 )
 
 CHANGED_BY_OPENING = {"machine", "sessions", "receivers", "finished_orders"}
@@ -165,7 +177,10 @@ def test_postgresql_database(
 
 @pytest.mark.parametrize(
     ("release", "kind"),
-    [*[(release, "backup") for release in STORED_RELEASES], (BEFORE_V9, "offsite")],
+    [
+        *[(release, "backup") for release in STORED_RELEASES],
+        *[(release, "offsite") for release in (BEFORE_V9, LATEST)],
+    ],
 )
 def test_backup(kind: str, stored: Path, empty_shop: Shop) -> None:
     """An old backup restores into either engine with the release's own results.
@@ -193,6 +208,9 @@ def continue_trading(shop: Shop, record: Record) -> None:
     assert [line["item"] for line in order["lines"]] == ["shirt-m"]
     finish_orders(shop, record)
     resume_webhook(shop, record)
+    if FORMATS[shop.release] >= versions.V9:
+        switch = {"batch": STAGED_BATCH, "rows": 1}
+        assert record.call(shop, "operator", "switch_tax_table", **switch)["rows"] == 1
 
     record.passwords["ann"] = password = "chosen after the upgrade"
     reset = {"username": "ann", "reset_token": record.reset_token, "password": password}
@@ -229,6 +247,9 @@ def finish_orders(shop: Shop, record: Record) -> None:
         finish_refunds(shop, record)
     if shop.release not in (BEFORE_V7, BEFORE_V8):
         continue_books(shop, record)
+    if FORMATS[shop.release] >= versions.V9:
+        continue_selling(shop, record)
+        continue_with_apps(shop, record)
 
 
 def finish_refunds(shop: Shop, record: Record) -> None:
@@ -276,6 +297,50 @@ def continue_books(shop: Shop, record: Record) -> None:
     for each in call("list_withdrawals", resolved=False)["withdrawals"]:
         call("resolve_withdrawal", withdrawal=each["id"])
     assert len(call("list_withdrawals", resolved=True)["withdrawals"]) == 3
+
+
+def continue_selling(shop: Shop, record: Record) -> None:
+    """End a sale and the review, log in with a code, and get the queued notices."""
+
+    def call(name: str, **args: Any) -> dict[str, Any]:
+        return record.call(shop, "operator", name, **args)
+
+    call("remove_sale", sale="running")
+    assert call("get_item", item="mug")["price"] == MUG_PRICE
+    if "under review" in record.orders:
+        unpaid = call("get_restore_review")["review"]["unpaid"]["orders"]
+        assert record.orders["under review"] in [order["id"] for order in unpaid]
+    call("finish_restore_review")
+    assert call("get_restore_review")["review"] is None
+
+    clerk = {"username": "clerk", "password": record.passwords["clerk"]}
+    refused = shop.send({"call": "login", "args": clerk})
+    assert refused["error"]["details"]["reason"] == "code_required"
+    # The current code may be the one that turned the factor on.
+    record.call(shop, "", "login", **clerk, code=record.totp("clerk", shop.now() + 30))
+
+    mail = shop.mail
+    assert mail is not None
+    eventually(lambda: any(APP in str(each) for each in mail.received), "the notice")
+
+
+def continue_with_apps(shop: Shop, record: Record) -> None:
+    """Resume the stored webhook, which must then get an order with its products."""
+    (port,) = free_ports(1)
+    receiver = ScriptedWebhook(port)
+    try:
+        (webhook,) = record.call(shop, "operator", "list_webhooks")["webhooks"]
+        change = {"url": f"http://127.0.0.1:{port}/", "paused": False}
+        saved = record.call(
+            shop, "operator", "put_webhook", webhook=webhook["id"], **change
+        )
+        assert saved["secret"] == WEBHOOK_SECRET
+        eventually(lambda: receiver.taken, "the stored webhook's events")
+    finally:
+        receiver.end()
+    line = receiver.taken[0]["line_items"][0]
+    product = line["variation_id"] or line["product_id"]
+    assert shop.get_as_app(f"products/{product}", record.app_key)["sku"] == line["sku"]
 
 
 def resume_webhook(shop: Shop, record: Record) -> None:
