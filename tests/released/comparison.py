@@ -25,6 +25,8 @@ VARY: Final = frozenset(
         *("first_tried_at", "received_at", "access_key", "Date", "Time"),
         *("started_at", "ordered_at", "written_at", "paid_at", "supplied_at", "date"),
         *("acknowledged_at", "resolved_at", "due_by", "free_bytes", "folder"),
+        *("starts_at", "recorded_since", "began_at", "lost_since", "modified_at"),
+        *("expires_at", "qr_code"),
     }
 )
 """Fields that differ from run to run. Only their types are compared."""
@@ -82,7 +84,9 @@ PATTERNS: Final = {
     r"\b(s\d|it)\.[\w-]{43}(?![\w-])": r"\1.TOKEN",
     r"\bcs_test_\w+": "STRIPE_SESSION",
     r"\bdu_\w+": "STRIPE_DISPUTE",
-    r"\b[0-9a-f]{16}-\d+\b": "ORDER",
+    r"(?:\b|(?<=wc_order_))[0-9a-f]{16}-\d+\b": "ORDER",
+    r"\b[a-z2-7]{4}(-[a-z2-7]{4}){3}$": "ONE_TIME_CODE",
+    r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d$": "WOOCOMMERCE_TIME",
     r"\b\d{4}-\d\d-\d\d \d\d:\d\d(:\d\d)?\b": "TIME",
     r"\bcartnet \d[\w.]*": "cartnet VERSION",
     r"\b0\.1\.0\s+(to|or)\s+0\.\d+\.0\b": "EARLIER RELEASES",
@@ -137,6 +141,9 @@ def normalise(value: Any, names: Mapping[str, str], key: str = "") -> Any:
         case {"addresses": list(), "starts_here": _}:
             # The ports suggested for a new shard depend on which are free.
             return {**value, "addresses": ["(address)" for _ in value["addresses"]]}
+        case {"next_number": int(), "lost_since": _}:
+            # A restore skips more order numbers if the backup is older.
+            return normalise({**value, "next_number": "(number)"}, names)
         case {"documents": list(documents), "status": _}:
             # An order's documents get their numbers and dates a moment later.
             rest = {name: part for name, part in value.items() if name != "documents"}

@@ -80,13 +80,20 @@ class Request:
 
 
 def conversations_of(release: str) -> list[Path]:
-    """Return the conversations to play against a release.
-
-    Those of earlier releases show the fields that it added to the responses.
-    """
+    """Return the conversations that cover a release, including earlier releases'."""
     releases = RELEASES[: RELEASES.index(release) + 1]
     paths = [path for each in releases for path in ADDED_BY[each]]
     return [path for path in paths if path.name not in _NOTHING_NEW.get(release, ())]
+
+
+def played_against(release: str) -> list[Path]:
+    """Return the conversations whose expected responses come from a release.
+
+    Up to 0.7.0, those of earlier releases show the fields that it added to responses.
+    A later release's own conversations must show them, which takes far less time.
+    """
+    is_early = RELEASES.index(release) <= RELEASES.index(BEFORE_V9)
+    return conversations_of(release) if is_early else ADDED_BY[release]
 
 
 def read(path: Path) -> list[Request]:
@@ -147,7 +154,10 @@ def has_outcome(response: dict[str, Any], ends: str) -> bool:
             return ends == ("closed" if code is None else f"closed {code}")
         case {"err": stderr}:
             return str(response["status"]) == (status or "0") and words in stderr
-        case {"status": int(number), "body": {"error": {"code": code}}}:
+        case {
+            "status": int(number),
+            "body": {"error": {"code": code}} | {"code": code, "data": _},
+        }:
             return ends == f"{number} {code}"
         case {"error": {"code": code}} | {"reply": {"error": {"code": code}}}:
             return ends == code

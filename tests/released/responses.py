@@ -11,8 +11,14 @@ from collections.abc import Iterable
 from typing import Any, Final
 from zipfile import ZipFile
 
-HEADERS: Final = ("Content-Type", "Allow", "Location", "Retry-After", "X-Request-Id")
+HEADERS: Final = (
+    *("Content-Type", "Allow", "Location", "Retry-After", "X-Request-Id"),
+    "Access-Control-Allow-Origin",
+)
 """The documented response headers, apart from cookies."""
+
+PAGE_HEADERS: Final = ("X-WP-Total", "X-WP-TotalPages", "Link")
+"""The further headers of a list in WooCommerce's API."""
 
 Response = dict[str, Any]
 
@@ -25,7 +31,8 @@ def parsed(text: str) -> Any:
 def read_response(response: http.client.HTTPResponse) -> Response:
     """Return an HTTP response's status, headers, cookies and body."""
     body = _summarise_body(response.read(), response.getheader("Content-Type", ""))
-    headers = {name: response.getheader(name) for name in HEADERS}
+    names = HEADERS + PAGE_HEADERS if "X-WP-Total" in response.headers else HEADERS
+    headers = {name: response.getheader(name) for name in names}
     given = {name: value for name, value in headers.items() if value is not None}
     cookies = dict(
         cookie.split("=", 1) for cookie in response.headers.get_all("Set-Cookie", [])

@@ -10,12 +10,10 @@ from typing import Final
 
 import pytest
 
-from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, LATEST, source
+from tests.released import BEFORE_V7, BEFORE_V9, RELEASES, source
 from tests.released.conversation import conversations_of, read
 
-pytestmark = pytest.mark.parametrize(
-    "release", [BEFORE_V7, BEFORE_V8, BEFORE_V9, LATEST]
-)
+each_release = pytest.mark.parametrize("release", RELEASES[1:])
 
 IMPORTS_BEFORE_V7: Final = """
 from cartnet.tools.main import _parser
@@ -48,20 +46,33 @@ print(json.dumps({
 }))
 """
 
+LIST_WOOCOMMERCE_ROUTES: Final = """
+import json
+from cartnet.web.woocommerce.api import ROUTES
+
+print(json.dumps([(route.method, route.pattern) for route in ROUTES]))
+"""
+
 SHARED_OPTIONS: Final = {"--help", "--config", "--data"}
 """Defined once for many tools, so one use is enough."""
 
 
 def requests(release: str) -> list[str]:
-    """Return the text of every request that is played against a release."""
+    """Return the text of every request that covers a release."""
     paths = conversations_of(release)
     return [request.text for path in paths for request in read(path)]
+
+
+def is_requested(method: str, path_pattern: str, texts: str) -> bool:
+    option = "" if method == "GET" else f"-X {method} "
+    return bool(re.search(rf"(?m)curl {option}'?{path_pattern}([ ?']|$)", texts))
 
 
 def page(release: str, name: str) -> str:
     return (source(release) / "docs" / name).read_text("utf-8")
 
 
+@each_release
 def test_calls_and_their_arguments(release: str) -> None:
     calls = page(release, "protocol.md").partition("## Between processes")[0]
     tables = "".join(re.findall(r"(?m)^\| call \| args .*\n((?:\|.*\n)+)", calls))
@@ -77,20 +88,21 @@ def test_calls_and_their_arguments(release: str) -> None:
     assert missing == set()
 
 
+@each_release
 def test_routes(release: str) -> None:
     routes = re.findall(r"(?m)^\| `([A-Z]+) (/\S+)`", page(release, "api.md"))
     texts = "\n".join(requests(release))
 
     missing = set()
     for method, path in routes:
-        option = "" if method == "GET" else f"-X {method} "
         pattern = re.sub(r"{\w+}", r"[^/ ]+", path)
-        if not re.search(rf"(?m)curl {option}'?/api/v1{pattern}([ ?']|$)", texts):
+        if not is_requested(method, f"/api/v1{pattern}", texts):
             missing.add((method, path))
     assert len(routes) > 40
     assert missing == set()
 
 
+@each_release
 def test_tools_admin_commands_and_keys(release: str) -> None:
     imports = IMPORTS_BEFORE_V7 if release == BEFORE_V7 else IMPORTS
     command = [sys.executable, "-c", imports + LIST_NAMES]
@@ -107,4 +119,22 @@ def test_tools_admin_commands_and_keys(release: str) -> None:
         uses = " ".join(text for text in texts if f"cartnet {tool}" in text).split()
         wanted = {tool, *options} - SHARED_OPTIONS
         missing |= {f"{tool}: {name}" for name in wanted if name not in uses}
+    assert missing == set()
+
+
+@pytest.mark.parametrize("release", RELEASES[RELEASES.index(BEFORE_V9) + 1 :])
+def test_woocommerce_routes(release: str) -> None:
+    command = [sys.executable, "-c", LIST_WOOCOMMERCE_ROUTES]
+    routes = json.loads(subprocess.check_output(command, cwd=source(release)))
+    texts = "\n".join(requests(release))
+
+    missing = set()
+    for method, path in routes:
+        # A batch is usually posted, and all options of a group share one handler.
+        method = "POST" if path.endswith("batch") else method
+        pattern = re.sub(r"{\w+}|woocommerce_\w+", r"[^/ ]+", path)
+        prefix = "" if path.startswith("/") else "/wp-json/wc/v3/?"
+        if not is_requested(method, prefix + pattern, texts):
+            missing.add((method, path))
+    assert len(routes) > 40
     assert missing == set()

@@ -18,15 +18,15 @@ from tests.released import RELEASES, source
 from tests.released.conversation import (
     ADDED_BY,
     Request,
-    conversations_of,
     parse,
+    played_against,
     read,
 )
 from tests.released.corrections import hide_staff
 from tests.released.player import Player, play
 from tests.released.verdict import compare
 
-STANDARD = {"0.7.0/selling"}
+STANDARD = {"0.8.0/selling"}
 """The conversations of the standard tier."""
 
 
@@ -34,7 +34,7 @@ def cases() -> Iterator[Any]:
     """Pair each release with its conversations."""
     origins = {path: each for each, paths in ADDED_BY.items() for path in paths}
     for version in RELEASES:
-        for path in conversations_of(version):
+        for path in played_against(version):
             origin = "" if origins[path] == version else f" of {origins[path]}"
             name = f"{version}/{path.stem}{origin}"
             marks = [pytest.mark.standard] if name in STANDARD else []

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.postgres.server import Server
-from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9
+from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, LATEST
 from tests.released.conversation import FOLDER, read
 from tests.released.player import Player
 from tests.released.verdict import compare
@@ -20,6 +20,7 @@ from tests.released.verdict import compare
         *[(BEFORE_V7, name) for name in ("accounts", "catalogue", "http", "orders")],
         *[(BEFORE_V8, name) for name in ("catalogue", "http", "selling")],
         *[(BEFORE_V9, name) for name in ("catalogue", "disputes", "http", "selling")],
+        *[(LATEST, name) for name in ("http", "selling")],
     ],
 )
 def test_conversation(version: str, name: str, tmp_path: Path, server: Server) -> None:
