@@ -50,13 +50,14 @@ def elect(
 def test_equally_slow_disks(voters: str, running: str, seconds: float) -> None:
     """One term is enough. It takes three syncs: own vote, other votes, first entry.
 
-    This needs timeouts that are a whole rank apart. Jitter can bring two so close that
-    the votes split, which docs/guarantees.md lists as a known limit.
+    In a group of more than three, jitter can bring two timeouts so close that the votes
+    split, which docs/guarantees.md lists as a known limit.
     """
-    took, term = elect(voters, dict.fromkeys(running, seconds), NoJitter())
+    for random in map(Random, range(30)) if len(voters) == 3 else [NoJitter()]:
+        took, term = elect(voters, dict.fromkeys(running, seconds), random)
 
-    assert term == 1
-    assert took < 3 * seconds + 1
+        assert term == 1
+        assert took < 3 * seconds + 1
 
 
 @pytest.mark.parametrize("voters", ["abc", "abcd", "abcde"])
