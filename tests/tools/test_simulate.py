@@ -19,7 +19,7 @@ from cartnet.tools.main import main
 from cartnet.tools.simulate import summarize
 from cartnet.verification.simulator.run import RunResult, Simulation
 from cartnet.verification.workload.findings import Tally
-from tests.system.conditions import eventually
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 
 
 class SimulateTests(SynchronousTestCase):
@@ -128,7 +128,7 @@ class SimulateTests(SynchronousTestCase):
         ) as search:
             eventually(lambda: len(_children(search.pid)) > 2, "it has its processes")
             os.killpg(search.pid, signal.SIGINT)
-            out, _ = search.communicate(timeout=30)
+            out, _ = search.communicate(timeout=CONDITION_SECONDS_MAX)
 
         self.assertEqual(search.returncode, 130)
         through = "[0-9]+ seeds?, .*, interrupted; failed: "

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import random
 from contextlib import closing
 
@@ -129,9 +130,10 @@ def test_leaders_die_while_webhooks_are_lost_and_shuffled(tmp_path, stripe, engi
             for order in orders[:3]:
                 shop.refund(order, 100)
             victims = ["lb0", "lb1"] if engine else [*map(cluster.leader, ("it", "s1"))]
-            stripe.lost_responses, stripe.is_down = 6, False
+            stripe.lost_responses, stripe.is_down = math.inf, False
             eventually(lambda: stripe.account.refunds, "Stripe has made a refund")
             cluster.kill(*victims)
+            stripe.lost_responses = 3
 
             events = 2 * stripe.account.events[:4] + stripe.account.events[6:]
             random.Random(1).shuffle(events)
