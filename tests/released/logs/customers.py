@@ -180,6 +180,7 @@ class Customers:
             numbered=True,
             itemised=groups.chance(0.9),
             choice=begun.choice,
+            **self._look_up_rates(begun),
             **groups.some(
                 0.5, shipping=(1190,), shipping_free_from=(5000,), tax=(810,)
             ),
@@ -187,6 +188,10 @@ class Customers:
         if groups.chance(0.3):
             return groups.inventory(commands.AllocateBatch((take, take))).decisions[0]
         return groups.inventory(take)
+
+    def _look_up_rates(self, begun: Any) -> dict[str, Any]:
+        """Return the arguments that a tax table adds to an allocation."""
+        return {}
 
     # --- Placed orders ---------------------------------------------------------------
 

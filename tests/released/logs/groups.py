@@ -21,13 +21,20 @@ ITEMS: Final = ("A", "B", "C", "tea", "mug", "e-book", "Größe/1")
 CODES: Final = ("TEN", "FREE", "STRASSE", "Straße", "ß" * 40, "ten", "İ-1")
 """Discount codes. Some of them are the same after a change of case."""
 
+_COMMAND_MODULES: Final = (
+    "**/commands.py",
+    "machines/registry.py",
+    "machines/owner_notices.py",
+    "accounts/apps/machine.py",
+)
+
 
 @cache
 def released_commands(release: str) -> SimpleNamespace:
     """Return a release's command classes, and the classes of their fields."""
     shop = source(release) / "cartnet" / "shop"
-    paths = sorted([*shop.glob("*/commands.py"), *shop.glob("machines/registry.py")])
-    names = [f"shop.{path.parent.name}.{path.stem}" for path in paths]
+    paths = sorted(path for each in _COMMAND_MODULES for path in shop.glob(each))
+    names = [".".join(p.relative_to(shop.parent).with_suffix("").parts) for p in paths]
     modules = map(
         load(source(release)).module, [*names, "replication.objects.commands"]
     )

@@ -152,10 +152,12 @@ class Staff:
             groups.inventory(commands.ContinueImport())
 
     def save_settings(self) -> None:
-        groups = self._groups
-        settings = json.dumps(groups.some(0.5, **_SETTINGS))
-        expected = self._settings_version - groups.chance(0.1)
-        saved = self._keyed(self._commands.SaveSettings, expected, settings, "hash")
+        self._save(self._groups.some(0.5, **_SETTINGS))
+
+    def _save(self, settings: dict[str, Any], **more: Any) -> None:
+        expected = self._settings_version - self._groups.chance(0.1)
+        arguments = expected, json.dumps(settings), "hash"
+        saved = self._keyed(self._commands.SaveSettings, *arguments, **more)
         self._settings_version = getattr(saved, "version", self._settings_version)
 
     def change_discounts(self) -> None:

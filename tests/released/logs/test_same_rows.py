@@ -9,33 +9,40 @@ import sys
 from collections.abc import Iterator
 from contextlib import ExitStack, closing
 from functools import cache
+from itertools import product
 from typing import Final, get_args
 
 import pytest
 
 from cartnet.verification.simulator.release import load
 from tests import TIMES
-from tests.released import BEFORE_V8, BEFORE_V9, source
+from tests.released import BEFORE_V8, BEFORE_V9, LATEST, source
 from tests.released.logs.customers import Customers
 from tests.released.logs.groups import Groups, released_commands
 from tests.released.logs.mixed_group import MixedGroup, machine_for
 from tests.released.logs.staff import Staff
 from tests.released.logs.version_8 import Version8Customers, Version8Staff
+from tests.released.logs.version_9 import Version9Customers, Version9Staff
 
 ACTORS: Final = {
     BEFORE_V8: (Staff, Customers),
     BEFORE_V9: (Version8Staff, Version8Customers),
+    LATEST: (Version9Staff, Version9Customers),
 }
 
-pytestmark = pytest.mark.parametrize("release", ACTORS)
+each_release = pytest.mark.parametrize("release", ACTORS)
 
 SEEDS: Final = range(10 * (TIMES or 1))
+STANDARD: Final = {(LATEST, 0)}
+"""The logs of the standard tier, by release and seed."""
+
 ACTIONS: Final = 1_000
 
 LIMITS: Final = {
     "CART_LINES_MAX": 5,
     "CATALOGUE_ITEMS_MAX": 14,
     "DISCOUNTS_MAX": 5,
+    "DISCOUNT_RULES_BYTES_MAX": 150,
     "IMPORT_STEP_ROWS": 3,
     "INVOICES_MAX": 2,
     "KEYS_PER_USER_MAX": 10,
@@ -44,8 +51,12 @@ LIMITS: Final = {
     "OWN_PAGES_MAX": 2,
     "REDIRECTS_MAX": 3,
     "REFUNDS_MAX": 3,
+    "SALES_MAX": 4,
     "SMALL_CATALOGUE_ITEMS_MAX": 9,
     "STAFF_NOTES_MAX": 2,
+    "TAX_TABLE_ROWS_MAX": 4,
+    "TAX_TABLE_STEP_ROWS_MAX": 2,
+    "WEBHOOKS_MAX": 2,
 }
 """Limits for both releases, small enough for a short log to reach each of them."""
 
@@ -53,6 +64,9 @@ NO_LONGER_STORED: Final = ("this would make", "are too long together")
 """Parts of the rejections that are stored only before format version 7.
 ``../test_stored_rejections.py`` covers those.
 """
+
+NEVER_STORED: Final = ("A tax table can have at most",)
+"""The beginnings of the rejections of commands that have no idempotency key."""
 
 
 def patch_limits(patch: pytest.MonkeyPatch) -> None:
@@ -95,12 +109,17 @@ def run(release: str, seed: int) -> list[MixedGroup]:
 
 
 @pytest.mark.parametrize(
-    "seed", [pytest.param(SEEDS[0], marks=pytest.mark.standard), *SEEDS[1:]]
+    ("release", "seed"),
+    [
+        pytest.param(*case, marks=[pytest.mark.standard] if case in STANDARD else [])
+        for case in product(ACTORS, SEEDS)
+    ],
 )
 def test_both_releases_agree_after_every_entry(release: str, seed: int) -> None:
     run(release, seed)
 
 
+@each_release
 def test_logs_have_every_command(release: str) -> None:
     for place, kind in enumerate(("balancer", "shard", "inventory")):
         if release == BEFORE_V8:
@@ -131,17 +150,20 @@ def released_messages(release: str) -> Iterator[str]:
                     )
 
 
+@each_release
 def test_logs_store_every_rejection(release: str) -> None:
     stored = {each["message"] for each in stored_rejections(release)}
     missing = [
         pattern
         for pattern in released_messages(release)
-        if not any(re.fullmatch(pattern, message) for message in stored)
+        if not pattern.startswith(tuple(map(re.escape, NEVER_STORED)))
+        and not any(re.fullmatch(pattern, message) for message in stored)
     ]
-    assert len(missing) == len(NO_LONGER_STORED), missing
+    assert len(missing) == len(NO_LONGER_STORED), "\n".join(missing)
     assert all(re.escape(part) in "".join(missing) for part in NO_LONGER_STORED)
 
 
+@each_release
 def test_logs_decline_a_checkout_for_every_reason(release: str) -> None:
     reasons = {
         each.get("details", {}).get("reason") for each in stored_rejections(release)
