@@ -234,6 +234,14 @@ def check(cursor: Cursor, owner: Owner, path: str) -> None:
     meta = _read_ours(cursor, path)
     if not versions.FIRST <= int(meta["format"]) <= versions.NEWEST:
         raise _unsupported_format(path, meta["format"], meta.get("release"))
+    base, is_custom, _ = meta.get("release", "").partition("+custom")
+    if is_custom and base != __version__.partition("+")[0]:
+        # A later release gives the same format version to other additions.
+        raise StartError(
+            f"{path} has the additions of cartnet {meta['release']}, which this "
+            f"release ({__version__}) does not know: start the replica with that code,"
+            " or undo its change as docs/extending.md describes"
+        )
     actual = (meta["replica"], meta["group"], meta["cluster"])
     expected = (owner.replica, owner.group, owner.cluster)
     if actual != expected:

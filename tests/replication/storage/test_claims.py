@@ -203,6 +203,15 @@ class ClaimTests(ClaimCase):
         self.assertIn("has format 99, but this release", line)
         self.assertIn("start the replica with cartnet 7.0.0", line)
 
+    def test_custom_format_of_an_earlier_release_is_refused(self) -> None:
+        """Its format version has the same number as this release's."""
+        self.create_database()
+        connection = sqlite.connect(self.path, isolation_level=None)
+        save(connection.cursor(), "release", "0.0.1+custom")
+        connection.close()
+
+        self.assertIn("has the additions of cartnet 0.0.1+custom", self.claim_error())
+
     def test_obsolete_format_is_not_mistaken_for_damage(self) -> None:
         self.create_database()
         connection = sqlite.connect(self.path, isolation_level=None)
