@@ -77,7 +77,7 @@ PARTS: Final = {
         under("tests", "base benchmark config importer ops replication server shop")
         + under("tests", "supervisor tools verification web")
     ),
-    "coverage": Part(command=(".ci/coverage",), unread=PROSE),
+    "coverage": Part(command=(".ci/coverage",), unread=()),
     "simulator": Part(("tests/simulator/*",), MUTANTS, unread=TEST_MODULES + PROSE),
     "mutants": Part(MUTANTS, unread=NOT_SIMULATED),
     "seeds": Part(command=(".ci/seeds",), unread=NOT_SIMULATED),

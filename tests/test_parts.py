@@ -27,6 +27,14 @@ def test_{name}():
     assert not os.path.exists("{name}.fails")
 """
 
+SHARED_FIXTURE = """
+import os, pytest
+@pytest.fixture(scope="module", autouse=True)
+def cluster():
+    yield
+    assert not os.path.exists("teardown.fails")
+"""
+
 
 def test_every_test_is_in_exactly_one_part(pytestconfig):
     modules = [
@@ -168,6 +176,20 @@ def test_a_skipped_test_is_not_remembered_as_passed(repository):
     assert repository.full("second") == (1, "c")
     assert repository.full("--resume", "second") == (1, "")
     assert "1 skipped, 1 deselected" in repository.output
+
+
+@pytest.mark.full
+@pytest.mark.parametrize(("culprit", "repeated"), [("teardown", "de"), ("e", "e")])
+def test_tests_are_repeated_if_their_shared_fixture_failed(
+    repository, culprit, repeated
+):
+    tests = LOGGED_TEST.format(name="d") + LOGGED_TEST.format(name="e")
+    repository.write("tests/second/test_shared.py", SHARED_FIXTURE + tests)
+    failure = repository.write(f"{culprit}.fails", "")
+    assert repository.full("second") == (1, "cde")
+    failure.unlink()
+
+    assert repository.full("--resume", "second") == (0, repeated)
 
 
 @pytest.mark.full

@@ -47,7 +47,7 @@ class ReadmeTests(SynchronousTestCase):
         command = next(line for line in readme if line.endswith("-m pytest -q -n 3"))
 
         run = (TOP / ".ci" / "run").read_text("utf-8").splitlines()
-        self.assertIn(command, run)
+        self.assertIn(command, map(str.strip, run))
 
     def test_requests(self) -> None:
         """Every example request in the documentation is valid."""
