@@ -146,7 +146,7 @@ def default_tier(path: Path) -> str:
 def possible_tiers(path: Path) -> set[str]:
     """Return the tiers that a module's tests can have, judging by its text."""
     text = path.read_text("utf-8")
-    named = set(MARKER.findall(text))
+    named = {"full", *MARKER.findall(text)}  # The full tier imports every module.
     return named if MODULE_MARKER.search(text) else {*named, default_tier(path)}
 
 
