@@ -89,11 +89,11 @@ def conversations_of(release: str) -> list[Path]:
 def played_against(release: str) -> list[Path]:
     """Return the conversations whose expected responses come from a release.
 
-    Up to 0.7.0, those of earlier releases show the fields that it added to responses.
-    A later release's own conversations must show them, which takes far less time.
+    The latest release also plays those of earlier releases, which shows the fields
+    that were added to their responses since. The releases in between need not: the
+    latest one had to keep all their fields.
     """
-    is_early = RELEASES.index(release) <= RELEASES.index(BEFORE_V9)
-    return conversations_of(release) if is_early else ADDED_BY[release]
+    return conversations_of(release) if release == LATEST else ADDED_BY[release]
 
 
 def read(path: Path) -> list[Request]:
