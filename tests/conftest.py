@@ -91,7 +91,8 @@ def _working_folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
 
 
 @pytest.fixture(scope="session", autouse=True)
-def _fork_servers() -> Iterator[None]:
+def _fork_servers(_pytest_options: None) -> Iterator[None]:
+    """This comes after ``_pytest_options``: a changed environment prevents forks."""
     with forking.enabled():
         yield
 

@@ -29,7 +29,7 @@ def test_output_and_status_are_those_of_a_cold_start(tmp_path, argument):
 @pytest.mark.parametrize(
     ("environment", "wrapper", "kind"),
     [
-        ({}, [], forking.ForkedProcess),
+        pytest.param({}, [], forking.ForkedProcess, marks=pytest.mark.standard),
         ({"LC_ALL": "POSIX"}, [], subprocess.Popen),
         ({}, ["env"], subprocess.Popen),
     ],
