@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.postgres import server
+from tests.released import BEFORE_V9
 
 needs_postgresql = pytest.mark.skipif(server.BIN is None, reason="needs PostgreSQL")
 
@@ -41,9 +42,8 @@ def test_sale_sells_exactly_its_units(layout):
 
 def test_comparison_measures_both_versions():
     sizes = "--repeats 1 --items 1 --guests 2 --rush 4 --units 2 --watchers 3"
-    output = run_benchmark(
-        "sale.compare", f"{sizes} --only first-page visit rush stock"
-    )
+    parts = "--only first-page visit rush stock"
+    output = run_benchmark("sale.compare", f"--against {BEFORE_V9} {sizes} {parts}")
     assert "| requests besides pictures | 7 | 61 |" in output
     assert output.count("| ms of processor") == 4
     assert "| messages |" in output

@@ -81,12 +81,12 @@ class GroupMonitor:
 
         def listed() -> bool:
             listed_versions = {
-                line.split()[0]: re.findall(r" version=(.*)", line)
+                line.split()[0]: re.findall(r" version=(.*)", " ".join(line.split()))
                 for line in self._cluster.admin_command("list").splitlines()
             }
             old = sorted(each for name in waiting for each in listed_versions.pop(name))
             return (
-                old == [f"{version}", f"{version}  waits for {absent}"]
+                old == [f"{version}", f"{version} waits for {absent}"]
                 and listed_versions.keys()
                 == self._cluster.addresses.keys() - set(waiting)
                 and all(
