@@ -8,6 +8,7 @@ from contextlib import closing
 
 import pytest
 
+from cartnet import __version__
 from cartnet.ops.rehearsal import MARKER, NOTICE
 from tests.fake_stripe.server import WEBHOOK_SECRET
 from tests.released import BEFORE_V9, source
@@ -237,7 +238,7 @@ def test_real_and_older_processes_refuse_the_data(cluster, request, engine):
 
     cluster.environment = {"PYTHONPATH": str(source(BEFORE_V9))}
     cluster.start("old", "--data=copy")
-    refusal = "waiting for the database" if engine else "0.8.0"
+    refusal = "waiting for the database" if engine else f"with cartnet {__version__}"
     eventually(lambda: refusal in (folder / "old.err").read_text(), "a refusal")
 
 
