@@ -222,7 +222,15 @@ def test_staff_discard_the_mails_of_a_guest_behind_a_proxy(
             order_over_a_websocket(browsers.page(), "1@stranger.example", headers)
         else:
             order_as_guest(guest, f"{count}@stranger.example", headers)
-    mail_with(smtp, "4@stranger.example", "")
+        # The guests are on different shards, whose events can overtake each other.
+        if count in (0, 1, 4):
+            mail_with(smtp, f"{count}@stranger.example", "")
+
+    def held_back():
+        mails = shop.operator.call("list_undelivered_mail")["mails"]
+        return sum("same network address" in str(mail) for mail in mails)
+
+    eventually(lambda: held_back() == 2, "two mails are held back")
     assert [to[0] for to in smtp.recipients() if "stranger" in to] == ["0", "1", "4"]
 
     staff = open_page(browsers, shop, "orders")
