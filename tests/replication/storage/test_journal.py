@@ -6,6 +6,7 @@ import sqlite3
 from typing import Any
 
 import msgspec
+import pytest
 from hypothesis import strategies as st
 from hypothesis.stateful import (
     RuleBasedStateMachine,
@@ -125,6 +126,7 @@ class JournalTests(SynchronousTestCase):
         self.addCleanup(connection.close)
         self.cursor: Any = connection.cursor()
 
+    @pytest.mark.standard
     def test_equals_a_list(self) -> None:
         """The tables match a list after any sequence of operations."""
         run_state_machine_as_test(

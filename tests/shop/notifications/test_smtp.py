@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+import pytest
 from aiosmtpd.smtp import AuthResult
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.protocol import Factory, Protocol
@@ -117,6 +118,7 @@ class MessageTests(SmtpTestCase):
 class ReplyTests(SmtpTestCase):
     """Failures are classified as affecting one mail or all, and as permanent or not."""
 
+    @pytest.mark.standard
     async def test_negative_replies_reject_one_mail(self) -> None:
         """Replies to RCPT and to the message reject one mail, and name no address."""
         for step in ("RCPT", "DATA"):

@@ -6,7 +6,7 @@ import base64
 import hashlib
 import ssl
 import subprocess
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from threading import Thread
 
@@ -36,7 +36,8 @@ def provider(refuse, tls=None):
             self.send_response_only(status)
             self.send_header("ETag", '"1"')
             self.end_headers()
-            self.wfile.write(body.encode() if code else b"")
+            with suppress(ConnectionError):  # The client need not read the body.
+                self.wfile.write(body.encode() if code else b"")
 
         do_PUT = do_POST = do_DELETE = answer  # noqa: N815 (the library's names)
 
