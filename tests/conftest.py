@@ -57,9 +57,15 @@ def _signals() -> None:
 
 
 @pytest.fixture(scope="session", autouse=True)
-def _pytest_options() -> None:
-    """Keep this run's options from a pytest that a test starts with other plugins."""
-    os.environ.pop("PYTEST_ADDOPTS", None)
+def _environment() -> None:
+    """Remove the variables that the tests' subprocesses must not inherit.
+
+    A pytest that a test starts has other plugins, and would refuse this run's options.
+    The first ``S3Bucket`` would remove the variables for AWS in the middle of the run.
+    """
+    for name in list(os.environ):
+        if name == "PYTEST_ADDOPTS" or name.startswith("AWS_"):
+            del os.environ[name]
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -91,8 +97,8 @@ def _working_folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
 
 
 @pytest.fixture(scope="session", autouse=True)
-def _fork_servers(_pytest_options: None) -> Iterator[None]:
-    """This comes after ``_pytest_options``: a changed environment prevents forks."""
+def _fork_servers(_environment: None) -> Iterator[None]:
+    """This comes after ``_environment``, because a later change prevents forks."""
     with forking.enabled():
         yield
 

@@ -145,7 +145,7 @@ def test_patch_applies_and_changes_three_other_python_files(checkout):
 
 @pytest.mark.quick
 def test_recipes_name_no_format_version():
-    """Such a version would be a released one in the release's own manual."""
+    """A number in a release's manual would name a format that is already frozen."""
     assert not re.findall(r"versions\.V\d+|Since\(\d+\)", GUIDE + EXTENDING)
 
 
