@@ -14,7 +14,7 @@ import pytest
 from werkzeug.routing import Rule
 
 from tests.postgres.server import BIN, Server, running
-from tests.system import forking
+from tests.system import forks
 
 pytest_plugins = ["tests.passed_tests", "tests.strict_warnings", "tests.tiers"]
 
@@ -99,14 +99,14 @@ def _working_folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
 @pytest.fixture(scope="session", autouse=True)
 def _fork_servers(_environment: None) -> Iterator[None]:
     """This comes after ``_environment``, because a later change prevents forks."""
-    with forking.enabled():
+    with forks.enabled():
         yield
 
 
 @pytest.fixture
 def cold_starts(monkeypatch: pytest.MonkeyPatch) -> None:
     """Start each process of a ``ProcessCluster`` in a new interpreter, as users do."""
-    monkeypatch.setattr(forking, "servers", None)
+    monkeypatch.setattr(forks, "servers", None)
 
 
 @pytest.fixture(scope="session")

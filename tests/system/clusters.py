@@ -5,6 +5,7 @@ from __future__ import annotations
 import atexit
 import contextlib
 import fcntl
+import json
 import os
 import random
 import re
@@ -19,7 +20,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from cartnet.base import versions
-from tests.system import forking
+from tests.system import forks
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import PASSWORD, RetryingClient
 from tests.system.line_clients import (
@@ -167,7 +168,7 @@ class ProcessCluster:
             listen = f"tcp:{self.console_port}:interface=127.0.0.1"
             extra += f"[console]\nlisten = {listen}\n"
         self.configure(extra=extra)
-        self.processes: dict[str, forking.Process] = {}
+        self.processes: dict[str, forks.Process] = {}
         self.environment: dict[str, str] = {}
         self.warnings = [OTHER_MEMBERS, STOPPED_GROUP, UPGRADE_COPY]
         self._started: list[str] = []
@@ -195,6 +196,12 @@ class ProcessCluster:
         sections.append(f"[admin]\nlisten = {listen}\n{extra}")
         (self.folder / "cartnet.ini").write_text("".join(sections))
 
+    def expect_data(self) -> None:
+        """Set ``[cluster] expect_data``, so that a group without data stays closed."""
+        ini = self.folder / "cartnet.ini"
+        text = ini.read_text().replace("[cluster]", "[cluster]\nexpect_data = yes")
+        ini.write_text(text)
+
     def members(self, group: str) -> list[str]:
         """Return the names of a group's replicas."""
         stem = group if group in ("lb", "it") else f"{group}r"
@@ -214,7 +221,7 @@ class ProcessCluster:
 
     def start(
         self, name: str, *options: str, wrapper: Sequence[str] = ()
-    ) -> forking.Process:
+    ) -> forks.Process:
         """Run ``twistd -n cartnet`` with ``options`` in the cluster's folder.
 
         As the docs advise, ``--pidfile=`` is passed unless this is the only process.
@@ -230,15 +237,21 @@ class ProcessCluster:
         ):
             command = [*wrapper, sys.executable, *twistd, "cartnet", *options]
             environment = os.environ | self.environment
-            process = forking.start(command, self.folder, environment, out, err)
+            process = forks.start(command, self.folder, environment, out, err)
         self.processes[name] = process
         self._started.append(name)
         return process
 
     def start_all(self, *options: str) -> None:
-        """Start the whole cluster in one process and wait until it serves."""
+        """Start the whole cluster in one process and wait until it says it serves.
+
+        By then the operator exists, which is a moment after the elections.
+        """
+        output = self.folder / "all.out"
+        earlier = len(self.out("all")) if output.exists() else 0
         self.start("all", "--role", "all", *options)
         self.wait_until_serving()
+        eventually(lambda: "serving after" in self.out("all")[earlier:], "all serves")
 
     def start_replica(self, name: str, wrapper: Sequence[str] = ()) -> None:
         self.start(name, "--replica", name, "--admin", "none", wrapper=wrapper)
@@ -255,6 +268,13 @@ class ProcessCluster:
             self.processes[name].kill()
         for name in names:
             self.processes.pop(name).wait()
+
+    def restart_leaders(self, groups: Sequence[str]) -> None:
+        """Kill the leaders of some groups together, and start them again."""
+        leaders = [self.wait_for_leader(group) for group in groups]
+        self.kill(*leaders)
+        for name in leaders:
+            self.start_replica(name)
 
     def wait_until_killed(self, name: str) -> None:
         """Wait until a process has killed itself at a failpoint."""
@@ -332,7 +352,7 @@ class ProcessCluster:
             self.warnings += BOOKS_WARNINGS
         script = str(Path(sysconfig.get_path("scripts")) / "cartnet")
         command = [*wrapper, sys.executable, script, *arguments]
-        return forking.run(command, self.folder, os.environ | self.environment)
+        return forks.run(command, self.folder, os.environ | self.environment)
 
     # --- Output and status ---
 
@@ -444,6 +464,11 @@ class ProcessCluster:
         """Run one admin command and return its reply."""
         with self.admin() as admin:
             return admin.run(command)
+
+    def shards(self) -> dict[str, tuple[str, int | None]]:
+        """Return each shard's state and number of users, from the admin line."""
+        reply = json.loads(self.admin_command("json shards"))
+        return {each["name"]: (each["state"], each["users"]) for each in reply["ok"]}
 
     def operator_password(self) -> str:
         path = self.folder / "db" / "operator-password"

@@ -1,6 +1,6 @@
 """A process that imports cartnet once, and then forks to run Python scripts.
 
-:mod:`tests.system.forking` starts it, with a socket as its standard input. This file
+:mod:`tests.system.forks` starts it, with a socket as its standard input. This file
 imports nothing from ``tests``, because ``PYTHONPATH`` may name an earlier release.
 
 The server sends one byte when it is ready. A request is a command line, a folder and an

@@ -20,7 +20,6 @@ from tests.replication.rpc.tls.authorities import root, trust
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.faults.disks import mount_namespace_command
-from tests.system.faults.lost_groups import expect_data
 from tests.system.https import NGINX, SINGLE, nginx
 from tests.system.minio import ENCRYPTION_KEY, SECRET_KEY, needs_minio, running_minio
 from tests.system.plain_mail import mail_section, smtp
@@ -203,7 +202,7 @@ def test_an_empty_database_where_data_is_expected(server, tmp_path):
         assert old.tool("backup", "../shop.backup").returncode == 0
     url = server.database(tmp_path.name)
     cluster = ProcessCluster(tmp_path, SINGLE, engine=url)
-    expect_data(cluster)
+    cluster.expect_data()
     try:
         cluster.start("all")
         eventually(lambda: "expect_data says" in cluster.logs(), "the refusal")

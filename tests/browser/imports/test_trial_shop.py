@@ -27,7 +27,6 @@ ADDRESS = {"name": "Robin", "line1": "Weg 1", "postcode": "10115", "city": "Berl
 def shop(tmp_path):
     with temporary_cluster(tmp_path / "cluster", UNREPLICATED, console=True) as cluster:
         cluster.start_all()
-        cluster.wait_for_output("all", "serving")
         result = cluster.tool("sample", "--shop")
         assert (result.returncode, result.stderr) == (0, "")
         assert "The tax rate is made up" in result.stdout
@@ -115,7 +114,6 @@ def test_refuses_a_shop_with_a_service(tmp_path, section):
             tmp_path / "cluster", UNREPLICATED, console=True, extra=extra
         ) as cluster:
             cluster.start_all()
-            cluster.wait_for_output("all", "serving")
             result = cluster.tool("sample", "--shop")
 
             assert (result.returncode, result.stdout) == (1, "")

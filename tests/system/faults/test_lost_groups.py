@@ -12,7 +12,6 @@ import pytest
 
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
-from tests.system.faults.lost_groups import expect_data
 from tests.system.probes import request
 
 
@@ -61,7 +60,7 @@ def test_empty_folder_where_data_is_expected(cluster: ProcessCluster) -> None:
     wait_for_stock(cluster)
     assert "Set [cluster] expect_data = yes" in cluster.tool("doctor").stdout
     cluster.stop()
-    expect_data(cluster)
+    cluster.expect_data()
     shutil.rmtree(cluster.folder / "db")
     cluster.start("all", "--role", "all")
 
@@ -84,7 +83,7 @@ def test_empty_replicas_join_where_data_is_expected(tmp_path: Path) -> None:
         for group in ("it", "lb"):
             cluster.wait_until_caught_up(group)
         cluster.stop()
-        expect_data(cluster)
+        cluster.expect_data()
         for path in cluster.folder.glob("db/??2.*"):
             path.rename(tmp_path / path.name)
         cluster.start_all()

@@ -6,7 +6,6 @@ from pathlib import Path
 
 from tests.system.clusters import temporary_cluster
 from tests.system.customers import RetryingClient
-from tests.system.shards.listing import shards
 
 
 def test_open_shard_lists_the_names_taken_meanwhile(tmp_path: Path) -> None:
@@ -31,6 +30,6 @@ def test_open_shard_lists_the_names_taken_meanwhile(tmp_path: Path) -> None:
         state, heading, *names = reply.splitlines()
         assert (state, names) == ("s2 is open", ["ada"])
         assert "registered again" in heading
-        assert shards(cluster) == {"s1": ("open", 1), "s2": ("open", 1)}
+        assert cluster.shards() == {"s1": ("open", 1), "s2": ("open", 1)}
         url = f"http://127.0.0.1:{cluster.console_port}"
         assert cluster.tool("ctl", "--url", url, "open-shard", "s2").stdout == reply

@@ -11,7 +11,6 @@ import pytest
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
-from tests.system.shards.listing import shards
 
 SMALL = {"lb": 1, "s1": 1, "it": 1}
 
@@ -24,7 +23,7 @@ def new_addresses(cluster: ProcessCluster, *names: str) -> str:
 
 
 def wait_until_open(cluster: ProcessCluster, name: str) -> None:
-    eventually(lambda: shards(cluster)[name][0] == "open", f"{name} is open")
+    eventually(lambda: cluster.shards()[name][0] == "open", f"{name} is open")
 
 
 @pytest.mark.parametrize("options", [(), ("--processes",)], ids=["one", "processes"])
@@ -44,7 +43,7 @@ def test_added_shard_runs_here(tmp_path: Path, options: tuple[str, ...]) -> None
         with RetryingClient("ada", cluster.balancers) as ada:
             ada.sign_up()
             ada.call("add_to_cart", {"item": "A", "quantity": 3})
-            assert shards(cluster) == {"s1": ("closed", 0), "s2": ("open", 1)}
+            assert cluster.shards() == {"s1": ("closed", 0), "s2": ("open", 1)}
             assert cluster.admin_command("restart s2r1") == "restarted s2r1\n"
             cluster.wait_for_output("all", "serving")
             cluster.stop()
@@ -66,7 +65,7 @@ def test_taken_port_and_foreign_files(tmp_path: Path) -> None:
         with ThreadPoolExecutor() as pool:
             pool.submit(cluster.admin_command, f"add-shard s2 {first} {taken}")
             eventually(lambda: cluster.heartbeat("s2r0"), "s2r0 runs")
-            assert shards(cluster)["s2"] == ("joining", None)
+            assert cluster.shards()["s2"] == ("joining", None)
             cluster.admin_command(f"add-shard s2 {first} {second}")
             wait_until_open(cluster, "s2")
         cluster.stop()
@@ -75,7 +74,7 @@ def test_taken_port_and_foreign_files(tmp_path: Path) -> None:
         cluster.warnings.append(r"warning  shard s2 has no files .+\n")
         cluster.start_all()
         cluster.wait_for_output("all", "so s2r0 and s2r1 cannot start")
-        assert shards(cluster)["s2"] == ("open", None)
+        assert cluster.shards()["s2"] == ("open", None)
         assert cluster.admin_command("lose-shard s2") == "s2 is lost\n"
         assert not list(cluster.folder.glob("db/s2r*"))
 

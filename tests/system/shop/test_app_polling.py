@@ -27,7 +27,6 @@ from tests.system.mail import (
     receiver,
     smtp,
 )
-from tests.system.shop.leader_kills import kill_leaders
 from tests.web.woocommerce.app_fixture import basic
 
 __all__ = ["engine", "smtp"]
@@ -150,7 +149,7 @@ def test_polling_misses_nothing_while_leaders_die(tmp_path, engine):
                     cluster.start_replica(f"lb{step % 2}")
                     cluster.start("web", "--role", "console")
                 else:
-                    kill_leaders(cluster, victims)
+                    cluster.restart_leaders(victims)
             for each in running:
                 each.result()
         finally:

@@ -12,7 +12,6 @@ from tests.system.bookkeeping import run_tool
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
-from tests.system.shop.leader_kills import kill_leaders
 
 ORDERS = 1_000
 CUSTOMERS = 8
@@ -122,7 +121,7 @@ def trade_during_failovers(cluster, traders):
                 wait_for_orders(step * ORDERS // (len(VICTIMS) + 1))
                 if step == 2:
                     run_tool(cluster, "backup", "live.backup")
-                kill_leaders(cluster, groups)
+                cluster.restart_leaders(groups)
             wait_for_orders(ORDERS)
         finally:
             stopped.set()

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.system import forking
+from tests.system import forks
 from tests.system.clusters import temporary_cluster
 
 CARTNET = [sys.executable, str(Path(sysconfig.get_path("scripts")) / "cartnet")]
@@ -21,7 +21,7 @@ def test_output_and_status_are_those_of_a_cold_start(tmp_path, argument):
     command = [*CARTNET, argument]
     cold = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
 
-    forked = forking.run(command, tmp_path, dict(os.environ))
+    forked = forks.run(command, tmp_path, dict(os.environ))
 
     assert vars(forked) == vars(cold)
 
@@ -29,7 +29,7 @@ def test_output_and_status_are_those_of_a_cold_start(tmp_path, argument):
 @pytest.mark.parametrize(
     ("environment", "wrapper", "kind"),
     [
-        pytest.param({}, [], forking.ForkedProcess, marks=pytest.mark.standard),
+        pytest.param({}, [], forks.ForkedProcess, marks=pytest.mark.standard),
         ({"LC_ALL": "POSIX"}, [], subprocess.Popen),
         ({}, ["env"], subprocess.Popen),
     ],
