@@ -76,7 +76,7 @@ def checkout(tmp_path: Path) -> Path:
     shutil.copytree(ROOT / "cartnet", copy / "cartnet", ignore=skipped)
     for name in ("pyproject.toml", ".gitignore"):
         shutil.copy(ROOT / name, copy)
-    for name in ("web_console", "cartnet.ini", "docs"):
+    for name in ("web_console", "cartnet.ini", "docs", "tests"):
         (copy / name).symlink_to(ROOT / name)
     return copy
 

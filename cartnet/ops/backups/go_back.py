@@ -95,7 +95,7 @@ trap - EXIT
 rm "$copy/shop.backup"
 if [ -e "$copy/{password}" ]; then
     cp -p "$copy/{password}" "$data"
-    echo "The file {password} has been put back."
+    echo "The file {password} has been put back, so you need not do that."
 fi
 echo "The files of cartnet {newer} are in $aside. You can now start $installed."
 """

@@ -331,7 +331,9 @@ def _unsupported_format(path: str, file_format: str, release: str | None) -> Sta
 
     :param release: the release that wrote the file, or None if it predates 0.1.0.
     """
-    maker = "the release that made it" if release is None else f"cartnet {release}"
+    maker = "the release that made it"
+    if release is not None:
+        maker = f"cartnet {release}, or go back as docs/upgrading.md describes"
     return StartError(
         f"{path} has format {file_format}, but this release ({__version__}) "
         f"reads formats {versions.FIRST} to {versions.NEWEST}: start the "
