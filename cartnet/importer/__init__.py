@@ -11,4 +11,5 @@ Read in this order::
     products/    stage 3: converts those fields to products and their variants
     plan/        stage 4: compares the products with the shop's, and plans the changes
     writer.py    exports the catalogue as CSV
+    uploads/     reads files of redirects, tax rates and tracking numbers
 """

@@ -19,14 +19,9 @@ Read in this order::
     document_zip.py      sends the PDF files of a period as a ZIP file
     upload_reader.py     reads an uploaded table in the background
     redirects.py         uploads and downloads the redirects
-    redirect_table.py    reads redirects from a CSV file or a workbook
-    redirect_plan.py     compares uploaded redirects with the stored ones
     tax_table.py         replaces the tax table with an uploaded file
-    tax_rows.py          reads the rows of a WooCommerce or Avalara rate file
-    tax_plan.py          checks those rows together, and splits them into calls
     shipment_orders.py   finds orders, and decides which of them may be shipped
     shipment_export.py   lists addresses and weights for a label tool
-    shipment_rows.py     reads the tracking numbers in a label tool's export
     shipment_upload.py   ships the orders in that export
     pictures.py          uploads and serves pictures of items
     assets.py            serves scripts, styles, the icon and the operator's page

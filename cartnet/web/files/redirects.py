@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.config.shop import ShopConfig
-    from cartnet.web.files.redirect_plan import RedirectPlan
+    from cartnet.importer.uploads.redirect_plan import RedirectPlan
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
@@ -99,7 +99,7 @@ class RedirectFileHandlers:
         The work runs in a child process if it would hold the GIL for long.
         """
         # These import the spreadsheet modules, which take several MiB.
-        from cartnet.web.files.redirect_plan import plan_upload
+        from cartnet.importer.uploads.redirect_plan import plan_upload
         from cartnet.web.files.upload_reader import read_upload
 
         is_costly = len(stored) > _STORED_IN_PROCESS_MAX

@@ -14,6 +14,9 @@ from cartnet.importer.fields.columns.column_names import FIELDS
 from cartnet.importer.fields.options import IMPORT_HEADER_ROW_MAX
 from cartnet.importer.plan.report import Report
 from cartnet.importer.rows.encodings import COMMON_ENCODING_NAMES
+from cartnet.importer.uploads.redirect_plan import RedirectReport
+from cartnet.importer.uploads.shipment_rows import ShipmentReport
+from cartnet.importer.uploads.tax_plan import TaxTableReport
 from cartnet.shop.pictures.library import Uploaded
 from cartnet.shop.pictures.names import TYPES
 from cartnet.web.feeds.build import FeedReport
@@ -21,10 +24,7 @@ from cartnet.web.feeds.routes import FEED_REPORT
 from cartnet.web.files import books_export
 from cartnet.web.files import upload_limits as uploads
 from cartnet.web.files.csv_format import DECIMALS, SEPARATORS
-from cartnet.web.files.redirect_plan import RedirectReport
 from cartnet.web.files.sample.handlers import SAMPLE, SampleStatus
-from cartnet.web.files.shipment_rows import ShipmentReport
-from cartnet.web.files.tax_plan import TaxTableReport
 
 _FLAG: Final = {"type": "boolean", "default": False}
 _WORKBOOK: Final = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"

@@ -22,8 +22,8 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from cartnet.base.environment import Environment
+    from cartnet.importer.uploads.shipment_rows import Parcel
     from cartnet.shop.orders.results import Order
-    from cartnet.web.files.shipment_rows import Parcel
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
@@ -45,7 +45,7 @@ class ShipmentUpload:
     async def upload(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Match the rows to orders, ship those unless ``check`` is set, and report."""
         # These import the spreadsheet modules, which take several MiB.
-        from cartnet.web.files.shipment_rows import read_parcels
+        from cartnet.importer.uploads.shipment_rows import read_parcels
         from cartnet.web.files.upload_reader import read_upload
 
         reject_cross_origin(request)

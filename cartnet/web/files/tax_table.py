@@ -33,7 +33,7 @@ class TaxTableUpload:
     async def upload(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Check the file, import it unless ``check`` is set, and send a report."""
         # These import the spreadsheet modules, which take several MiB.
-        from cartnet.web.files.tax_plan import plan_upload
+        from cartnet.importer.uploads.tax_plan import plan_upload
         from cartnet.web.files.upload_reader import read_upload
 
         reject_cross_origin(request)

@@ -9,11 +9,15 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base.child_process import limit_memory
-from cartnet.base.worker_process import serve_calls
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import read_sheets
 from cartnet.importer.rows.text import shorten
+from cartnet.importer.uploads.tax_rows import (
+    RateRow,
+    TaxRowError,
+    column_of,
+    read_rates,
+)
 from cartnet.shop.settings.model import STANDARD_CLASS
 from cartnet.shop.tax_table.lookup import matching_patterns
 from cartnet.shop.tax_table.rules import (
@@ -21,11 +25,6 @@ from cartnet.shop.tax_table.rules import (
     TAX_TABLE_ROWS_MAX,
     TAX_TABLE_STEP_ROWS_MAX,
 )
-from cartnet.web.files.plan_runners import (
-    WORKBOOK_MEMORY_BYTES_MAX,
-    WORKBOOK_SECONDS_MAX,
-)
-from cartnet.web.files.tax_rows import RateRow, TaxRowError, column_of, read_rates
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -217,9 +216,3 @@ def _split(postcodes: _Postcodes) -> Iterator[tuple[PostcodeRateArgs, ...]]:
             part.append(replace(rate, postcodes=some))
             room -= len(some)
     yield tuple(part)
-
-
-def serve() -> None:
-    """Run in a child process, and read files of tax rates for the parent process."""
-    limit_memory(WORKBOOK_MEMORY_BYTES_MAX)
-    serve_calls(plan_upload, int(WORKBOOK_SECONDS_MAX))

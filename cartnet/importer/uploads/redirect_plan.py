@@ -7,10 +7,9 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
-from cartnet.base.child_process import limit_memory
-from cartnet.base.worker_process import serve_calls
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import printable, shorten
+from cartnet.importer.uploads.redirect_table import TableRow, read_redirects
 from cartnet.shop.redirects.lookup import REDIRECT_CHAIN_MAX
 from cartnet.shop.redirects.paths import (
     digest_of,
@@ -19,11 +18,6 @@ from cartnet.shop.redirects.paths import (
     path_of,
 )
 from cartnet.shop.redirects.results import Redirect
-from cartnet.web.files.plan_runners import (
-    WORKBOOK_MEMORY_BYTES_MAX,
-    WORKBOOK_SECONDS_MAX,
-)
-from cartnet.web.files.redirect_table import TableRow, read_redirects
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -202,9 +196,3 @@ def _may_be_page(address: str) -> bool:
 def _problem(row: TableRow | Chain, reason: str) -> RedirectProblem:
     source = shorten(printable(row.source), _SOURCE_CHARACTERS_SHOWN)
     return RedirectProblem(row.row, source, reason)
-
-
-def serve() -> None:
-    """Run in a child process, and plan redirect uploads for the parent process."""
-    limit_memory(WORKBOOK_MEMORY_BYTES_MAX)
-    serve_calls(plan_upload, int(WORKBOOK_SECONDS_MAX))

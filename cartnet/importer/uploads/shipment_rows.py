@@ -9,17 +9,11 @@ from typing import TYPE_CHECKING, Final, Literal
 
 import msgspec
 
-from cartnet.base.child_process import limit_memory
-from cartnet.base.worker_process import serve_calls
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.letters import column_letters
 from cartnet.importer.rows.sheets import Cell, Sheet, read_sheets
 from cartnet.importer.rows.text import clean_cell, shorten
 from cartnet.shop.api.field_types import CONTACT_CHARACTERS_MAX
-from cartnet.web.files.plan_runners import (
-    WORKBOOK_MEMORY_BYTES_MAX,
-    WORKBOOK_SECONDS_MAX,
-)
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -186,9 +180,3 @@ def _check(tracking: str) -> str | None:
     if not _TRACKING.fullmatch(tracking):
         return "The row needs exactly one tracking number."
     return None
-
-
-def serve() -> None:
-    """Run in a child process, and read files of tracking numbers for its parent."""
-    limit_memory(WORKBOOK_MEMORY_BYTES_MAX)
-    serve_calls(read_parcels, int(WORKBOOK_SECONDS_MAX))

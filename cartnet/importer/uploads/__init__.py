@@ -1,0 +1,10 @@
+"""Reads the uploads other than catalogues: redirects, tax rates and tracking numbers.
+
+Read in this order::
+
+    redirect_table.py reads redirects from a CSV file or a workbook
+    redirect_plan.py  compares uploaded redirects with the stored ones
+    tax_rows.py       reads the rows of a WooCommerce or Avalara rate file
+    tax_plan.py       checks those rows together, and splits them into calls
+    shipment_rows.py  reads the tracking numbers in a label tool's export
+"""
