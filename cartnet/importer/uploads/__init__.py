@@ -2,9 +2,10 @@
 
 Read in this order::
 
-    redirect_table.py reads redirects from a CSV file or a workbook
-    redirect_plan.py  compares uploaded redirects with the stored ones
-    tax_rows.py       reads the rows of a WooCommerce or Avalara rate file
-    tax_plan.py       checks those rows together, and splits them into calls
-    shipment_rows.py  reads the tracking numbers in a label tool's export
+    redirect_table.py   reads redirects from a CSV file or a workbook
+    redirect_plan.py    compares uploaded redirects with the stored ones
+    tax_rows.py         reads the rows of a WooCommerce or Avalara rate file
+    tax_plan.py         checks those rows together, and splits them into calls
+    tracking_numbers.py decides whether a text is one whole tracking number
+    shipment_rows.py    reads the tracking numbers in a label tool's export
 """
