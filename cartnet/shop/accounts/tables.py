@@ -70,6 +70,7 @@ class ApiTokenRow(msgspec.Struct, frozen=True, gc=False):
     :ivar app_key: The SHA-256 of an app's consumer key. For other tokens, it and all
         later fields are null.
     :ivar refusals: The app's latest refused requests, as JSON.
+    :ivar ignored: The latest parts of its requests that had no effect, as JSON.
     """
 
     session: str
@@ -82,6 +83,7 @@ class ApiTokenRow(msgspec.Struct, frozen=True, gc=False):
     scope: Annotated[str | None, Since(versions.V9)] = None
     used_at: Annotated[int | None, Since(versions.V9)] = None
     refusals: Annotated[str | None, Since(versions.V9)] = None
+    ignored: Annotated[str | None, Since(versions.V10)] = None
 
 
 @stored("staff", "username", kept=True)

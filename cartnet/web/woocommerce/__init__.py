@@ -4,7 +4,7 @@ Read in this order::
 
     wire.py             the requests, pages and errors that all resources share
     api.py              checks an app's key, and routes its request
-    usage.py            records each key's last use and refused requests
+    usage.py            records each key's last use, refusals and ignored fields
     approval.py         ``/wc-auth``, where an app asks the owner for a key
     orders.py           lists, reads and updates orders
     order_body.py       presents orders and refunds

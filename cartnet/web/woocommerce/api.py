@@ -112,12 +112,14 @@ class WooCommerceApi:
     async def handle(self, request: HttpRequest, _: object) -> bytes:
         login = None
         refused: list[WooError] = []
+        ignored: list[str] = []
         try:
             login = await self.authenticate(request)
-            return await self._serve(request, login, refused)
+            return await self._serve(request, login, refused, ignored)
         except (WooError, ApiError) as cause:
             error = WooError.of(cause)
             refused.append(error)
+            ignored.clear()
             headers = headers_of(cause) if isinstance(cause, ApiError) else {}
             if error.status == 401:
                 headers["WWW-Authenticate"] = 'Basic realm="apps"'
@@ -126,10 +128,14 @@ class WooCommerceApi:
         finally:
             if login is not None:
                 line = (request.method + b" " + request.path).decode("latin-1")
-                self._usage.record(hash_token(login.session), line, refused)
+                self._usage.record(hash_token(login.session), line, refused, ignored)
 
     async def _serve(
-        self, request: HttpRequest, login: _Login, refused: list[WooError]
+        self,
+        request: HttpRequest,
+        login: _Login,
+        refused: list[WooError],
+        ignored: list[str],
     ) -> bytes:
         if not request.isSecure():
             raise ApiError("forbidden", _NOT_SECURE)
@@ -147,10 +153,9 @@ class WooCommerceApi:
         _check_allowed(route, login.app, query)
         body = _read_body(request, query) if route.method in ("POST", "PUT") else {}
         shop = ShopClient(self._calls, self._clock, request, login.session)
+        sent = numbers, query, body
         result = await route.handler(
-            AppRequest(
-                login.app, shop, self._inventory, site, numbers, query, body, refused
-            )
+            AppRequest(login.app, shop, self._inventory, site, *sent, refused, ignored)
         )
         headers = {}
         if isinstance(result, Page):

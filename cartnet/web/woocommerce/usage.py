@@ -1,15 +1,21 @@
-"""Records each app's last use and its refused requests, for the owner's page."""
+"""Records each app's last use, refused requests and ignored fields, for the owner."""
 
 from __future__ import annotations
 
+import re
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
+from msgspec.structs import replace
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.apps.calls import RECORD_APP_USE, RecordAppUseArgs
-from cartnet.shop.accounts.apps.machine import APP_REFUSALS_MAX, AppRefusal
+from cartnet.shop.accounts.apps.machine import (
+    APP_REFUSALS_MAX,
+    AppRefusal,
+    latest_ignored,
+)
 from cartnet.shop.api.sender import send
 
 if TYPE_CHECKING:
@@ -22,6 +28,7 @@ if TYPE_CHECKING:
 _INTERVAL_SECONDS: Final = 60
 _REQUEST_BYTES: Final = 100
 _MESSAGE_BYTES: Final = 250
+_KEY: Final = re.compile(r"(c[ks]_)[0-9a-f]{40}")
 
 
 class UsageRecorder:
@@ -33,16 +40,22 @@ class UsageRecorder:
         self._unsaved: dict[str, RecordAppUseArgs] = {}
         self._timers: dict[str, IDelayedCall] = {}
 
-    def record(self, token: str, request: str, errors: list[WooError]) -> None:
+    def record(
+        self, token: str, request: str, errors: list[WooError], ignored: list[str]
+    ) -> None:
         """Record a request. ``token`` is the hash of the app's API token."""
         now, request = int(self._environment.wall()), _cut(request, _REQUEST_BYTES)
-        refusals = self._unsaved[token].refusals if token in self._unsaved else ()
-        refusals += tuple(
+        use = self._unsaved.get(token) or RecordAppUseArgs(token, now, ())
+        refusals = use.refusals + tuple(
             AppRefusal(now, request, each.status, _cut(each.message, _MESSAGE_BYTES))
             for each in errors
         )
+        parts = (use.ignored or ()) + tuple(
+            AppRefusal(now, request, 200, _cut(each, _MESSAGE_BYTES))
+            for each in list(dict.fromkeys(ignored))[:APP_REFUSALS_MAX]
+        )
         self._unsaved[token] = RecordAppUseArgs(
-            token, now, refusals[-APP_REFUSALS_MAX:]
+            token, now, refusals[-APP_REFUSALS_MAX:], latest_ignored(parts) or None
         )
         if token not in self._timers:
             self._flush(token)
@@ -61,7 +74,11 @@ class UsageRecorder:
     async def _save(self, use: RecordAppUseArgs) -> None:
         with suppress(ApiError):  # The record is only informative.
             await send(self._inventory.call, RECORD_APP_USE.bind(use), resend=True)
+            return
+        if use.ignored:  # The inventory refuses these until it has been upgraded.
+            await self._save(replace(use, ignored=None))
 
 
 def _cut(text: str, size: int) -> str:
-    return text.encode()[:size].decode(errors="ignore")
+    """Shorten a text, and remove any key that a client has put in the wrong place."""
+    return _KEY.sub(r"\1…", text).encode()[:size].decode(errors="ignore")

@@ -78,6 +78,21 @@ def to_flag(name: str, value: object) -> bool:
     return flag
 
 
+def is_changed(written: object, current: object) -> bool:
+    """Return whether a written value differs. Missing and null keys keep theirs."""
+    if isinstance(written, list) and isinstance(current, list | tuple):
+        return len(written) != len(current) or any(map(is_changed, written, current))
+    if isinstance(written, dict) and isinstance(current, dict):
+        return any(
+            is_changed(written.get(key), each) for key, each in current.items()
+        ) or (written.keys().isdisjoint(current) and any(written.values()))
+    if written is None or not (written or current):
+        return False
+    if isinstance(current, int) and isinstance(written, str):
+        return written.lower() != str(current).lower()
+    return written != current
+
+
 class Site(NamedTuple):
     """The shop's address, without a trailing slash, and its settings."""
 
@@ -198,6 +213,7 @@ class AppRequest:
 
     :ivar path: The numbers in the path, by the names in the route's pattern.
     :ivar refused: The errors of a batch's entries, which are shown to the owner.
+    :ivar ignored: The messages of :meth:`ignore`.
     """
 
     app: App
@@ -208,6 +224,30 @@ class AppRequest:
     query: Query
     body: Mapping[str, Any]
     refused: list[WooError]
+    ignored: list[str]
+
+    def ignore(self, message: str) -> None:
+        """Tell the owner about a part of the request that has no effect.
+
+        Equal messages are listed once, so leave out the ids of orders and products.
+        """
+        self.ignored.append(message)
+
+    def ignore_other_fields(
+        self, noun: str, current: Mapping[str, Any], known: Collection[str]
+    ) -> None:
+        """Call :meth:`ignore` for each field that the body would change in vain.
+
+        :param noun: The kind of entry, in the plural, such as "orders".
+        :param current: The entry before the request, as the app would read it.
+        :param known: The fields that the handler applies, and those that are read-only
+            in WooCommerce too, and therefore differ in an outdated copy.
+        """
+        for name, value in self.body.items():
+            if name in known or name in ("id", "context") or name.startswith("_"):
+                continue
+            if is_changed(value, current.get(name)):
+                self.ignore(f"The field {name[:60]} of {noun} was ignored.")
 
     async def send(self, call: BoundCall[T]) -> T:
         """Send a public call with the app's rights."""
@@ -248,7 +288,7 @@ async def run_batch(
 
     async def run(verb: str, entry: object) -> object:
         body = entry if isinstance(entry, dict) else {"id": entry}
-        number = 0
+        number, ignored_before = 0, len(request.ignored)
         try:
             if verb != "create":
                 number = to_integer("id", body.get("id"))
@@ -261,6 +301,7 @@ async def run_batch(
             if error.status == 503:
                 raise  # Clients repeat a failed request, but not a failed entry.
             request.refused.append(error)
+            del request.ignored[ignored_before:]
             return {"id": number, "error": error.body}
 
     results = {}

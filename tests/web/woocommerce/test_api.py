@@ -20,6 +20,7 @@ async def _list(request: AppRequest) -> object:
 
 
 async def _echo(request: AppRequest) -> object:
+    request.ignore_other_fields("things", {"size": 1, "tags": ()}, ("name", "fail"))
     if code := request.body.get("fail"):
         raise ApiError(code, "It failed.")
     return {**request.body, **request.path}
@@ -157,3 +158,23 @@ class ApiTests(AppTestCase):
             [each["request"] for each in self.app()["refusals"]],
             [f"GET /wp-json/wc/v3/reports/{number}" for number in range(10, 30)],
         )
+
+    def test_ignored_fields_are_listed_once_and_displace_no_refusal(self) -> None:
+        self.wc("PUT", "things/1", {"lost": 1, "fail": "conflict"})
+        self.wc("PUT", "things/1", {"name": "x", "size": "1", "tags": [], "new": ""})
+        update = [{"id": 1, "tags": [1]}, {"id": 2, "lost": 1, "fail": "conflict"}]
+        self.wc("PUT", "things/batch", {"update": update})
+        for number in range(60):
+            self.console.clock.advance(2)
+            self.assertEqual(
+                self.wc("PUT", f"things/{number}", {"size": 0}).status, 200
+            )
+        self.console.clock.advance(60)
+        self.assertEqual(
+            [(each["request"][-6:], each["message"]) for each in self.app()["ignored"]],
+            [
+                ("/batch", "The field tags of things was ignored."),
+                ("ngs/59", "The field size of things was ignored."),
+            ],
+        )
+        self.assertEqual(len(self.app()["refusals"]), 2)

@@ -14,7 +14,7 @@ from cartnet.shop.accounts.apps.machine import AppRefusal, Scope
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, Timestamp, TokenName
-from cartnet.shop.api.marks import Logged, Trusted
+from cartnet.shop.api.marks import Logged, Needs, Trusted
 
 _Scope = Annotated[Scope, msgspec.Meta(description="read, write or read_write")]
 _Refusals = Annotated[
@@ -35,10 +35,11 @@ class FindAppKeysArgs(Arguments, frozen=True):
     app_key: Hash
 
 
-class RecordAppUseArgs(Arguments, frozen=True):
+class RecordAppUseArgs(Arguments, frozen=True, omit_defaults=True):
     token: Hash
     used_at: Timestamp
     refusals: _Refusals
+    ignored: Annotated[_Refusals | None, Needs(versions.V10, "ignored fields")] = None
 
 
 class NewAppKey(msgspec.Struct, frozen=True):
@@ -64,7 +65,7 @@ LIST_APPS: Final = Call(
     "list_apps",
     NoArguments,
     "operator",
-    "List the apps, with their last use and refused requests",
+    "List the apps, with their last use, refused requests and ignored fields",
     machine.Apps,
     http="GET /apps",
     group="session",
@@ -88,7 +89,7 @@ RECORD_APP_USE: Final = Call(
     group="inventory",
     command=machine.RecordAppUse,
     count_nested_keys=lambda args: (
-        len(args.refusals) * len(AppRefusal.__struct_fields__)
+        len(args.refusals + (args.ignored or ())) * len(AppRefusal.__struct_fields__)
     ),
 )
 

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Final, Literal, cast
+from collections.abc import Iterable
+from typing import Annotated, Final, Literal, cast
 
 import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command, CommandRejected
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import staff_rules
@@ -20,7 +22,7 @@ from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.results import NEEDS_VERSION, NoResult
 
 APP_REFUSALS_MAX: Final = 20
-"""The number of refused requests that are kept for each app."""
+"""The number of refused requests, and of ignored fields, that are kept for each app."""
 
 _NEVER: Final = 253_402_300_799  # The end of the year 9999.
 
@@ -35,7 +37,10 @@ Scope = Literal["read", "write", "read_write"]
 
 
 class AppRefusal(msgspec.Struct, frozen=True):
-    """A refused request. ``request`` is its method and path, without the query."""
+    """A refused request, or with the status 200 an ignored part of a request.
+
+    :ivar request: The method and path, without the query.
+    """
 
     at: int
     request: str
@@ -43,8 +48,8 @@ class AppRefusal(msgspec.Struct, frozen=True):
     message: str
 
 
-class App(msgspec.Struct, frozen=True):
-    """A connected app. Its refusals are listed oldest first."""
+class App(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A connected app. ``refusals`` and ``ignored`` are listed oldest first."""
 
     name: str
     scope: Scope
@@ -52,6 +57,7 @@ class App(msgspec.Struct, frozen=True):
     created_at: int
     used_at: int | None
     refusals: tuple[AppRefusal, ...]
+    ignored: tuple[AppRefusal, ...] = ()
 
 
 class Apps(msgspec.Struct, frozen=True):
@@ -90,6 +96,13 @@ class RecordAppUse(Command, frozen=True, tag="record_app_use"):
     token: str
     used_at: int
     refusals: tuple[AppRefusal, ...]
+    ignored: Annotated[tuple[AppRefusal, ...] | None, Since(versions.V10)] = None
+
+
+def latest_ignored(entries: Iterable[AppRefusal]) -> tuple[AppRefusal, ...]:
+    """Keep each message once, so that a frequent one does not displace the others."""
+    latest = {each.message: each for each in sorted(entries, key=lambda e: e.at)}
+    return tuple(sorted(latest.values(), key=lambda each: each.at)[-APP_REFUSALS_MAX:])
 
 
 def list_apps(tables: Tables) -> Apps:
@@ -103,9 +116,14 @@ def find_keys(tables: Tables, app_key: str) -> list[StoredKey]:
 
 
 def _describe(row: ApiTokenRow) -> App:
-    refusals = msgspec.json.decode(row.refusals or "[]", type=tuple[AppRefusal, ...])
+    refusals, ignored = (
+        msgspec.json.decode(text or "[]", type=tuple[AppRefusal, ...])
+        for text in (row.refusals, row.ignored)
+    )
     scope, payments = cast("Scope", row.scope), "payments" in row.rights.split()
-    return App(row.name, scope, payments, row.created_at, row.used_at, refusals)
+    return App(
+        row.name, scope, payments, row.created_at, row.used_at, refusals, ignored
+    )
 
 
 def _create(
@@ -126,6 +144,11 @@ def _record_use(
     tables: Tables, index: int, now: int, command: RecordAppUse
 ) -> CommandResult:
     if row := tables.get(ApiTokenRow, command.token):
+        if command.ignored:
+            ignored = latest_ignored(_describe(row).ignored + command.ignored)
+            row = msgspec.structs.replace(
+                row, ignored=msgspec.json.encode(ignored).decode()
+            )
         distinct = dict.fromkeys(_describe(row).refusals + command.refusals)
         latest = sorted(distinct, key=lambda each: each.at)[-APP_REFUSALS_MAX:]
         refusals = msgspec.json.encode(latest).decode()

@@ -1,5 +1,5 @@
 // @ts-check
-// The Apps view: the keys for WooCommerce's API, their last use and their refused requests.
+// The Apps view: the keys for WooCommerce's API, their use, and what was refused or ignored.
 
 import { api } from "../../lib/api.js";
 import { copyButton } from "../../lib/clipboard.js";
@@ -15,7 +15,7 @@ import { findFreeName, paymentsField, SCOPES } from "./app_fields.js";
 /**
  * @typedef {{ at: number, request: string, message: string }} Refusal
  * @typedef {{ name: string, scope: string, payments: boolean, used_at: number | null,
- *   refusals: Refusal[] }} App
+ *   refusals: Refusal[], ignored?: Refusal[] }} App
  */
 
 /** The Apps view. */
@@ -29,6 +29,7 @@ export class Apps {
     this.problem = h("div", { role: "alert" });
     this.list = h("div", {});
     this.refusals = h("div", {});
+    this.ignored = h("div", {});
     this.connect = h(
       "button",
       { type: "button", class: "button primary", onclick: () => this.#connect() },
@@ -50,6 +51,12 @@ export class Apps {
         "Refused requests",
         "Look here if an app does not work. Requests appear within a minute.",
         this.refusals,
+      ),
+      section(
+        "ignored",
+        "Ignored changes",
+        "The app was told that these requests succeeded, but a part had no effect. Each reason appears once, with its latest request.",
+        this.ignored,
       ),
     );
     this.poller = new Poller(
@@ -90,8 +97,19 @@ export class Apps {
       ),
     ]);
     showTable(this.list, "Apps", ["Name", "Access", "Last used", ""], rows);
-    const refused = apps
-      .flatMap(({ name, refusals }) => refusals.map((each) => ({ name, ...each })))
+    this.#showRequests(this.refusals, "Refusals", apps, "refusals");
+    this.#showRequests(this.ignored, "Ignored changes", apps, "ignored");
+  }
+
+  /**
+   * @param {HTMLElement} parent
+   * @param {string} label
+   * @param {App[]} apps
+   * @param {"refusals" | "ignored"} list
+   */
+  #showRequests(parent, label, apps, list) {
+    const rows = apps
+      .flatMap((app) => (app[list] ?? []).map((each) => ({ name: app.name, ...each })))
       .sort((a, b) => b.at - a.at)
       .map(({ name, at, request, message }) => [
         name,
@@ -99,7 +117,7 @@ export class Apps {
         wrapped(request),
         wrapped(message),
       ]);
-    showTable(this.refusals, "Refusals", ["App", "Time", "Request", "Reason"], refused);
+    showTable(parent, label, ["App", "Time", "Request", "Reason"], rows);
   }
 
   #connect() {
