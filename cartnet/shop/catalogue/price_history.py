@@ -88,7 +88,7 @@ def with_history(old: ItemRow | None, new: ItemRow, schedule: Schedule) -> ItemR
         # Without a history, the item would seem to have been offered before the sales
         # that have already begun, and during them.
         begun = (each for each in schedule.sales if each.starts_at < schedule.at)
-        if sale_prices.first_match(new, begun) is None:
+        if not any(sale_prices.is_selected(new, each.selection) for each in begun):
             return new
         old = replace(new, removed=1)
     if _price_inputs(old) == _price_inputs(new):
@@ -122,17 +122,17 @@ def _replay(row: ItemRow, schedule: Schedule, start: int, end: int) -> Iterator[
         yield Period(end, None)
         return
     sales = [
-        sale
+        (sale, sale.end_for(row) or end)
         for sale in schedule.sales
         if sale.starts_at < end
         and sale.state_at(start) != "ended"
         and sale_prices.is_selected(row, sale.selection)
     ]
-    times = {time for sale in sales for time in (sale.starts_at, sale.ends_at or end)}
+    times = {time for sale, ends_at in sales for time in (sale.starts_at, ends_at)}
     ends = [*sorted(time for time in times if start < time < end), end]
     prices = [row.price] * len(ends)
-    for sale in reversed(sales):  # A sale with precedence overwrites the others.
-        first, stop = bisect(ends, sale.starts_at), bisect(ends, sale.ends_at or end)
+    for sale, ends_at in reversed(sales):  # A sale with precedence overwrites others.
+        first, stop = bisect(ends, sale.starts_at), bisect(ends, ends_at)
         prices[first:stop] = [sale.reduce(row.price)] * (stop - first)
     yield from map(Period, ends, prices)
 

@@ -7,13 +7,15 @@ starts and ends for all its items at once. All times are wall-clock Unix seconds
 from __future__ import annotations
 
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Annotated, Final, Literal, NamedTuple, TypeVar
 
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.arithmetic import parse_percent, percent_of
 from cartnet.replication.objects import group
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.catalogue.details import ItemChange
 from cartnet.shop.catalogue.tables import CURRENT_SALES, ItemRow, SalesRow
 from cartnet.shop.discounts.selection import Selection
@@ -32,7 +34,14 @@ _LATE_WRITE_BACK_SECONDS: Final = 24 * 3600
 _NOTICE_INTERVAL_SECONDS: Final = 3600
 
 
-class DatedSale(msgspec.Struct, frozen=True):
+class Exclusion(msgspec.Struct, frozen=True):
+    """Items that a sale has not reduced since ``starts_at``, which lies in the past."""
+
+    starts_at: int
+    selection: Selection
+
+
+class DatedSale(msgspec.Struct, frozen=True, omit_defaults=True):
     """A percentage off some items, from ``starts_at`` until just before ``ends_at``."""
 
     sale: str
@@ -40,6 +49,25 @@ class DatedSale(msgspec.Struct, frozen=True):
     starts_at: int
     ends_at: int | None
     selection: Selection
+    exclusions: Annotated[tuple[Exclusion, ...], Since(versions.V10)] = ()
+
+    def applies_to(self, row: ItemRow) -> bool:
+        """Return whether the sale selects a stored item, and does not exclude it."""
+        return is_selected(row, self.selection) and self._excluded_at(row) is None
+
+    def end_for(self, row: ItemRow) -> int | None:
+        """Return when the sale ends for a selected item, or None if it has no end.
+
+        For an item that was excluded from the beginning, that is ``starts_at``.
+        """
+        excluded_at = self._excluded_at(row)
+        return self.ends_at if excluded_at is None else max(excluded_at, self.starts_at)
+
+    def _excluded_at(self, row: ItemRow) -> int | None:
+        for exclusion in self.exclusions:
+            if is_selected(row, exclusion.selection):
+                return exclusion.starts_at
+        return None
 
     def state_at(self, time: int) -> SaleState:
         if time < self.starts_at:
@@ -109,9 +137,9 @@ def is_selected(row: ItemRow, selection: Selection) -> bool:
 
 
 def first_match(row: ItemRow, sales: Iterable[DatedSale]) -> DatedSale | None:
-    """Return the first of ``sales`` that selects a stored item, if any."""
+    """Return the first of ``sales`` that applies to a stored item, if any."""
     for sale in sales:
-        if is_selected(row, sale.selection):
+        if sale.applies_to(row):
             return sale
     return None
 
@@ -119,7 +147,7 @@ def first_match(row: ItemRow, sales: Iterable[DatedSale]) -> DatedSale | None:
 def reduced(row: ItemRow, schedule: Schedule) -> ItemRow:
     """Return an item with the prices that customers see. Never store the result.
 
-    If no running sale selects the item, the result is ``row`` itself.
+    If no running sale applies to the item, the result is ``row`` itself.
     """
     sale = first_match(row, schedule.running)
     if sale is None:
@@ -149,8 +177,7 @@ def _is_sale_price(tables: Tables, row: ItemRow, price: int) -> bool:
     # Reads follow a sale's start or end a moment later than commands do.
     sales = schedule(tables).running + schedule(tables, command_time(tables)).running
     return any(
-        sale.reduce(row.price) == price and is_selected(row, sale.selection)
-        for sale in sales
+        sale.reduce(row.price) == price and sale.applies_to(row) for sale in sales
     )
 
 
@@ -168,11 +195,13 @@ def report_write_back(tables: Tables, old: ItemRow | None, price: int | None) ->
     ended = (
         sale
         for sale in to_schedule(row).sales
-        if sale.ends_at is not None
-        and now - _LATE_WRITE_BACK_SECONDS < sale.ends_at <= row.shown_at
-        and sale.reduce(old.price) == price
+        if sale.reduce(old.price) == price
+        and is_selected(old, sale.selection)
+        and (end := sale.end_for(old)) is not None
+        and now - _LATE_WRITE_BACK_SECONDS < end <= row.shown_at
+        and (end > sale.starts_at or sale.applies_to(old))
     )
-    if sale := first_match(old, ended):
+    if sale := next(ended, None):
         tables.put(replace(row, notified_at=now))
         details = {"sale": sale.sale, "item": old.item, "price": str(old.price)}
         log_time = group.time_at(tables, 0)

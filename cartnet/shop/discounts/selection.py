@@ -28,14 +28,17 @@ _ENTRIES: Final = Meta(
     max_length=SELECTION_ENTRIES_MAX,
     description=f"a list of at most {SELECTION_ENTRIES_MAX} names",
 )
+Categories = Annotated[tuple[Category, ...], _ENTRIES]
+Groups = Annotated[tuple[Label, ...], _ENTRIES]
+ItemIds = Annotated[tuple[ItemId, ...], _ENTRIES]
 
 
 class SelectionArgs(Arguments, frozen=True, kw_only=True):
     """Changes a selection. An absent field keeps its value, and ``[]`` clears it."""
 
-    categories: Annotated[tuple[Category, ...], _ENTRIES] | None = None
-    groups: Annotated[tuple[Label, ...], _ENTRIES] | None = None
-    items: Annotated[tuple[ItemId, ...], _ENTRIES] | None = None
+    categories: Categories | None = None
+    groups: Groups | None = None
+    items: ItemIds | None = None
     exclude_reduced: Flag | None = None
 
     def __post_init__(self) -> None:

@@ -34,6 +34,9 @@ _REWORDINGS: Final = {
     r"This shop needs the address's region to calculate the tax\.": (
         "This shop needs the address's region to calculate shipping and tax."
     ),
+    r"This sale is running, so only its end can change\. (.*)": (
+        r"This sale is running, so only its end and its exclusions can change. \1"
+    ),
     r"Nothing has to be paid back for this order\.": "No refund is due for this order.",
     r"The names of all items, .* too long together: (\d+) bytes of (\d+)\.": (
         r"The catalogue is too large: its names, categories and picture URLs would take"

@@ -9,12 +9,13 @@ from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.base.arithmetic import parse_percent
+from cartnet.base.categories import category_path
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import ItemId, SingleLine, Timestamp
-from cartnet.shop.api.marks import Logged, Trusted
-from cartnet.shop.discounts.selection import SelectionArgs
+from cartnet.shop.api.marks import Logged, Needs, Trusted
+from cartnet.shop.discounts.selection import Categories, Groups, ItemIds, SelectionArgs
 from cartnet.shop.sales import rules
 from cartnet.shop.sales.commands import PutSale, RemoveSale
 from cartnet.shop.sales.results import ListedSale, ListedSales
@@ -27,6 +28,7 @@ SalePercent = Annotated[
         description='a percentage below 100 as a string, such as "12.5"',
     ),
 ]
+_EXCLUSION: Final = Needs(versions.V10, "the exclusions")
 
 
 class PutSaleArgs(SelectionArgs, frozen=True):
@@ -34,6 +36,9 @@ class PutSaleArgs(SelectionArgs, frozen=True):
     percent: Logged[SalePercent]
     starts_at: Timestamp | None = None
     ends_at: Timestamp | None = None
+    excluded_categories: Annotated[Categories, _EXCLUSION] | None = None
+    excluded_groups: Annotated[Groups, _EXCLUSION] | None = None
+    excluded_items: Annotated[ItemIds, _EXCLUSION] | None = None
     by: Trusted[SingleLine] | None = None
 
     @override
@@ -43,6 +48,15 @@ class PutSaleArgs(SelectionArgs, frozen=True):
             raise ValueError("percent must be more than 0")
         if self.ends_at is not None and self.ends_at <= (self.starts_at or 0):
             raise ValueError("ends_at must be later than starts_at")
+        if not all(map(category_path, self.excluded_categories or ())):
+            raise ValueError("excluded_categories must not contain a blank name")
+        if not all(self.excluded_groups or ()):
+            raise ValueError("excluded_groups must not contain a blank name")
+
+    def required_version(self) -> int:
+        """Return the format version that all processes need for this sale."""
+        given = [getattr(self, name) for name in PutSale.optional_key_fields]
+        return versions.V9 if all(each is None for each in given) else versions.V10
 
 
 class RemoveSaleArgs(Arguments, frozen=True):
@@ -54,14 +68,15 @@ PUT_SALE: Final = Call(
     "put_sale",
     PutSaleArgs,
     "staff",
-    "Start or schedule a sale, or change one. Once it runs, only `ends_at` may change",
+    "Start or schedule a sale, or change one. Once it runs, it may only get another"
+    " `ends_at` and further exclusions",
     ListedSale,
     http="PUT /sales/{sale}",
     errors=("not_found", "conflict", "too_large"),
     right="catalogue",
     group="inventory",
     command=PutSale,
-    shuts_out_older=True,
+    shuts_out_older=PutSaleArgs.required_version,
 )
 
 LIST_SALES: Final = Call(

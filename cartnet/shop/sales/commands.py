@@ -3,19 +3,20 @@
 from __future__ import annotations
 
 from hashlib import sha256
-from typing import Any
+from typing import Annotated, Any
 
 import msgspec
 from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.catalogue.commands import CHANGES_ANY_ITEM
-from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.machines.commands import KeyedCommand, StaffCommand
 
 
-class PutSale(KeyedCommand, frozen=True, tag="put_sale"):
-    """Create a sale, change a scheduled one, or move the end of a running one."""
+class PutSale(StaffCommand, frozen=True, tag="put_sale"):
+    """Create or change a sale. A running one takes only a new end and exclusions."""
 
     since = versions.V9
     call = "put_sale"
@@ -23,6 +24,7 @@ class PutSale(KeyedCommand, frozen=True, tag="put_sale"):
         *("sale", "percent", "starts_at", "ends_at"),
         *("categories", "groups", "items", "exclude_reduced"),
     )
+    optional_key_fields = ("excluded_categories", "excluded_groups", "excluded_items")
     locks = CHANGES_ANY_ITEM
 
     sale: str
@@ -34,6 +36,9 @@ class PutSale(KeyedCommand, frozen=True, tag="put_sale"):
     items: tuple[str, ...] | None = None
     exclude_reduced: bool | None = None
     by: str | None = None
+    excluded_categories: Annotated[tuple[str, ...] | None, Since(versions.V10)] = None
+    excluded_groups: Annotated[tuple[str, ...] | None, Since(versions.V10)] = None
+    excluded_items: Annotated[tuple[str, ...] | None, Since(versions.V10)] = None
 
     @override
     def key_arguments(self) -> list[Any]:

@@ -24,6 +24,9 @@ class ListedSale(msgspec.Struct, frozen=True, omit_defaults=True):
     groups: tuple[str, ...] = ()
     items: tuple[str, ...] = ()
     exclude_reduced: bool = False
+    excluded_categories: tuple[str, ...] = ()
+    excluded_groups: tuple[str, ...] = ()
+    excluded_items: tuple[str, ...] = ()
 
 
 class ListedSales(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -14,6 +14,7 @@ from msgspec.structs import asdict, replace
 from cartnet.base.arithmetic import normalise_percent
 from cartnet.base.limits import CLOCK_SKEW_SECONDS_MIN
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import price_history, size
 from cartnet.shop.catalogue.sale_prices import DatedSale, Schedule, schedule
 from cartnet.shop.catalogue.tables import CURRENT_SALES, ReloadRow, SalesRow
@@ -23,13 +24,13 @@ from cartnet.shop.discounts.selection import (
     TOO_MANY_ENTRIES,
 )
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.sales import exclusions
 from cartnet.shop.sales.results import ListedSale, ListedSales
 from cartnet.shop.settings import rules as settings
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from cartnet.replication.objects.commands import CommandRejected
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.sales.commands import PutSale
 
@@ -43,6 +44,12 @@ UNKNOWN: Final = stored_rejection("not_found", "There is no such sale.")
 _RUNNING: Final = stored_rejection(
     "conflict",
     "This sale is running, so only its end can change. End it, and start a new one.",
+    {"state": "running"},
+)
+_LOSES_EXCLUSION: Final = stored_rejection(
+    "conflict",
+    "This sale is running, so what it excludes must stay excluded. To reduce those"
+    " items too, start another sale for them.",
     {"state": "running"},
 )
 _ENDED: Final = stored_rejection(
@@ -81,8 +88,19 @@ def list_all(tables: Tables) -> ListedSales:
 
 
 def _to_response(sale: DatedSale, at: int) -> ListedSale:
-    terms = sale.percent, sale.starts_at, sale.ends_at
-    return ListedSale(sale.sale, sale.state_at(at), *terms, **asdict(sale.selection))
+    terms, excluded = (
+        (sale.percent, sale.starts_at, sale.ends_at),
+        exclusions.merged(sale),
+    )
+    return ListedSale(
+        sale.sale,
+        sale.state_at(at),
+        *terms,
+        **asdict(sale.selection),
+        excluded_categories=excluded.categories,
+        excluded_groups=excluded.groups,
+        excluded_items=excluded.items,
+    )
 
 
 def put(
@@ -91,30 +109,48 @@ def put(
     """Create or change a sale, or return the reason for rejecting the command."""
     at, sales = _sale_time(tables, now), _by_name(schedule(tables))
     old = sales.get(command.sale)
-    state = "scheduled" if old is None else old.state_at(at)
+    new = _updated(old, command, at)
+    if isinstance(new, CommandRejected):
+        return new
+    if old and old.state_at(at) == "ended":
+        return None
+    sales[new.sale] = new
+    may_grow = not old or at < old.starts_at or new.exclusions != old.exclusions
+    if may_grow and not _make_room(sales, at):
+        return _FULL
+    _store(tables, index, at, sales.values())
+    return None
+
+
+def _updated(
+    old: DatedSale | None, command: PutSale, at: int
+) -> DatedSale | CommandRejected:
+    """Return a sale as a command would leave it at the time ``at``."""
     earliest = at if old is None else min(at, old.starts_at)
+    excluded = exclusions.requested(old, command)
     new = DatedSale(
         command.sale,
         normalise_percent(command.percent),
         max(command.starts_at or 0, earliest),
         command.ends_at,
         (EVERYTHING if old is None else old.selection).updated(command),
+        exclusions.starting_at(0, excluded),
     )
-    if new.selection.entry_count > SELECTION_ENTRIES_MAX:
+    if max(new.selection.entry_count, excluded.entry_count) > SELECTION_ENTRIES_MAX:
         return TOO_MANY_ENTRIES
-    if state == "ended":
-        return None if new == old else _ENDED
-    if old and state == "running" and new != replace(old, ends_at=new.ends_at):
+    if old is None or old.state_at(at) == "scheduled":
+        return _END_HAS_PASSED if new.state_at(at) == "ended" else new
+    before = exclusions.merged(old)
+    added = exclusions.starting_at(at, exclusions.difference(excluded, before))
+    loses_exclusion = exclusions.difference(before, excluded).entry_count > 0
+    new = replace(new, exclusions=old.exclusions + added)
+    if old.state_at(at) == "ended":
+        return old if new == old and not loses_exclusion else _ENDED
+    if new != replace(old, ends_at=new.ends_at, exclusions=new.exclusions):
         return _RUNNING
-    if new.state_at(at) == "ended":
-        if state == "scheduled":
-            return _END_HAS_PASSED
-        new = replace(new, ends_at=at)
-    sales[new.sale] = new
-    if state == "scheduled" and not _make_room(sales, at):
-        return _FULL
-    _store(tables, index, at, sales.values())
-    return None
+    if loses_exclusion:
+        return _LOSES_EXCLUSION
+    return replace(new, ends_at=at) if new.state_at(at) == "ended" else new
 
 
 def _make_room(sales: dict[str, DatedSale], at: int) -> bool:

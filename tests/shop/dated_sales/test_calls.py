@@ -71,9 +71,33 @@ def test_first_use_needs_version_9_and_shuts_out_older_processes(market, call, a
     assert inventory.query(minimum_version) == versions.V9
 
 
+def test_exclusion_shuts_out_the_processes_that_would_ignore_it(market):
+    inventory = market.groups["it"]
+    put = partial(market.ask, "put_sale", market.operator, sale="s", percent="80")
+    put()
+    assert inventory.query(minimum_version) == versions.V9
+    assert market.ask("find_items", sort="-price")["items"][0]["id"] == "C"
+    inventory.version = versions.V9
+    with pytest.raises(ApiError) as refused:
+        put(excluded_items=["B"])
+    assert refused.value.code == "unavailable"
+    inventory.version = versions.V10
+    assert put(excluded_items=["B"], key="k")["excluded_items"] == ["B"]
+    assert inventory.query(minimum_version) == versions.V10
+    with pytest.raises(ApiError, match="key"):
+        put(excluded_items=["B", "C"], key="k")
+
+    market.run(2)
+    ada = market.log_in("s1", "ada")
+    market.ask("add_to_cart", ada, item="B", quantity=1)
+    assert market.ask("checkout", ada)["total"] == 250
+    assert market.ask("find_items", sort="-price")["items"][0]["id"] == "B"
+
+
 def test_invalid_arguments(market):
     invalid = [("put_sale", {"sale": "s", "percent": p}) for p in ("0", "100", 5, "-1")]
-    for args in ({"starts_at": 5, "ends_at": 5}, {"categories": [" "]}):
+    blanks = {"excluded_categories": [" "]}, {"excluded_groups": [""]}
+    for args in ({"starts_at": 5, "ends_at": 5}, {"categories": [" "]}, *blanks):
         invalid.append(("put_sale", {"sale": "s", "percent": "5", **args}))
     for paths in (["a\nb"], list("0123456789"), ["ü" * 251] * 3):
         change = {"extra_categories": paths}
