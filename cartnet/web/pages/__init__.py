@@ -2,6 +2,7 @@
 
 Read in this order::
 
+    colour_fallbacks.py  makes colours work in browsers without light-dark()
     accent_styles.py     the style sheet for the shop's accent colour
     script_constants.py  the limits and lists that the scripts import
     theme_markup.py      checks a theme's CSS and HTML

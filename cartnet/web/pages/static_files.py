@@ -26,6 +26,7 @@ from cartnet.config.shop import ShopConfig
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.pages.accent_styles import accent_styles
 from cartnet.web.pages.bundles import bundles
+from cartnet.web.pages.colour_fallbacks import add_colour_fallbacks
 from cartnet.web.pages.script_constants import constants_module
 
 if TYPE_CHECKING:
@@ -156,6 +157,9 @@ class StaticFiles:
             and not path.is_relative_to(folder / "sample")
             and path.suffix not in (".po", ".pot")
         }
+        for name, body in found.items():
+            if name.endswith(".css"):
+                found[name] = add_colour_fallbacks(body)
         found["generated/constants.js"] = constants_module()
         found |= bundles(found)
         pages = [name for name in found if name.endswith(".html")]
@@ -202,8 +206,8 @@ class StaticFiles:
         if version != self.version:
             return None
         if accent := _ACCENT.fullmatch(name):
-            styles = accent_styles(f"#{accent[1]}")
-            return StaticFile.build(name, styles.encode(), _CACHE_FOREVER)
+            styles = add_colour_fallbacks(accent_styles(f"#{accent[1]}").encode())
+            return StaticFile.build(name, styles, _CACHE_FOREVER)
         if language := _CATALOGUE.fullmatch(name):
             # A request can name any language tag. Use the closest translation, so that
             # only a few modules are ever built.

@@ -13,6 +13,7 @@ from typing import Final
 
 from cartnet.config.ini_text import decode
 from cartnet.replication.storage.owner import StartError
+from cartnet.web.pages.colour_fallbacks import add_colour_fallbacks
 from cartnet.web.pages.theme_markup import SlotParser, check_styles
 
 THEME_BYTES_MAX: Final = 32 * 1024**2
@@ -56,6 +57,8 @@ def load_theme(folder: Path) -> Theme:
     with _errors_in(folder):
         found = _read_files(folder)
     files = {name: body for name, body in found.items() if name not in _SLOTS}
+    if "theme.css" in files:
+        files["theme.css"] = add_colour_fallbacks(files["theme.css"])
     digest = sha256()
     for name, body in files.items():
         digest.update(sha256(os.fsencode(name)).digest() + sha256(body).digest())

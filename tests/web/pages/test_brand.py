@@ -102,6 +102,7 @@ class BrandTests(PagesTestCase):
         self.assertIn(MARKUP, page.texts("footer//p"))
         self.assertIn(LOGO, page.values("header//img", "src")[0])
         styles = page.values("link[@rel='stylesheet']", "href")[-1]
-        self.assertIn(b"--accent-fill: light-dark(#1a7f5a,", self.get(styles))
+        self.assertIn(b"light-dark(#1a7f5a,", self.get(styles))
+        self.assertIn(b"var(--if-light, #1a7f5a)", self.get(styles))
         icon = self.console.request("GET", "/favicon.ico").headers["location"]
         self.assertEqual(page.values("link[@rel='icon']", "href"), [icon])

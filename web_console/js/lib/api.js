@@ -62,8 +62,11 @@ export async function api(
   if (body !== undefined) headers["Content-Type"] = "application/json";
   if (key !== undefined) headers["Idempotency-Key"] = key;
   if (accessKey) headers["Access-Key"] = accessKey;
-  const signals = [AbortSignal.timeout(timeout)];
-  if (signal) signals.push(signal);
+  signal?.throwIfAborted();
+  const request = new AbortController();
+  const abort = () => request.abort(signal?.reason);
+  const timer = setTimeout(abort, timeout);
+  signal?.addEventListener("abort", abort);
   let response, text;
   try {
     response = await fetch(BASE + path, {
@@ -72,13 +75,16 @@ export async function api(
       body: body === undefined ? undefined : JSON.stringify(body),
       cache: "no-store",
       credentials: "same-origin",
-      signal: AbortSignal.any(signals),
+      signal: request.signal,
     });
     text = await response.text();
   } catch (error) {
     if (signal?.aborted) throw error;
     notifyListeners("network", method, path);
     throw new ApiError("network", "The server did not respond. Check your connection.");
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener("abort", abort);
   }
   const result = parseJson(text);
   if (response.ok) {

@@ -148,11 +148,9 @@ export class KeyedList {
 
 // Move or insert a row. moveBefore() keeps the focus; in browsers without it, show() restores it.
 function moveRow(parent, element, next) {
-  if (element.parentNode === parent && parent.moveBefore) {
-    parent.moveBefore(element, next);
-  } else {
-    parent.insertBefore(element, next);
-  }
+  // compatible: insertBefore() takes its place.
+  const move = (element.parentNode === parent && parent.moveBefore) || parent.insertBefore;
+  move.call(parent, element, next);
 }
 
 /** Return a function that schedules `draw` for the next frame, at most once per frame. */

@@ -4,7 +4,7 @@
 
 const INVISIBLE = /[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]/g;
 const DIGIT = /\p{Nd}/u;
-const GROUP_SEPARATORS = /(?<=\d)[ '’`´_٬](?=\d{3}(?!\d))/g;
+const GROUP_SEPARATORS = /(\d)[ '’`´_٬](?=\d{3}(?!\d))/g;
 // Includes Indian grouping: 1,00,000.
 const THOUSANDS = /^\d*$|^[1-9]\d{0,2}([.,'])(\d{2,3}\1)*\d{3}$/;
 const CURRENCY_WORDS = "[Kk]r|Kč|zł|S?[Ff]r|R[s$]|Ft|lei|лв|руб|円|元|chf|[Ee]uro?|gbp|usd";
@@ -36,6 +36,15 @@ export const EMAIL_INPUT = {
 /** Normalise an email address, including one typed on a Chinese or Japanese keyboard. */
 export function normaliseEmail(text) {
   return normaliseText(text).replaceAll("。", ".");
+}
+
+/** Parse an absolute URL. Returns null if the text is not one. */
+export function parseUrl(text) {
+  try {
+    return new URL(text);
+  } catch {
+    return null;
+  }
 }
 
 /** Parse an unsigned integer. Returns null if the text is not one. */
@@ -94,7 +103,7 @@ function toAscii(text) {
  * single separator followed by three digits is a thousands separator, unless `decimals` is 3.
  */
 function parseScaled(text, decimals) {
-  const digits = text.replace(GROUP_SEPARATORS, "'");
+  const digits = text.replace(GROUP_SEPARATORS, "$1'");
   const [, before, separator, after] = /^(.*)([.,])(\d+)$/.exec(digits) ?? [];
   const hasFraction =
     separator && !before.includes(separator) && (decimals === 3 || !THOUSANDS.test(digits));

@@ -2,6 +2,9 @@
 
 let failureNotice = null;
 
+// Safari 16 lacks the media feature `scripting`.
+document.documentElement.dataset.script = "";
+
 // The server cannot see that an address such as /#/cart names another view. Hide the products that
 // it has sent, until main.js has drawn that view.
 if (/^#\/./.test(location.hash)) document.documentElement.dataset.scriptView = "";

@@ -47,8 +47,9 @@ const BY_REASON = {
 /** Return the argument that an error refers to, such as `address.postcode`, or null. */
 export function fieldOf(error) {
   // A process of an earlier release names an argument that it does not know only in its message.
-  const named = /^contact\.\w+|(?<=has no argument .)(billing_address|vat_id)/;
-  return error.details.field ?? error.message.match(named)?.[0] ?? null;
+  const named = /^(contact\.\w+)|has no argument .(billing_address|vat_id)/;
+  const [, contactField, argument] = named.exec(error.message) ?? [];
+  return error.details.field ?? contactField ?? argument ?? null;
 }
 
 /** Return the message for an error's reason, or undefined if it has no message of its own. */

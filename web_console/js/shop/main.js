@@ -37,7 +37,7 @@ const cart = new Cart(socket, session, inventory);
 const checkout = new Checkout(session, cart);
 const cartMerge = new CartMerge({ session, cart, checkout });
 const unpaidOrder = new UnpaidOrder(session, checkout);
-const wideScreen = matchMedia("(width >= 64rem)");
+const wideScreen = matchMedia("(min-width: 64rem)");
 
 const $ = (id) => document.getElementById(id);
 const main = $("main");

@@ -3,6 +3,7 @@
 
 import { ApiError, api } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
+import { parseUrl } from "../../lib/input.js";
 import { errorNotice } from "../error_notice.js";
 import { findFreeName, paymentsField, SCOPES } from "./app_fields.js";
 
@@ -21,8 +22,8 @@ export class AppApproval {
   opened(query) {
     const given = Object.fromEntries(query);
     const { app_name: title, scope, user_id } = given;
-    const callback = parseUrl(given.callback_url, /^https:/i);
-    const back = parseUrl(given.return_url, /^https?:/i);
+    const callback = parseUrlWithScheme(given.callback_url, /^https:/i);
+    const back = parseUrlWithScheme(given.return_url, /^https?:/i);
     if (!(title && user_id && Object.hasOwn(SCOPES, scope) && callback && back)) {
       const advice =
         "The app’s request is incomplete, or does not use HTTPS. Create its key under ";
@@ -81,6 +82,6 @@ export class AppApproval {
 }
 
 /** @type {(text: string, scheme: RegExp) => URL | null} */
-function parseUrl(text, scheme) {
-  return scheme.test(text) && URL.canParse(text) ? new URL(text) : null;
+function parseUrlWithScheme(text, scheme) {
+  return scheme.test(text) ? parseUrl(text) : null;
 }

@@ -63,38 +63,33 @@ export class CommandMenu {
     this.model = model;
     this.title = h("p", { class: "menu-title" });
     this.status = h("p", { class: "muted small" });
-    this.buttons = new CommandButtons(model, { onselect: () => this.element.hidePopover() });
+    this.buttons = new CommandButtons(model, { onselect: () => this.#close() });
     this.reason = h("p", { class: "faint small" }, NO_CHAOS);
     this.more = h("a", { class: "menu-more" }, "Details and log", icon("arrow"));
-    addEventListener("hashchange", () => this.element.hidePopover());
+    addEventListener("hashchange", () => this.#close());
+    addEventListener("keydown", ({ key }) => key === "Escape" && this.#close());
+    addEventListener("pointerdown", ({ target }) => this.element.contains(target) || this.#close());
     this.element = h(
-      "div",
-      {
-        class: "menu",
-        popover: "auto",
-        role: "dialog",
-        id: "command-menu",
-      },
+      "dialog",
+      { class: "menu", id: "command-menu" },
       this.title,
       this.status,
       this.buttons.element,
       this.reason,
       this.more,
     );
-    this.element.addEventListener("toggle", (event) => {
-      if (event.newState === "closed") this.#anchor?.setAttribute("aria-expanded", "false");
-    });
     model.subscribe(() => this.#update());
     document.body.append(this.element);
   }
 
   /** Open the menu for a replica next to `anchor`, which gets the focus back afterwards. */
   open(name, anchor) {
+    this.#close();
     this.name = name;
     this.#anchor = anchor;
     this.#update();
     this.element.setAttribute("aria-label", `${name}: actions`);
-    this.element.showPopover();
+    this.element.show();
     anchor.setAttribute("aria-expanded", "true");
     const box = anchor.getBoundingClientRect();
     const width = this.element.offsetWidth;
@@ -112,11 +107,16 @@ export class CommandMenu {
     (this.element.querySelector("button") ?? this.more).focus();
   }
 
+  #close() {
+    this.element.close();
+    this.#anchor?.setAttribute("aria-expanded", "false");
+  }
+
   #update() {
     const replica = this.name && this.model.replica(this.name);
     if (!replica) {
       // The replica was removed from its group.
-      if (this.element.matches(":popover-open")) this.element.hidePopover();
+      this.#close();
       return;
     }
     const stateLabel = stateAppearance(replica, this.model.isIsolated(replica.name))[2];

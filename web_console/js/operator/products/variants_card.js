@@ -75,7 +75,7 @@ export class VariantsCard {
       setChildren(this.headRow, cells);
       this.table.classList.toggle("untracked", !isTracked);
     }
-    this.element.dataset.options = options.columns.length;
+    this.element.toggleAttribute("data-few-options", options.columns.length <= 3);
     this.#rows.show([null, ...variants]);
   }
 

@@ -201,7 +201,12 @@ class TaxRates extends FieldList {
   showValue(rates) {
     for (const name of [...USUAL_TAX_CLASSES, ...rates.map((rate) => rate.class)])
       this.#addClass(name);
-    const places = Map.groupBy(rates, ({ country, region }) => `${country} ${region ?? ""}`);
+    const places = new Map();
+    for (const rate of rates) {
+      const place = `${rate.country} ${rate.region ?? ""}`;
+      if (!places.has(place)) places.set(place, []);
+      places.get(place).push(rate);
+    }
     const rows = [...places.values()].map((local) => ({
       country: local[0].country,
       region: local[0].region,

@@ -115,6 +115,7 @@ export function accountView(shop) {
 function section(title, ...content) {
   return h(
     "details",
+    // compatible: without the name, several sections can be open at once.
     { class: "section", name: "account" },
     h("summary", {}, h("h2", {}, title)),
     h("div", { class: "stack section-body" }, content),

@@ -11,6 +11,7 @@ import { fetchPage, RETRY_MS, replaceContent } from "../server_page.js";
 import { productCard } from "./product_card.js";
 
 const FORM_EVENTS = ["input", "submit"];
+const SCROLL_PAUSE_MS = 100;
 const TYPING_PAUSE_MS = 150;
 const WATCHED_IDS_MAX = 600;
 
@@ -44,6 +45,12 @@ export function listingView(shop, page) {
       ids = nearest.flatMap((card) => card.ids).slice(0, WATCHED_IDS_MAX);
     }
     inventory.watch("view", ids);
+  }
+
+  let scrollTimer = 0;
+  function onScroll() {
+    clearTimeout(scrollTimer);
+    scrollTimer = setTimeout(watchCards, SCROLL_PAUSE_MS);
   }
 
   function draw() {
@@ -150,7 +157,7 @@ export function listingView(shop, page) {
     page,
     enter() {
       subscriptions = [cart, shop.session].map((store) => store.subscribe(drawSoon));
-      addEventListener("scrollend", watchCards);
+      addEventListener("scroll", onScroll);
       for (const type of FORM_EVENTS) search.form.addEventListener(type, onSearch);
       // The customer may have typed while this script or this page was loading.
       if (search.value.trim() !== searchedText().trim()) showResults(true, 0);
@@ -163,7 +170,8 @@ export function listingView(shop, page) {
       element.ariaBusy = null;
       for (const type of FORM_EVENTS) search.form.removeEventListener(type, onSearch);
       for (const unsubscribe of subscriptions.splice(0)) unsubscribe();
-      removeEventListener("scrollend", watchCards);
+      removeEventListener("scroll", onScroll);
+      clearTimeout(scrollTimer);
     },
     /** Move the focus to the next product, or to the previous one if `delta` is -1. */
     step(delta) {
