@@ -13,7 +13,7 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import client_network
 from cartnet.web.feeds.build import Feed
 from cartnet.web.feeds.google import DECLARATION
-from cartnet.web.files.downloads import ResponseStream
+from cartnet.web.files.response_stream import ResponseStream
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import HttpCaller, reject_cross_origin
 from cartnet.web.http.responses import respond

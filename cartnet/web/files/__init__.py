@@ -5,7 +5,9 @@ Read in this order::
     routes.py            the routes that accept or return files
     upload_limits.py     limits the size and number of uploads
     shop_client.py       calls the shop with a request's session, and retries
-    downloads.py         sends a long file as fast as the client reads it
+    response_stream.py   sends a long response as fast as the client reads it
+    file_response.py     sends a generated file, so that a failure is noticed
+    downloads.py         serves the staff's exports as CSV
     download_audit.py    writes the staff's downloads to the audit log
     catalogue.py         imports and exports the catalogue
     plan_runners.py      reads large files and workbooks in a child process

@@ -9,7 +9,7 @@ from urllib.parse import unquote
 from twisted.internet.defer import succeed
 
 from cartnet.base.errors import ApiError
-from cartnet.web.files.downloads import WRITE_BYTES, send_in_pieces
+from cartnet.web.files.response_stream import WRITE_BYTES, send_in_pieces
 from cartnet.web.http.file_cache import FileCache, respond_with_file
 from cartnet.web.http.responses import respond
 

@@ -24,18 +24,19 @@ from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import LIST_ITEMS
 from cartnet.web.files.csv_format import (
     CSV_TYPE,
+    FAILURE_ENDING,
     FORMAT_PARAMETERS,
     pop_csv_format,
     require_one_of,
 )
-from cartnet.web.files.downloads import ResponseStream
+from cartnet.web.files.file_response import send_file
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.errors import body_of
 from cartnet.web.http.requests import parse_query, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import AsyncGenerator, Mapping
 
     from twisted.internet.interfaces import IReactorTime
 
@@ -177,12 +178,7 @@ class CatalogueFileHandlers:
         return report
 
     async def export_file(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        """Respond with the catalogue as CSV, page by page as the client reads it.
-
-        :raises ApiError: only before anything was sent. A later error aborts the
-            connection, so that the client cannot mistake a partial file for a complete
-            one.
-        """
+        """Respond with the catalogue as CSV, which is read page by page."""
         from cartnet.importer.writer import CsvExport
 
         reject_cross_origin(request)
@@ -206,30 +202,22 @@ class CatalogueFileHandlers:
             part = await self._environment.in_thread(format_page, response)
             return part
 
-        data, after = await next_part(LIST_ITEMS())
-        while after is not None and not data:
-            data, after = await next_part(LIST_ITEMS(after=after))
-        headers = {
-            "Content-Type": CSV_TYPE,
-            "Content-Disposition": 'attachment; filename="catalogue.csv"',
-        }
-        if after is None:
-            return respond(request, data, headers=headers)
-        for name, value in headers.items():
-            request.setHeader(name, value)
-        if request.method == b"HEAD" or not request.is_connected:
-            return b""
-        with closing(ResponseStream(request)) as stream:
-            try:
-                await stream.write(data)
-                while after is not None and not stream.closed:
-                    data, after = await next_part(LIST_ITEMS(after=after))
-                    await stream.write(data)
-            except Exception:
-                request.internal_error(Failure())
-                if not stream.closed:
-                    request.channel.forceAbortClient()
-        return b""
+        async def parts() -> AsyncGenerator[bytes, None]:
+            data, after = await next_part(LIST_ITEMS())
+            while after is not None:
+                if data:
+                    yield data
+                data, after = await next_part(LIST_ITEMS(after=after))
+            yield data
+
+        return await send_file(
+            request,
+            self._environment.clock,
+            "catalogue.csv",
+            CSV_TYPE,
+            parts(),
+            failure_ending=b'"\r\n' + FAILURE_ENDING,  # A part ends inside a cell.
+        )
 
 
 class _ImportStatus:

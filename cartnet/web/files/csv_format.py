@@ -28,6 +28,11 @@ DECIMALS: Final = (".", ",")
 FORMAT_PARAMETERS: Final = ("separator", "decimal")
 """The query parameters that :func:`pop_csv_format` reads."""
 
+FAILURE_ENDING: Final = b'"ERROR: This file is incomplete. Download it again."\r\n"'
+"""Ends a file whose export has failed. People see the row, and strict readers refuse
+the quotation mark that is left open.
+"""
+
 _BYTE_ORDER_MARK: Final = "\ufeff"
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from datetime import date
+from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING, Final
 from zipfile import ZipFile, ZipInfo
@@ -16,7 +17,9 @@ from cartnet.shop.documents.pdf.extra import require_pdfs
 from cartnet.shop.documents.pdf.renderer import PdfFailed, file_stem
 from cartnet.shop.documents.results import Document
 from cartnet.web.files.books_export import read_ledger
-from cartnet.web.files.downloads import name_with_period, send_download
+from cartnet.web.files.download_audit import record_download
+from cartnet.web.files.downloads import name_with_period
+from cartnet.web.files.file_response import send_file
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import read_query, reject_cross_origin
 
@@ -70,7 +73,10 @@ class ZipDownload:
         require_pdfs()
         name = f"{name_with_period('documents', period)}.zip"
         chunks = self._chunks(shop, entries)
-        return await send_download(shop, request, name, ZIP_TYPE, chunks, self._logger)
+        audit = partial(record_download, shop, request, name, self._logger)
+        return await send_file(
+            request, self._clock, name, ZIP_TYPE, chunks, on_start=audit
+        )
 
     async def _require_orders_right(self, shop: ShopClient) -> None:
         caller = await shop.send(GET_RIGHTS(), waits=False)

@@ -21,7 +21,7 @@ from cartnet.shop.pictures.names import (
     TYPES,
     extension_of,
 )
-from cartnet.web.files.downloads import WRITE_BYTES, send_in_pieces
+from cartnet.web.files.response_stream import WRITE_BYTES, send_in_pieces
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.files.upload_limits import require_upload_permission
 from cartnet.web.http.errors import HttpStatusError

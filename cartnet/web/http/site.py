@@ -60,8 +60,10 @@ HTTP_CONNECTIONS_MAX: Final = 10_000
 at once.
 """
 
-HTTP_IDLE_SECONDS_MAX: Final = 60.0
-"""An HTTP connection is closed after this long without a request."""
+HTTP_IDLE_SECONDS_MAX: Final = 150.0
+"""An HTTP connection is closed after this long without a request. That is longer than
+Caddy keeps one, so that Caddy never sends a request into a closing connection.
+"""
 
 
 class _TwistedSite(server.Site):

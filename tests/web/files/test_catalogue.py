@@ -17,7 +17,7 @@ from cartnet.config.shop import ShopConfig
 from cartnet.importer import importer, writer
 from cartnet.importer.plan import comparison
 from cartnet.shop.catalogue import handlers, rules
-from cartnet.web.files import catalogue, upload_limits
+from cartnet.web.files import catalogue, file_response, upload_limits
 from cartnet.web.files.upload_limits import HTTP_UPLOADS_MAX
 from cartnet.web.http import channel
 from tests.importer.files import excel
@@ -409,6 +409,7 @@ class CatalogueFileTests(SynchronousTestCase):
     def test_export_waits_for_its_reader_and_aborts_on_failure(self) -> None:
         self.patch(writer, "SMALL_CATALOGUE_ITEMS_MAX", 0)
         self.patch(handlers, "ORDERS_PAGE_BYTES_MAX", 70)  # One item to a page.
+        self.patch(file_response, "DOWNLOAD_PREPARATION_SECONDS_MAX", 0)
         complete = self.begin("GET", f"{PATH}.csv").transport.value()
         self.assertRegex(complete, rb'(?s)"A".*"B".*"C".*"\r\n\r\n0\r\n\r\n$')
 
@@ -432,4 +433,4 @@ class CatalogueFileTests(SynchronousTestCase):
         ):
             client.transport.producer.resumeProducing()
         self.assertFalse(client.transport.connected)
-        self.assertFalse(client.transport.value().endswith(b"0\r\n\r\n"))
+        self.assertRegex(client.transport.value(), rb'"\r\n"ERROR: [^"]*"\r\n"\r\n$')

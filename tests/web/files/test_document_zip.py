@@ -10,7 +10,7 @@ import pytest
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.documents.pdf.renderer import PdfFailed
-from cartnet.web.files import document_zip
+from cartnet.web.files import document_zip, file_response
 from tests.web.files.pdf_site import PdfSite
 
 pytestmark = pytest.mark.full
@@ -80,15 +80,16 @@ def test_documents_without_a_file_are_listed(shop):
     ]
 
 
-def test_a_download_that_breaks_off_does_not_look_complete(shop):
+def test_a_download_that_breaks_off_does_not_look_complete(shop, monkeypatch):
     async def die():
         raise ApiError("unavailable", "the process failed")
 
     sell(shop), sell(shop)
     shop.renderer.outcomes["INV-2"] = die
+    monkeypatch.setattr(file_response, "DOWNLOAD_PREPARATION_SECONDS_MAX", 0)
     with pytest.raises(IncompleteRead):
         files_in(shop)
-    assert "aborted" in shop.log
+    assert shop.log.endswith(" failed")
 
 
 def test_refusals(shop, monkeypatch):

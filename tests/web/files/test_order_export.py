@@ -172,14 +172,9 @@ class OrderExportTests(SynchronousTestCase):
         return self.received()
 
     def received(self) -> tuple[str, bytes]:
-        head, _, rest = self.wire.transport.value().partition(b"\r\n\r\n")
-        data = b""
-        while rest and not rest.startswith(b"0\r\n\r\n"):
-            size, _, rest = rest.partition(b"\r\n")
-            data += rest[: int(size, 16)]
-            rest = rest[int(size, 16) + 2 :]
-        self.whole = rest == b"0\r\n\r\n"
-        return head.decode(), data
+        head, _, body = self.wire.transport.value().partition(b"\r\n\r\n")
+        self.whole = f"Content-Length: {len(body)}\r\n" in f"{head.decode()}\r\n"
+        return head.decode(), body
 
     def rows(self, data: bytes) -> list[dict[str, str]]:
         return list(csv.DictReader(io.StringIO(data.decode("utf-8-sig"))))
@@ -253,25 +248,6 @@ class OrderExportTests(SynchronousTestCase):
         )
         self.assertEqual(response.status_and_code, (403, "forbidden"))
 
-    def test_a_slow_reader(self) -> None:
-        """The next page is not fetched while the client is not reading."""
-        self.order(5)
-        calls = self.console.calls
-        calls.holds = "find_orders"
-
-        with patch.object(order_export, "ORDERS_PER_EXPORT_PAGE", 2):
-            self.send()
-            calls.release()
-            self.wire.transport.producer.pauseProducing()
-            calls.release()
-            call_count = [each.call for each in calls.requests].count("find_orders")
-            self.assertEqual(call_count, 2)
-            self.wire.transport.producer.resumeProducing()
-            calls.release()
-
-        self.assertEqual(len(self.rows(self.received()[1])), 5)
-        self.assertTrue(self.whole)
-
     def test_an_election(self) -> None:
         """An election only delays the download."""
         self.order(5)
@@ -285,23 +261,9 @@ class OrderExportTests(SynchronousTestCase):
             leader, shard.leader = shard.leader, None
             calls.holds = None
             calls.release()
-            self.assertFalse(self.received()[1].endswith(b"1\r\n"))
+            self.assertEqual(self.wire.transport.value(), b"")
             shard.leader = leader
             self.console.clock.advance(EXPORT_RETRY_SECONDS)
 
         self.assertEqual(len(self.rows(self.received()[1])), 5)
         self.assertTrue(self.whole)
-
-    def test_error_aborts_download(self) -> None:
-        """An error in the middle of a download aborts the connection."""
-        self.order(5)
-        self.console.calls.holds = "find_orders"
-
-        with patch.object(order_export, "ORDERS_PER_EXPORT_PAGE", 2):
-            self.send()
-            self.console.calls.release()
-            self.console.calls.broken = True
-            self.console.calls.release()
-
-        self.assertFalse(self.whole)
-        self.assertFalse(self.wire.is_open)

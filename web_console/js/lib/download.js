@@ -16,6 +16,10 @@ export async function downloadFile(path, accessKey) {
   try {
     response = await fetch(BASE + path, { headers: accessKey ? { "Access-Key": accessKey } : {} });
     file = await response.blob();
+    // Some proxies hide a failure, but a whole CSV file ends with a line break.
+    if (file.type.startsWith("text/csv") && (await file.slice(-1).text()) !== "\n") {
+      throw new Error("The file is incomplete.");
+    }
   } catch {
     throw new ApiError("unavailable", "The download was interrupted. Try again");
   }
