@@ -134,6 +134,7 @@ class StripeRefund(msgspec.Struct, frozen=True):
 
     :ivar refund: The id of the shop's refund; null if it was made in the dashboard.
     :ivar failure: Stripe's reason, if it failed.
+    :ivar waiting_reason: Why it is pending, if it will stay so until somebody acts.
     """
 
     id: str
@@ -141,6 +142,7 @@ class StripeRefund(msgspec.Struct, frozen=True):
     outcome: Literal["pending", "succeeded", "failed"]
     refund: str | None = None
     failure: str | None = None
+    waiting_reason: str | None = None
 
 
 class StripeDispute(msgspec.Struct, frozen=True):

@@ -170,6 +170,9 @@ DISPUTES: Final = Capability(V8)
 INQUIRIES: Final = Capability(V9)
 """A dispute records whether it is only an inquiry, which a full refund ends."""
 
+WAITING_REFUNDS: Final = Capability(V10)
+"""A refund records that it waits at Stripe for funds or for an action."""
+
 PAYMENT_ACTIONS: Final = Capability(V9)
 """An order records the voucher, or other step, that its payment waits for."""
 

@@ -46,6 +46,16 @@ MANAGED_PARAMETERS = (
 )
 """The parameters that Managed Payments does not allow, as far as the tests need."""
 
+REQUEST_ONLY = ("line_items", "payment_intent_data")
+"""The parameters that a session keeps, but that Stripe does not send back."""
+
+
+def to_answer(subject: Json) -> Json:
+    """Return a copy of an object or a list, with the fields that Stripe sends."""
+    if subject["object"] == "list":
+        return {**subject, "data": [to_answer(each) for each in subject["data"]]}
+    return copy.deepcopy({k: v for k, v in subject.items() if k not in REQUEST_ONLY})
+
 
 class Account:
     """The objects and events of one mode. Any thread may call it.
@@ -53,6 +63,7 @@ class Account:
     :ivar has_managed_payments: Whether Managed Payments applies to every session that
         does not turn it off, as on some accounts created since July 2026.
     :ivar refund_status: The status in which new refunds start.
+    :ivar pending_reason: The reason of new refunds that are pending.
     :ivar events: Every event so far, oldest first.
     """
 
@@ -69,6 +80,7 @@ class Account:
         self.refunds: dict[str, Json] = {}
         self.events: list[Json] = []
         self.refund_status = "succeeded"
+        self.pending_reason = "processing"
         self._page_url = page_url
 
     # --- Sessions ---
@@ -99,6 +111,11 @@ class Account:
             "id": session_id,
             "object": "checkout.session",
             "livemode": self.livemode,
+            "created": now,
+            "automatic_tax": {"enabled": False},
+            "custom_fields": [],
+            "custom_text": {},
+            "shipping_options": [],
             "amount_total": total,
             "currency": currency,
             "expires_at": expires_at,
@@ -142,9 +159,19 @@ class Account:
             session["payment_status"] = (
                 "unpaid" if method in DELAYED_METHODS else "paid"
             )
+            total = session["amount_total"]
             self.payments[payment] = {
                 "id": payment,
                 "object": "payment_intent",
+                "livemode": self.livemode,
+                "created": int(self.now()),
+                "amount": total,
+                "amount_capturable": 0,
+                "amount_received": 0 if method in DELAYED_METHODS else total,
+                "currency": session["currency"],
+                "capture_method": "automatic_async",
+                "confirmation_method": "automatic",
+                "metadata": {},
                 "status": DELAYED_METHODS.get(method, "succeeded"),
                 "payment_method_types": [method],
                 "next_action": self._next_action(session, method),
@@ -159,10 +186,14 @@ class Account:
             details = {
                 "hosted_voucher_url": session["url"],
                 expiry: int(self.now()) + 7 * DAY,
+                **({"stores": {}} if method == "konbini" else {}),
             }
         elif method == "us_bank_account":
             kind = "verify_with_microdeposits"
-            details = {"hosted_verification_url": session["url"]}
+            details = {
+                "hosted_verification_url": session["url"],
+                "arrival_date": int(self.now()) + 2 * DAY,
+            }
         else:
             return None
         return {"type": kind, kind: details}
@@ -195,6 +226,7 @@ class Account:
             raise RequestError("This Checkout Session has no payment under way.")
         self.payments[session["payment_intent"]] |= {
             "status": status,
+            "amount_received": session["amount_total"] if status == "succeeded" else 0,
             "next_action": None,
         }
         return session
@@ -245,19 +277,27 @@ class Account:
             refund = self.refunds[refund_id] = {
                 "id": refund_id,
                 "object": "refund",
+                "created": int(self.now()),
                 "amount": amount,
                 "currency": session["currency"],
                 "payment_intent": payment,
                 "metadata": metadata or {},
                 "status": status or self.refund_status,
             }
+            if refund["status"] == "pending":
+                refund["pending_reason"] = self.pending_reason
             self._emit("refund.created", refund)
             return refund
 
     def finish_refund(self, refund_id: str) -> None:
+        self.update_refund(refund_id, "succeeded")
+
+    def update_refund(
+        self, refund_id: str, status: str, pending_reason: str | None = None
+    ) -> None:
         with self.lock:
             refund = self.refunds[refund_id]
-            refund["status"] = "succeeded"
+            refund |= {"status": status, "pending_reason": pending_reason}
             self._emit("refund.updated", refund)
 
     def fail_refund(
@@ -298,7 +338,21 @@ class Account:
                 "currency": session["currency"],
                 "payment_intent": payment,
                 "reason": "insufficient_funds" if is_debit else "fraudulent",
-                "evidence_details": {"due_by": 0},
+                "livemode": self.livemode,
+                "created": int(self.now()),
+                "charge": payment.replace("pi_", "ch_"),
+                "balance_transactions": [],
+                "enhanced_eligibility_types": [],
+                "metadata": {},
+                "evidence": {"enhanced_evidence": {}},
+                "evidence_details": {
+                    "due_by": 0,
+                    "enhanced_eligibility": {},
+                    "has_evidence": False,
+                    "past_due": False,
+                    "submission_count": 0,
+                    "submission_method": "not_submitted",
+                },
             }
             self._set_status(dispute, "lost" if is_debit else status)
             self._emit("charge.dispute.created", dispute)
@@ -328,7 +382,7 @@ class Account:
         is_refundable = status == "won" or status.startswith("warning_")
         dispute |= {"status": status, "is_charge_refundable": is_refundable}
         if status.endswith("needs_response"):
-            dispute["evidence_details"] = {"due_by": int(self.now()) + 14 * DAY}
+            dispute["evidence_details"]["due_by"] = int(self.now()) + 14 * DAY
         for refund in self.refunds_of(dispute["payment_intent"]):
             if refund["status"] == "pending" and not is_refundable:
                 self.fail_refund(refund["id"], "charge_for_pending_refund_disputed")
@@ -339,8 +393,10 @@ class Account:
                 "id": _new_id("evt"),
                 "object": "event",
                 "type": kind,
+                "livemode": self.livemode,
+                "pending_webhooks": 1,
                 "created": int(self.now()),
-                "data": {"object": copy.deepcopy(subject)},
+                "data": {"object": to_answer(subject)},
             }
         )
 

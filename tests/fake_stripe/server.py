@@ -17,8 +17,8 @@ from urllib.parse import parse_qs, urlsplit
 from stripe import params
 from stripe.params import checkout
 
-from tests.fake_stripe import errors, pages, parameters
-from tests.fake_stripe.account import DAY, Account, Json
+from tests.fake_stripe import errors, pages, parameters, responses
+from tests.fake_stripe.account import DAY, Account, Json, to_answer
 from tests.fake_stripe.errors import RequestError
 
 LIVE_KEY = "sk_live_fake"
@@ -115,6 +115,10 @@ class FakeStripe:
         self._server.server_close()
         for thread in self._threads:
             thread.join()
+        for account in self.accounts.values():
+            self.violations += responses.find_faults(
+                {"object": "list", "data": account.events}
+            )
         assert not self.violations, self.violations
 
     # --- Webhooks ---
@@ -213,7 +217,9 @@ class FakeStripe:
 
     def _execute(self, account: Account, request: str, form: str) -> Response:
         try:
-            return Response(200, json.dumps(self._route(account, request, form)), {})
+            answer = to_answer(self._route(account, request, form))
+            self.violations += responses.find_faults(answer)
+            return Response(200, json.dumps(answer), {})
         except RequestError as error:
             return _encode(error)
         except ValueError as error:

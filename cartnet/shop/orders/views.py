@@ -33,7 +33,8 @@ def for_customer(order: Order) -> Order:
         if change.what != NOTED
     ]
     refunds = [
-        replace(refund, failure=None, disputed=False) for refund in order.refunds
+        replace(refund, failure=None, disputed=False, waiting_reason=None)
+        for refund in order.refunds
     ]
     return replace(order, changes=tuple(changes), refunds=tuple(refunds), meta=None)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from msgspec.structs import asdict
+from msgspec.structs import asdict, replace
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
@@ -99,6 +99,8 @@ class PaymentSessionHandlers:
         self, context: RequestContext[refund_calls.UpdateRefundArgs]
     ) -> NoResult:
         command = UpdateRefund(**asdict(context.args))
+        if not versions.WAITING_REFUNDS.is_available(self._dispatcher.store.version):
+            command = replace(command, waiting_reason=None)
         await self._dispatcher.propose(command, context.deadline)
         return NoResult()
 

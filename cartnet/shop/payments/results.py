@@ -106,7 +106,7 @@ class StripeTask(msgspec.Struct, frozen=True):
     :ivar refund: The refund's id; null for a session. It is 0 for refunds from
         Stripe's dashboard that hold the order, and ``reference`` is then the payment.
     :ivar reference: Stripe's id of the session or refund; null for an unsent refund.
-    :ivar failure: The error that delays the refund.
+    :ivar failure: The error, or other reason, that delays the refund.
     :ivar number: The order's number.
     :ivar is_clearing: Whether the session only waits for its payment to clear.
     """

@@ -21,7 +21,7 @@ from cartnet.shop.api.field_types import (
     Timestamp,
     Total,
 )
-from cartnet.shop.api.marks import Logged, Needs, Trusted
+from cartnet.shop.api.marks import Logged, Needs, Omittable, Trusted
 from cartnet.shop.orders.calls import InternalNote
 from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.refunds.commands import RefundOrder, UpdateDispute, UpdateShippingHold
@@ -83,6 +83,7 @@ class UpdateRefundArgs(Arguments, frozen=True):
     refund: SingleLine | None = None
     reference: SingleLine | None = None
     failure: SingleLine | None = None
+    waiting_reason: Annotated[SingleLine | None, Omittable(versions.V10)] = None
 
 
 UPDATE_REFUND: Final = Call("update_refund", UpdateRefundArgs, "replica", group="shard")

@@ -54,6 +54,7 @@ class UpdateRefund(Command, frozen=True, tag="update_refund"):
         restore.
     :ivar reference: Stripe's id of the refund; null if Stripe has not created one.
     :ivar failure: The reason why it failed, or why it could not be sent yet.
+    :ivar waiting_reason: Why it stays pending at Stripe until somebody acts.
     """
 
     since = versions.V7
@@ -65,6 +66,7 @@ class UpdateRefund(Command, frozen=True, tag="update_refund"):
     refund: str | None = None
     reference: str | None = None
     failure: str | None = None
+    waiting_reason: Annotated[str | None, Since(versions.V10)] = None
 
 
 class UpdateShippingHold(Command, frozen=True, tag="update_shipping_hold"):

@@ -104,7 +104,8 @@ def with_status(row: RefundRow, status: str, change: int) -> RefundRow:
     :param change: The position in the order's history at which the status takes effect.
     """
     history = [*_decode_history(row.history), (change, status)]
-    return replace(row, status=status, history=msgspec.json.encode(history).decode())
+    encoded = msgspec.json.encode(history).decode()
+    return replace(row, status=status, history=encoded, waiting_reason=None)
 
 
 def after_changes(
@@ -135,6 +136,7 @@ def after_changes(
                     failure=row.failure if past == history else None,
                     disputed=past == history and is_dispute(row.failure),
                     not_owed=past == history and row.failure == NOT_OWED,
+                    waiting_reason=row.waiting_reason if past == history else None,
                 )
             )
     return refunds, named

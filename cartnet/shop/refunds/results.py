@@ -54,6 +54,8 @@ class Refund(Credit, frozen=True, omit_defaults=True, kw_only=True):
         If so, do not refund the customer by other means: the customer's bank may return
         the money too.
     :ivar not_owed: Whether staff have closed it without paying, after a lost dispute.
+    :ivar waiting_reason: Why it stays pending at Stripe until somebody acts, such as
+        ``insufficient_funds`` or ``requires_action``.
     """
 
     id: str
@@ -64,6 +66,7 @@ class Refund(Credit, frozen=True, omit_defaults=True, kw_only=True):
     failure: str | None = None
     disputed: bool = False
     not_owed: bool = False
+    waiting_reason: str | None = None
 
 
 class Dispute(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -55,6 +55,8 @@ def apply(
     if known:
         if report.outcome != "pending":
             _update(tables, now, order, [r for r in known if not r.failure], report)
+        else:
+            _record_wait(tables, known, report)
     elif named is not None and _is_unsent(named) and named.amount == report.amount:
         if report.outcome == "pending" and report.reference is None:
             _record_delay(tables, named, report)
@@ -81,6 +83,16 @@ def _record_delay(tables: Tables, row: RefundRow, report: UpdateRefund) -> None:
     keeps_failures = versions.REFUND_FAILURES.is_available(group.version(tables))
     if keeps_failures and not is_indeterminate(row.failure):
         history.write(tables, replace(row, failure=report.failure))
+
+
+def _record_wait(
+    tables: Tables, rows: Sequence[RefundRow], report: UpdateRefund
+) -> None:
+    """Store why a refund is pending at Stripe, unless it has ended since the report."""
+    for row in rows:
+        is_pending = row.status == "pending" and not row.failure
+        if is_pending and row.waiting_reason != report.waiting_reason:
+            history.write(tables, replace(row, waiting_reason=report.waiting_reason))
 
 
 def _is_disputed(tables: Tables, order: OrderRow, report: UpdateRefund) -> bool:
@@ -131,7 +143,12 @@ def _write(
     """Update ``rows`` from Stripe's report, and return whether any status changed."""
     failure = (report.failure or "unknown") if report.outcome == "failed" else None
     for row in rows:
-        changed = replace(row, reference=report.reference, failure=failure)
+        changed = replace(
+            row,
+            reference=report.reference,
+            failure=failure,
+            waiting_reason=report.waiting_reason,
+        )
         if row.status != status:
             changed = history.with_status(changed, status, order.changes + 1)
         history.write(tables, changed)

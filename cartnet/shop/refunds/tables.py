@@ -35,6 +35,7 @@ class RefundRow(msgspec.Struct, frozen=True, gc=False):
     :ivar earlier_credits: The value of ``credit`` before each time that the refund was
         split in two, as a JSON list of ``[changes, credit]``. Past order events still
         show these values.
+    :ivar waiting_reason: Why it stays pending at Stripe until somebody acts.
     """
 
     order_index: int
@@ -48,6 +49,7 @@ class RefundRow(msgspec.Struct, frozen=True, gc=False):
     reference: str | None = None
     failure: str | None = None
     earlier_credits: Annotated[str | None, Since(8)] = None
+    waiting_reason: Annotated[str | None, Since(versions.V10)] = None
 
 
 @stored(

@@ -265,9 +265,11 @@ class SimulatedStripe:
         final = replace(refund, outcome="succeeded")
         if self._random.random() < 0.7 and not will_escalate:
             refund = final
+        elif self._random.random() < 0.5:
+            refund = replace(refund, waiting_reason="insufficient_funds")
         if self._random.random() < REFUND_FAILURE_PROBABILITY:
             self._tally.faults["Stripe refund fails later"] += 1
-            final = replace(refund, outcome="failed", failure="lost_or_stolen_card")
+            final = replace(final, outcome="failed", failure="lost_or_stolen_card")
         self._set_refund(payment, refund)
         if final != refund:
             self._later(partial(self._set_refund, payment, final))
@@ -280,9 +282,8 @@ class SimulatedStripe:
             if refund.outcome == "pending":
                 self._tally.reached["an inquiry escalated during its refund"] += 1
                 failure = "charge_for_pending_refund_disputed"
-                self._set_refund(
-                    payment, replace(refund, outcome="failed", failure=failure)
-                )
+                failed = replace(refund, outcome="failed", failure=failure)
+                self._set_refund(payment, replace(failed, waiting_reason=None))
 
     def _set_refund(self, payment: str, refund: StripeRefund) -> None:
         old = self.refunds[payment].get(refund.id)

@@ -33,7 +33,9 @@ CONTACT_FIELDS: Final = frozenset(
 Every event shows their current values, and not those at the time of the event.
 """
 
-VARYING_REFUND_FIELDS: Final = frozenset({"reference", "failure", "disputed"})
+VARYING_REFUND_FIELDS: Final = frozenset(
+    {"reference", "failure", "disputed", "waiting_reason"}
+)
 """Refund fields that an event shows only until the refund's status changes again."""
 
 VARYING_DISPUTE_FIELDS: Final = frozenset({"due_by", "inquiry"})

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from tests.fake_stripe.responses import find_faults
 from tests.fake_stripe.server import LIVE_KEY
 
 
@@ -18,3 +19,19 @@ def test_a_refund_needs_neither_an_idempotency_key_nor_an_amount(shop, stripe):
 
     assert shop.refunds(order) == [(300, "done"), (300, "done"), (400, "done")]
     assert post(f"payment_intent={payment}") == 400
+
+
+def test_the_check_of_answers_finds_each_kind_of_fault(shop):
+    _, payment = shop.paid_order()
+    refund = shop.account.refund(payment, 300)
+    assert list(find_faults(refund)) == []
+
+    wrong = {**refund, "amount": "300", "pending_reason": "bored", "colour": "red"}
+    del wrong["created"]
+
+    assert sorted(find_faults(wrong)) == [
+        "refund.amount cannot be '300'",
+        "refund.colour is unknown",
+        "refund.created is missing",
+        "refund.pending_reason cannot be 'bored'",
+    ]

@@ -49,6 +49,9 @@ _OUTCOMES: Final[Mapping[str, Literal["succeeded", "failed"]]] = {
     "canceled": "failed",
 }
 
+_PASSING_DELAYS: Final = ("processing", "charge_pending")
+"""The reasons for a pending refund that end by themselves."""
+
 _ACTION_URL_FIELDS: Final = (
     "hosted_voucher_url",
     "hosted_verification_url",
@@ -155,7 +158,15 @@ def to_refund(refund: stripe.Refund) -> StripeRefund:
         outcome or "pending",
         (fields.get("metadata") or {}).get("cartnet_refund"),
         fields.get("failure_reason", fields["status"]) if outcome == "failed" else None,
+        None if outcome else _waiting_reason(fields),
     )
+
+
+def _waiting_reason(refund: Mapping[str, Any]) -> str | None:
+    if refund["status"] == "requires_action":
+        return "requires_action"
+    reason: str | None = refund.get("pending_reason")
+    return None if reason in _PASSING_DELAYS else reason
 
 
 def to_dispute(dispute: stripe.Dispute) -> StripeDispute:

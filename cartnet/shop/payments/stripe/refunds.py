@@ -41,6 +41,8 @@ _FAILURE_CHARACTERS_MAX: Final = 200
 
 _WRONG_MODE: Final = "This payment was real, but the shop now uses a test key."
 
+_BEHIND: Final = "A refund that was made in Stripe's dashboard is waiting"
+
 
 class StripeRefunds:
     """Keeps refunds in step with Stripe. It has no state of its own.
@@ -85,9 +87,15 @@ class StripeRefunds:
         if holds_stripe_refunds(order.disputes, order.refunds, paid.amount):
             return
         references = {refund.reference for refund in order.refunds}
-        if any(r.outcome == "pending" and r.id not in references for r in known):
+        outside = [
+            r for r in known if r.outcome == "pending" and r.id not in references
+        ]
+        if outside:
             # Stripe has a pending refund that the shop has not recorded. Send nothing
             # yet, because it may turn out to pay one of the shop's refunds.
+            if reason := next(filter(None, (r.waiting_reason for r in outside)), None):
+                for refund in filter(_is_unsent, order.refunds):
+                    await self._record_delay(order, refund, f"{_BEHIND}: {reason}")
             return
         sent = {each.refund for each in known}
         for refund in order.refunds:
@@ -166,7 +174,7 @@ class StripeRefunds:
         by_reference = {refund.reference: refund for refund in order.refunds}
         for each in refunds:
             if recorded := by_reference.get(each.id):
-                if _outcome_of(recorded) not in (each.outcome, "failed"):
+                if _has_changed(recorded, each):
                     await self._record(order, each)
             elif each.outcome == "succeeded" or each.refund in unsent:
                 await self._record(order, each)
@@ -182,6 +190,7 @@ class StripeRefunds:
                 refund=refund.refund,
                 reference=refund.id,
                 failure=refund.failure,
+                waiting_reason=_shorten(refund.waiting_reason or ""),
             ),
         )
 
@@ -255,8 +264,10 @@ def _is_unsent(refund: Refund) -> bool:
     )
 
 
-def _outcome_of(refund: Refund) -> str:
-    """Return the outcome that Stripe last reported for a refund that it has made."""
-    if refund.failure is not None:
-        return "failed"
-    return "succeeded" if refund.status == "done" else "pending"
+def _has_changed(recorded: Refund, reported: StripeRefund) -> bool:
+    """Return whether Stripe has news of a refund that it has made. Failure is final."""
+    outcome = "succeeded" if recorded.status == "done" else "pending"
+    return recorded.failure is None and (
+        (outcome, recorded.waiting_reason)
+        != (reported.outcome, reported.waiting_reason)
+    )

@@ -105,8 +105,9 @@ def _to_task(order: OrderRow, row: TaskRow) -> StripeTask:
     if isinstance(row, PaymentRow):
         return StripeTask(order.order_id, 0, row.reference, None, order.number)
     if isinstance(row, RefundRow):
+        delay = row.failure or row.waiting_reason
         return StripeTask(
-            order.order_id, row.refund, row.reference, row.failure, order.number
+            order.order_id, row.refund, row.reference, delay, order.number
         )
     return StripeTask(
         order.order_id, None, row.session_id, None, order.number, bool(row.is_clearing)

@@ -287,6 +287,8 @@ export class OrderDetail {
             `Stripe could not send this refund (${isolateText(failure)}). `,
             adviceAfterFailure(order, refund),
           ),
+        refund.waiting_reason &&
+          h("p", { class: "field-error" }, describeWait(refund.waiting_reason)),
         this.#stepButtons(refundSteps(order, refund, this.account)),
       );
     });
@@ -512,6 +514,16 @@ function adviceAfterFailure({ payment }, { status, failure, disputed }) {
     );
   }
   return "The shop keeps trying, so do not pay another way.";
+}
+
+/** Say why a refund waits at Stripe, and what staff can do. */
+function describeWait(reason) {
+  const texts = {
+    insufficient_funds: "Your balance at Stripe is too low for this refund. Add funds there.",
+    requires_action: "Stripe has asked the customer for their bank details, and waits for them.",
+  };
+  const text = texts[reason] ?? `This refund waits at Stripe (${isolateText(reason)}).`;
+  return `${text} Stripe may still send the money, so do not pay another way.`;
 }
 
 /** List the parts of a refund, for example "2 × Tea (restocked) · Shipping". */

@@ -135,7 +135,7 @@ function refundBadge(order) {
   const isOwed = refunds.length > 0 ? refunds.some((r) => isToBePaid(order, r)) : owesRefund(order);
   if (isOwed) return h("span", { class: "badge bad" }, "Refund due");
   if (order.refunding) return h("span", { class: "badge warn" }, "Refund pending");
-  const held = refunds.find((r) => r.status === "due" || (r.status === "pending" && r.failure));
+  const held = refunds.find((r) => r.status === "due" || isStuck(r));
   if (held) {
     const [label, tone] = refundLabel(order, held);
     return h("span", { class: `badge ${tone}` }, label);
@@ -165,15 +165,20 @@ export function hadServerError({ failure }) {
 }
 
 /** Return `[label, tone]` for the state of one of an order's refunds. */
-export function refundLabel({ payment }, { status, failure, disputed, not_owed: isNotOwed }) {
+export function refundLabel({ payment }, refund) {
+  const { status, failure, disputed, not_owed: isNotOwed } = refund;
   if (isNotOwed) return ["Not owed", ""];
   if (disputed && status === "done") return ["Settled", "ok"];
   if (payment?.test && (failure || status === "due") && status !== "pending") {
     return ["Nothing to pay", ""];
   }
   if (disputed) return ["Disputed: do not pay", "bad"];
-  if (status === "pending" && failure) return ["Refund stuck", "bad"];
+  if (isStuck(refund)) return ["Refund stuck", "bad"];
   return REFUND_LABELS[status];
+}
+
+function isStuck({ status, failure, waiting_reason: waitingReason }) {
+  return status === "pending" && Boolean(failure || waitingReason);
 }
 
 /** The `[label, tone]` of each status of a refund. */
