@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Route, expect
 
+from cartnet.web.files.csv_format import CSV_TYPE, FAILURE_ENDING
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import (
     UNREPLICATED,
@@ -368,6 +369,20 @@ def test_order_export(browsers: Browsers, shop: ShopHelper) -> None:
     row = rows[str(order["number"])]
     assert (row["Total"], row["Phone"]) == ("12.90", "'+41 79 123 45 67")
     assert row["Address"] == CONTACT["address"]
+
+
+def test_an_export_whose_failure_a_proxy_hid_is_not_saved(browsers, shop):
+    page = open_page(browsers, shop, "orders")
+    headers = {"Content-Type": CSV_TYPE, "Content-Disposition": 'filename="orders.csv"'}
+    page.route(
+        re.compile(r"/orders\.csv"),
+        lambda route: route.fulfill(headers=headers, body=FAILURE_ENDING),
+    )
+    page.get_by_role("button", name="Export").click()
+    modal = dialog(page, "Export orders")
+    modal.get_by_role("button", name="Export").click()
+
+    expect(modal).to_contain_text("The download was interrupted")
 
 
 def test_create_and_revoke_an_api_token(browsers: Browsers, shop: ShopHelper) -> None:

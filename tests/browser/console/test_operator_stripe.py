@@ -140,6 +140,21 @@ def test_chargeback_that_the_key_may_not_read(
     expect(refunds.get_by_text("Settled", exact=True)).to_be_visible()
 
 
+def test_refund_that_waits_for_funds(browsers, shop, stripe, order):
+    stripe.account.refund_status = "pending"
+    stripe.account.pending_reason = "insufficient_funds"
+    shop.operator.call("cancel_order", {"order": order["id"]})
+    eventually(
+        lambda: shop.operator.call("get_stripe_status")["stuck_refunds"], "stuck"
+    )
+
+    page = open_order(browsers, shop, order)
+
+    expect(page.locator("#stripe-notices")).to_contain_text("Refunds are stuck")
+    expect(card(page, "Refunds")).to_contain_text("Refund stuck")
+    expect(card(page, "Refunds")).to_contain_text("balance at Stripe is too low")
+
+
 def test_server_error(
     browsers: Browsers, shop: ShopHelper, stripe: FakeStripe, order: Any
 ) -> None:
