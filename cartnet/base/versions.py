@@ -215,3 +215,8 @@ EXEMPT_NOTES: Final = Capability(V9)
 
 DUTCH_POSTCODES: Final = Capability(V9)
 """An invoice stores the parts of a Dutch seller's address, even without the fields."""
+
+OFFER_HISTORY: Final = Capability(V10)
+"""The price history follows what customers saw: hidden items have no price, and every
+change of the offer begins a reduction.
+"""

@@ -100,10 +100,19 @@ def is_running(sale: Json, at: int) -> bool:
     return bool(sale["starts_at"] <= at < (sale.get("ends_at") or inf))
 
 
+def is_in_sale(item: Json, sale: Json) -> bool:
+    """Return whether a sale applies to an item.
+
+    A sale's ``excluded`` maps pairs such as ``("items", "A")`` to their start.
+    """
+    excluded = ({kind: [name]} for kind, name in sale.get("excluded", ()))
+    return is_selected(item, sale) and not any(is_selected(item, e) for e in excluded)
+
+
 def winning_sale(item: Json, sales: Iterable[Json], at: int) -> Json | None:
     """Return the sale with the highest percentage for an item; the oldest if tied."""
     return max(
-        (each for each in sales if is_running(each, at) and is_selected(item, each)),
+        (each for each in sales if is_running(each, at) and is_in_sale(item, each)),
         key=lambda each: (Fraction(each["percent"]), -each["starts_at"]),
         default=None,
     )
@@ -132,26 +141,32 @@ def prior_price(
     :param edits: the time and result of each edit, oldest first; None for a removal.
     """
 
-    def price(item: Json | None, time: int) -> int | None:
-        return None if item is None else on_sale(item, sales, time)["price"]
+    def offer(time: int) -> tuple[int, bool] | None:
+        item = next((each for since, each in edits[::-1] if since <= time), None)
+        if item is None or item.get("hidden"):
+            return None
+        shown = on_sale(item, [_as_of(sale, time) for sale in sales], time)
+        return shown["price"], is_reduced(shown)
 
-    began, item = 0, None
-    for time, edited in edits:
-        if price(edited, time) != price(item, time):
-            began = time
-        item = edited
-    if item is not None and (sale := winning_sale(item, sales, at)) is not None:
-        began = max(began, sale["starts_at"])
+    times = {time for time, _ in edits}
+    for sale in sales:
+        times |= {sale["starts_at"], sale.get("ends_at") or 0}
+        times |= {*sale.get("excluded", {}).values()}
+    began, seen = 0, None
+    for time in sorted(times):
+        if time <= at and (current := offer(time)) not in (seen, None):
+            began, seen = time, current
     first = began - PRIOR_PRICE_SECONDS
-    boundaries = {
-        sale.get(end) or 0 for sale in sales for end in ("starts_at", "ends_at")
+    offers = [offer(time) for time in {first, *times} if first <= time < began]
+    return min((each[0] for each in offers if each is not None), default=None)
+
+
+def _as_of(sale: Json, time: int) -> Json:
+    excluded = sale.get("excluded", {}).items()
+    return {
+        **sale,
+        "excluded": {key: since for key, since in excluded if since <= time},
     }
-    prices = [
-        price(next((each for since, each in edits[::-1] if since <= time), None), time)
-        for time in {first, *boundaries, *(time for time, _ in edits)}
-        if first <= time < began
-    ]
-    return min((each for each in prices if each is not None), default=None)
 
 
 # --- Orders --------------------------------------------------------------------------

@@ -1,8 +1,16 @@
 """Records the prices that items were offered at, and finds their prior prices.
 
 The prior price is the lowest price in the 30 days before a reduction began (Article 6a
-of Directive 98/6/EC). An item's row holds its prices up to its last edit. Later prices
-follow from the row and the sales, so a sale need not write to any item.
+of Directive 98/6/EC). A reduction begins when customers see another offer than the one
+they saw last: another price, or the same price newly marked as reduced. They see no
+offer while an item is hidden or removed.
+
+An item's row holds its prices up to its last edit. Later prices follow from the row and
+the sales, so a sale need not write to any item.
+
+Until ``Schedule.offers_since`` is set, the rules of format version 9 apply: hidden
+items count as offered, and only a sale's start or an edit of the price begins a
+reduction. Both rules store one format, because two releases may share PostgreSQL.
 """
 
 from __future__ import annotations
@@ -21,7 +29,7 @@ from cartnet.shop.catalogue import sale_prices
 from cartnet.shop.catalogue.tables import CURRENT_SALES, IMPORT_SALES, SalesRow
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Iterable, Iterator, Sequence
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.catalogue.sale_prices import Schedule
@@ -37,7 +45,7 @@ PRICE_PERIODS_MAX: Final = 16
 class Period(NamedTuple):
     """An item's price from the end of the previous period until just before ``until``.
 
-    :ivar price: None if the item was not in the catalogue.
+    :ivar price: None if the item was not offered.
     """
 
     until: int
@@ -47,7 +55,7 @@ class Period(NamedTuple):
 class History(NamedTuple):
     """The contents of ``ItemRow.price_history``.
 
-    :ivar changed_at: The time of the last edit that changed the price to pay, or 0.
+    :ivar changed_at: The earliest time at which its present reduction can have begun.
     """
 
     changed_at: int = 0
@@ -67,43 +75,62 @@ _price_inputs = attrgetter(
 def prior_price(row: ItemRow, schedule: Schedule) -> int:
     """Return a stored item's lowest price in the 30 days before its reduction began.
 
-    If no earlier price is known, return its current price.
+    If it was not offered in those days, return its current price.
     """
-    history = _history_of(row)
-    sale = sale_prices.first_match(row, schedule.running)
-    began = max(history.changed_at, 0 if sale is None else sale.starts_at)
-    since = began - PRIOR_PRICE_SECONDS
-    later = _replay(row, schedule, max(since, history.until), began)
+    history, price = _history_of(row), sale_prices.reduced(row, schedule).price
+    periods = [*history.periods, *_replay(row, schedule, history.until, schedule.at)]
+    if schedule.offers_since is None:
+        sale = sale_prices.first_match(row, schedule.running)
+        began = max(history.changed_at, 0 if sale is None else sale.starts_at)
+    else:
+        began = _offered_since(price, periods, _earliest_start(history, schedule))
     lowest = _lowest(
         period
-        for previous, period in pairwise((Period(0, None), *history.periods, *later))
-        if previous.until < began and period.until > since
+        for start, period in _with_starts(periods)
+        if start < began and period.until > began - PRIOR_PRICE_SECONDS
     )
-    return sale_prices.reduced(row, schedule).price if lowest is None else lowest
+    return price if lowest is None else lowest
 
 
 def with_history(old: ItemRow | None, new: ItemRow, schedule: Schedule) -> ItemRow:
     """Return ``new``, with the prices that ``old`` had until ``schedule.at``."""
+    follows_offers = schedule.offers_since is not None
     if old is None:
         # Without a history, the item would seem to have been offered before the sales
         # that have already begun, and during them.
         begun = (each for each in schedule.sales if each.starts_at < schedule.at)
-        if not any(sale_prices.is_selected(new, each.selection) for each in begun):
+        is_draft = follows_offers and new.hidden
+        if not is_draft and not any(
+            sale_prices.is_selected(new, each.selection) for each in begun
+        ):
             return new
         old = replace(new, removed=1)
-    if _price_inputs(old) == _price_inputs(new):
+    if not _changes_offer(old, new, follows_offers):
         return new
     history = _history_of(old)
     # On PostgreSQL, commands may be applied slightly out of the order of their times.
-    now, changed_at = max(schedule.at, history.until), history.changed_at
-    if _price_to_pay(old, schedule) != _price_to_pay(new, schedule):
-        changed_at = now
+    now = max(schedule.at, history.until)
+    later = [*_replay(old, schedule, history.until, now)]
+    periods, price = [*history.periods, *later], _price_to_pay(new, schedule)
+    if follows_offers:
+        usual = max(old.price, old.compare_at_price or 0)
+        unreduced = [each.until for each in later if each.price == usual]
+        earliest = max([_earliest_start(history, schedule), *unreduced])
+        changed_at, periods = _continued(price, periods, earliest)
+    else:
+        changed_at = (
+            history.changed_at if _price_to_pay(old, schedule) == price else now
+        )
     # No reduction can begin before `changed_at` any more.
-    since = changed_at - PRIOR_PRICE_SECONDS
-    periods = [each for each in history.periods if each.until > since]
-    periods += _replay(old, schedule, max(since, history.until), now)
-    encoded = msgspec.json.encode(History(changed_at, _compact(periods, changed_at)))
+    kept = [each for each in periods if each.until > changed_at - PRIOR_PRICE_SECONDS]
+    encoded = msgspec.json.encode(History(changed_at, _compact(kept, changed_at)))
     return replace(new, price_history=encoded.decode())
+
+
+def _changes_offer(old: ItemRow, new: ItemRow, follows_offers: bool) -> bool:
+    """Return whether an edit may change what an item costs, now or in a sale."""
+    is_toggled = follows_offers and old.hidden != new.hidden
+    return is_toggled or _price_inputs(old) != _price_inputs(new)
 
 
 def _history_of(row: ItemRow) -> History:
@@ -111,16 +138,65 @@ def _history_of(row: ItemRow) -> History:
 
 
 def _price_to_pay(row: ItemRow, schedule: Schedule) -> int | None:
-    return None if row.removed else sale_prices.reduced(row, schedule).price
+    if row.removed or (row.hidden and schedule.offers_since is not None):
+        return None
+    return sale_prices.reduced(row, schedule).price
+
+
+def _with_starts(periods: Sequence[Period]) -> list[tuple[int, Period]]:
+    return [(a.until, b) for a, b in pairwise((Period(0, None), *periods))]
+
+
+def _earliest_start(history: History, schedule: Schedule) -> int:
+    """Return the earliest time at which an item's reduction may be taken to begin."""
+    if history.until >= schedule.dropped_until:
+        return history.changed_at
+    # A sale that can no longer be replayed may have interrupted the reduction.
+    return max(history.changed_at, schedule.dropped_until + PRIOR_PRICE_SECONDS)
+
+
+def _offered_since(price: int | None, periods: Sequence[Period], earliest: int) -> int:
+    """Return the time from which customers have seen no price but ``price``."""
+    since = periods[-1].until if periods else earliest
+    for start, period in reversed(_with_starts(periods)):
+        if period.until <= earliest or period.price not in (price, None):
+            break
+        if period.price is not None:
+            since = max(start, earliest)
+    return since
+
+
+def _continued(
+    price: int | None, periods: list[Period], earliest: int
+) -> tuple[int, list[Period]]:
+    """Return ``changed_at`` and the periods after an edit that leaves ``price``."""
+    if price is None:
+        prices = [each.price for each in periods if each.price is not None]
+        last = prices[-1] if prices else None
+        return _offered_since(last, periods, earliest), periods
+    # Gaps between equal prices affect no later prior price, and would only take room.
+    since = _offered_since(price, periods, earliest)
+    closed = [
+        Period(each.until, price) if each.until > since else each for each in periods
+    ]
+    return since, closed
 
 
 def _replay(row: ItemRow, schedule: Schedule, start: int, end: int) -> Iterator[Period]:
     """Yield the prices of an item that was not edited between two times."""
-    if start >= end:
-        return
-    if row.removed:
+    offered_until = start if row.removed else end
+    if row.hidden and schedule.offers_since is not None:
+        # It may have been hidden at any time before that was recorded.
+        offered_until = min(offered_until, schedule.offers_since)
+    if start < offered_until:
+        yield from _sale_periods(row, schedule, start, offered_until)
+    if max(start, offered_until) < end:
         yield Period(end, None)
-        return
+
+
+def _sale_periods(
+    row: ItemRow, schedule: Schedule, start: int, end: int
+) -> Iterator[Period]:
     sales = [
         (sale, sale.end_for(row) or end)
         for sale in schedule.sales
@@ -172,8 +248,13 @@ def start_recording(tables: Tables) -> SalesRow:
     if row is None:
         now = sale_prices.command_time(tables)
         row = SalesRow(CURRENT_SALES, shown_at=now, recorded_since=now)
+        row = replace(row, offers_since=now) if may_follow_offers(tables) else row
         tables.put(row)
     return row
+
+
+def may_follow_offers(tables: Tables) -> bool:
+    return versions.OFFER_HISTORY.is_available(group.version(tables))
 
 
 def _may_record(tables: Tables) -> bool:
@@ -186,8 +267,11 @@ def _may_record(tables: Tables) -> bool:
 
 def record_edit(tables: Tables, old: ItemRow | None, new: ItemRow) -> ItemRow:
     """Return the row to store for an edit by the current command."""
-    if old is not None:
-        if _price_inputs(old) == _price_inputs(new) or not _may_record(tables):
+    follows_offers = may_follow_offers(tables)
+    if old is not None and not _changes_offer(old, new, follows_offers):
+        return new
+    if old is not None or (follows_offers and new.hidden):
+        if not _may_record(tables):
             return new
         start_recording(tables)
     now = sale_prices.command_time(tables)

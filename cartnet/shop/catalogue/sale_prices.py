@@ -85,12 +85,15 @@ class Schedule(NamedTuple):
         among equal ones the earliest start.
     :ivar running: The sales that run at that time, in the same order.
     :ivar prior_prices: Whether reduced items state their prior price.
+    :ivar offers_since: See :class:`SalesRow`, also for ``dropped_until``.
     """
 
     at: int = 0
     sales: tuple[DatedSale, ...] = ()
     running: tuple[DatedSale, ...] = ()
     prior_prices: bool = False
+    offers_since: int | None = None
+    dropped_until: int = 0
 
 
 _NO_SALES: Final = Schedule()
@@ -109,7 +112,14 @@ def to_schedule(row: SalesRow, at: int | None = None) -> Schedule:
     """Return a row's sales as of a time, by default the row's own."""
     time, sales = row.shown_at if at is None else at, _decode_sales(row.sales)
     running = tuple(each for each in sales if each.state_at(time) == "running")
-    return Schedule(time, sales, running, bool(row.prior_prices))
+    return Schedule(
+        time,
+        sales,
+        running,
+        bool(row.prior_prices),
+        row.offers_since,
+        row.dropped_until,
+    )
 
 
 @lru_cache(maxsize=4)

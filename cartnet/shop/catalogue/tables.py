@@ -174,6 +174,9 @@ class SalesRow(msgspec.Struct, frozen=True, gc=False):
     :ivar sales: A JSON list of :class:`~cartnet.shop.catalogue.sale_prices.DatedSale`.
     :ivar prior_prices: A copy of the setting with that name, as 0 or 1.
     :ivar notified_at: The time of the last notice about a sale price that was stored.
+    :ivar offers_since: The time since which the history follows the rules of
+        ``versions.OFFER_HISTORY``, or null if it does not yet.
+    :ivar dropped_until: The latest end of a sale that was dropped to make room.
     """
 
     id: int
@@ -182,6 +185,8 @@ class SalesRow(msgspec.Struct, frozen=True, gc=False):
     sales: str = "[]"
     prior_prices: int = 0
     notified_at: int = 0
+    offers_since: Annotated[int | None, Since(10)] = None
+    dropped_until: Annotated[int, Since(10)] = 0
 
 
 @stored("import_jobs", "batch", kept=True)

@@ -116,9 +116,10 @@ def put(
         return None
     sales[new.sale] = new
     may_grow = not old or at < old.starts_at or new.exclusions != old.exclusions
-    if may_grow and not _make_room(sales, at):
+    dropped = _make_room(sales, at) if may_grow else []
+    if dropped is None:
         return _FULL
-    _store(tables, index, at, sales.values())
+    _store(tables, index, at, sales.values(), dropped)
     return None
 
 
@@ -153,17 +154,18 @@ def _updated(
     return replace(new, ends_at=at) if new.state_at(at) == "ended" else new
 
 
-def _make_room(sales: dict[str, DatedSale], at: int) -> bool:
-    """Drop old sales that no prior price needs, and return whether the rest fit."""
+def _make_room(sales: dict[str, DatedSale], at: int) -> list[DatedSale] | None:
+    """Drop and return old sales that no running one needs; None if too many remain."""
+    dropped: list[DatedSale] = []
     starts = [s.starts_at for s in sales.values() if s.state_at(at) == "running"]
     needed_from = min(starts, default=at) - price_history.PRIOR_PRICE_SECONDS
     unneeded = [s for s in sales.values() if s.state_at(needed_from) == "ended"]
     unneeded.sort(key=_by_start, reverse=True)
     while len(sales) > SALES_MAX or len(_encode([*sales.values()])) > SALES_BYTES_MAX:
         if not unneeded:
-            return False
-        del sales[unneeded.pop().sale]
-    return True
+            return None
+        dropped.append(sales.pop(unneeded.pop().sale))
+    return dropped
 
 
 def remove(tables: Tables, index: int, now: int, name: str) -> CommandRejected | None:
@@ -181,14 +183,30 @@ def remove(tables: Tables, index: int, now: int, name: str) -> CommandRejected |
 
 
 def is_due(tables: Tables, now: int) -> bool:
+    """Return whether :func:`advance` would change anything."""
+    return _has_old_rules(tables) or _is_behind(tables, now)
+
+
+def _has_old_rules(tables: Tables) -> bool:
+    row = tables.get(SalesRow, CURRENT_SALES)
+    is_old = row is not None and row.offers_since is None
+    return is_old and price_history.may_follow_offers(tables)
+
+
+def _is_behind(tables: Tables, now: int) -> bool:
     """Return whether a sale has started or ended, and reads do not show that yet."""
     shown, at = schedule(tables), _sale_time(tables, now)
     return any(sale.state_at(at) != sale.state_at(shown.at) for sale in shown.sales)
 
 
 def advance(tables: Tables, index: int, now: int) -> None:
-    """Make reads show the sales that run now."""
-    if is_due(tables, now):
+    """Make reads show the sales that run now, and upgrade the price history's rules."""
+    if _has_old_rules(tables):
+        row = price_history.start_recording(tables)
+        tables.put(replace(row, offers_since=group.to_wall_time(tables, now)))
+        if row.prior_prices:
+            _request_reload(tables, index)
+    if _is_behind(tables, now):
         _store(tables, index, _sale_time(tables, now), schedule(tables).sales)
 
 
@@ -215,19 +233,32 @@ def _by_name(shown: Schedule) -> dict[str, DatedSale]:
     return {sale.sale: sale for sale in shown.sales}
 
 
-def _store(tables: Tables, index: int, at: int, sales: Iterable[DatedSale]) -> None:
-    before = _running_terms(tables)
+def _store(
+    tables: Tables,
+    index: int,
+    at: int,
+    sales: Iterable[DatedSale],
+    dropped: Iterable[DatedSale] = (),
+) -> None:
     row = price_history.start_recording(tables)
+    before = _shown_terms(tables)
+    if price_history.may_follow_offers(tables):
+        ends = [sale.ends_at or 0 for sale in dropped]
+        row = replace(row, dropped_until=max([row.dropped_until, *ends]))
     encoded = _encode(sorted(sales, key=_by_start)).decode()
     tables.put(replace(row, sales=encoded, shown_at=at))
     # A reload also restarts the search index's pass, so avoid a needless one.
-    if _running_terms(tables) != before:
+    if _shown_terms(tables) != before:
         _request_reload(tables, index)
 
 
-def _running_terms(tables: Tables) -> list[DatedSale]:
-    """Return the running sales without their ends, which affect no current price."""
-    return [replace(sale, ends_at=None) for sale in schedule(tables).running]
+def _shown_terms(tables: Tables) -> list[DatedSale]:
+    """Return the sales that affect what reads show. A future end affects nothing."""
+    shown = schedule(tables)
+    terms = [replace(sale, ends_at=None) for sale in shown.running]
+    if shown.prior_prices and shown.offers_since is not None:
+        terms += [each for each in shown.sales if each.state_at(shown.at) == "ended"]
+    return terms
 
 
 def _request_reload(tables: Tables, index: int) -> None:

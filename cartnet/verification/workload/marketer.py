@@ -70,6 +70,10 @@ class Marketer(Owner):
                 await self._write("put_sale", **recent)  # It gets no end.
             case 5:
                 await self._write("remove_sale", sale=recent["sale"])
+            case 6:
+                excluded = offers.draw_exclusion(self.random, self.scope.items)
+                ends_at = int(self._wall()) + 3
+                await self._write("put_sale", **recent, **excluded, ends_at=ends_at)
 
     async def _edit_item(self) -> None:
         item = self.random.choice(self.scope.items)

@@ -54,6 +54,13 @@ def draw_selection(random: Random, items: Sequence[str]) -> dict[str, Any]:
     }
 
 
+def draw_exclusion(random: Random, items: Sequence[str]) -> dict[str, list[str]]:
+    """Return one of a sale's three lists of exclusions."""
+    names = {"categories": CATEGORIES, "groups": ("Shirt",), "items": items}
+    kind = random.choice([*names])
+    return {f"excluded_{kind}": [random.choice(names[kind])]}
+
+
 def draw_details(random: Random) -> dict[str, Any]:
     """Return a change to some of the item fields that selections and taxes read."""
     details = {

@@ -87,6 +87,29 @@ class SaleTests(TestCase):
         await store.propose(SaveSettings(None, None, 0, SETTINGS, "", "operator"))
         assert (await store.read(rules.items)).items[0].prior_price == 200
 
+    async def test_excluded_item_is_sold_at_its_price(self) -> None:
+        shop = await self.process()
+        store, ada = shop.groups["it"], await shop.new_customer()
+        await store.propose(PutSale(None, None, "s", "20"))
+        assert (await ada.order()).total == 80
+        other = (await self.process()).groups["it"]
+        await other.propose(PutSale(None, None, "s", "20", excluded_items=("A",)))
+        assert (await ada.order()).total == 100
+
+    async def test_history_of_an_upgraded_shop_follows_the_new_rules(self) -> None:
+        """That must not wait until the processes of 0.8.0 are shut out."""
+        shop = await self.process()
+        store = shop.groups["it"]
+        await store.propose(SaveSettings(None, None, 0, SETTINGS, "", "operator"))
+        with psycopg.connect(self.engine, options=BY_HAND) as connection:
+            connection.execute("UPDATE it.machine SET minimum_version = 9")
+            connection.execute("UPDATE it.sales SET offers_since = NULL")
+        await store.propose(AdvanceSales())
+        await store.propose(set_price(1, hidden=True))
+        shop.advance_clock(10)
+        await store.propose(set_price(80, compare_at_price=100, hidden=False))
+        assert (await store.read(rules.items)).items[0].prior_price == 100
+
     async def test_checkout_during_a_merge_keeps_stored_prices(self) -> None:
         shop = await self.process()
         store, ada = shop.groups["it"], await shop.new_customer()

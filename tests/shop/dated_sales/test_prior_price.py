@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import json
-from random import Random
 
 import pytest
 from msgspec.structs import replace
 
 from cartnet.base import versions
+from cartnet.replication.storage.apply import migrate
 from cartnet.shop.catalogue import price_history, view
-from cartnet.shop.catalogue.commands import RemoveItem, StagedItem
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.sale_prices import Schedule
 from cartnet.shop.sales import rules as sales
 from tests.shop.dated_sales.shop import DAY, HatShop
@@ -141,50 +141,109 @@ def test_version_8_records_nothing():
     assert (shop.row().price_history, shop.replica.rows("sales")) == (None, [])
 
 
-@pytest.mark.parametrize("seed", range(8))
-def test_prior_price_agrees_with_a_daily_record(shop, seed, monkeypatch):
-    """It is exact while the history has room, and otherwise never too high."""
-    is_exact, random = seed % 2, Random(seed)
-    monkeypatch.setattr(price_history, "PRICE_PERIODS_MAX", 999 if is_exact else 3)
-    monkeypatch.setattr(sales, "SALES_MAX", 8)
-    paid, edited, checked = [1000] * 30, 0, 0
-    for day in range(30, 230):
-        before = shop.item()
-        _change_something(shop, random)
-        item = shop.item()
-        if (before and before.price) != (item and item.price):
-            edited = day
-        if item and item.prior_price is not None:
-            running = [
-                (-int(sale.percent), day - (shop.time - sale.starts_at) // DAY)
-                for sale in shop.read(sales.list_all).sales
-                if sale.state == "running" and item.category[:3] in sale.categories
-            ]
-            began = max(edited, min(running, default=(0, 0))[1])
-            lowest = min(filter(None, paid[began - 30 : began]), default=item.price)
-            assert item.prior_price <= lowest
-            assert item.prior_price == lowest or not is_exact
-            checked += 1
-        paid.append(item and item.price)
+@pytest.mark.parametrize("by_job", [False, True])
+def test_price_of_a_draft_does_not_count(by_job):
+    shop = HatShop()
+    if by_job:
+        shop.commit_job(StagedItem("cap", "Cap", 100, hidden=True))
+    else:
+        shop.put("cap", 100, hidden=True)
+    shop.wait(DAY)
+    shop.edit("cap", 2000, hidden=False)
+    shop.wait(DAY)
+    shop.show_prior_prices()
+    shop.sale()
+    assert shop.item("cap").prior_price == 2000
+
+
+def test_price_that_nobody_could_pay_is_no_prior_price(shop):
+    shop.edit(price=5000, hidden=True)
+    shop.wait(40 * DAY)
+    shop.edit(price=1000, compare_at_price=5000, hidden=False)
+    assert shop.item().prior_price == 1000
+
+
+@pytest.mark.parametrize("hidden_days", [0, 40])
+def test_late_compare_at_price_begins_a_reduction(shop, hidden_days):
+    shop.edit(price=800)
+    shop.wait(300 * DAY)
+    shop.edit(hidden=True)
+    shop.wait(hidden_days * DAY)
+    shop.edit(compare_at_price=1000, hidden=False)
+    assert shop.item().prior_price == 800
+
+
+def test_end_of_the_deeper_sale_begins_a_reduction(shop):
+    shop.sale()
+    shop.sale("deep", "50", start=DAY, end=2 * DAY)
+    shop.wait(100 * DAY)
+    assert (shop.item().price, shop.item().prior_price) == (800, 500)
+
+
+def test_unnoticed_sale_makes_subscribers_reload_the_prior_prices(shop):
+    shop.edit(price=800, compare_at_price=1000)
+    shop.sale(start=1, end=2)
+    shop.wait(3)
+    assert (shop.item().prior_price, shop.read(view.reloaded_at)) == (640, shop.index)
+
+
+def test_showing_an_item_again_continues_its_reduction(shop):
+    shop.edit(price=1100)
+    shop.wait(DAY)
+    shop.sale()
+    for days in [1, 40] * 20:
         shop.wait(DAY)
-    assert checked > 20
+        shop.edit(price=1, hidden=True)
+        shop.wait(days * DAY)
+        shop.edit(price=1100, hidden=False)
+        assert (shop.item().price, shop.item().prior_price) == (880, 1000)
 
 
-def _change_something(shop, random):
-    price = random.choice([700, 1000, 1300, shop.row().price])
-    category = random.choice(["Men", "Old"])
-    fields = {"category": category, "compare_at_price": random.choice([0, 1500])}
-    match random.randrange(20):
-        case 0 | 1:
-            shop.put("hat", price, **fields)
-        case 2:
-            row = shop.row()
-            shop.merge()
-            assert shop.row() == row
-            shop.commit_job(StagedItem("hat", "Hat", price, **fields))
-        case 3 if random.random() < 0.4:
-            shop.do(RemoveItem(None, None, "hat"))
-        case 4 | 5:
-            start, end = sorted(random.sample(range(DAY, 40 * DAY, DAY), 2))
-            percent = random.choice(["10", "25", "40"])
-            shop.sale(str(shop.index), percent, start, end, categories=(category,))
+def test_dropping_an_old_sale_revives_no_reduction(shop, monkeypatch):
+    monkeypatch.setattr(sales, "SALES_MAX", 1)
+    shop.edit(price=800, compare_at_price=1000)
+    shop.sale(start=DAY, end=2 * DAY)
+    shop.wait(40 * DAY)
+    assert shop.item().prior_price == 640
+    shop.sale("later", start=DAY)
+    assert (shop.item().prior_price, shop.read(view.reloaded_at)) == (800, shop.index)
+
+
+def upgrade(shop):
+    migrate(shop.replica._tables, versions.V10)
+    shop.replica._tables.flush()
+    assert shop.read(lambda tables: sales.is_due(tables, shop.time))
+    shop.wait(0)
+    assert not shop.read(lambda tables: sales.is_due(tables, shop.time))
+
+
+def test_reductions_of_version_9_continue():
+    shop = HatShop(versions.V9)
+    shop.show_prior_prices()
+    shop.edit(price=800, compare_at_price=1000)
+    shop.sale(items=("A", "B"))
+    shop.sale("deep", "50", end=DAY, items=("B",))
+    shop.wait(50 * DAY)
+    shop.edit(category="Hats")
+    shop.edit("A", category="Hats")
+    items = "hat", "A", "B"
+    assert [shop.item(each).prior_price for each in items] == [1000, 100, 250]
+    upgrade(shop)
+    assert shop.read(view.reloaded_at) == shop.index
+    assert [shop.item(each).prior_price for each in items] == [1000, 100, 125]
+
+
+@pytest.mark.parametrize(("days", "prior"), [(28, 700), (29, 2000)])
+def test_time_hidden_counts_until_the_upgrade(days, prior):
+    shop = HatShop(versions.V9)
+    shop.show_prior_prices()
+    shop.edit(price=700)
+    shop.wait(40 * DAY)
+    shop.edit(hidden=True)
+    shop.wait(DAY)
+    upgrade(shop)
+    shop.wait(days * DAY)
+    shop.edit(price=2000, hidden=False)
+    shop.wait(DAY)
+    shop.sale()
+    assert shop.item().prior_price == prior

@@ -72,8 +72,10 @@ class ModelledShop(Bookshop):
             "starts_at": starts_at,
             "ends_at": starts_at + random.randint(1, 9) * unit_seconds,
         }
-        self.staff("put_sale", sale=f"sale {len(self.sales)}", **sale)
-        self.sales.append(sale)
+        excluded = offers.draw_exclusion(random, ITEMS) if random.random() < 0.3 else {}
+        self.staff("put_sale", sale=f"sale {len(self.sales)}", **sale, **excluded)
+        pairs = [(key.removeprefix("excluded_"), n) for key, (n,) in excluded.items()]
+        self.sales.append({**sale, "excluded": dict.fromkeys(pairs, 0)})
 
     def change_terms(self):
         random = self.random

@@ -56,7 +56,7 @@ def _(replace: Replace) -> None:
 @mutant("M386", "a prior price ignores earlier sales")
 def _(replace: Replace) -> None:
     def replay(row: Any, schedule: Any, start: int, end: int) -> Any:
-        return original(row, sale_prices.Schedule(), start, end)
+        return original(row, schedule._replace(sales=()), start, end)
 
     original = replace(price_history, "_replay", replay)
 

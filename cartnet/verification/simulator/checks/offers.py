@@ -52,6 +52,9 @@ class ItemChecker:
 
     def check_entry(self, cursor: Any, index: int, command: Json) -> None:
         offers, require = self._model.offers, self._tally.require
+        recorded = sale_prices.schedule(Tables(cursor))
+        if recorded.at and recorded.offers_since is None:
+            offers.forget_edits(self._model.date)  # The model has only today's rules.
         if not offers.sales:
             return
         page = rules.list_page(Tables(cursor), None, _EXPORT_BYTES_MAX)
@@ -85,7 +88,10 @@ class ItemChecker:
     def _check_prior_price(self, item: Json, index: int) -> None:
         offers = self._model.offers
         edits, sales = offers.edits[item["id"]], [*offers.sales.values()]
-        lowest = price_model.prior_price(edits, sales, offers.shown_at)
+        at = max(offers.shown_at, edits[-1][0])
+        if offers.on_sale(item["id"], at)["price"] != item["price"]:
+            return  # It was edited after a start or an end that reads do not show yet.
+        lowest = price_model.prior_price(edits, sales, at)
         # Once the clocks have been set back, an item may have had two prices at a time.
         if lowest is not None and self._model.date == self._model.time:
             self._tally.require(

@@ -87,7 +87,8 @@ class OffersModel:
         name = command.get("sale", "")
         old = self.sales.get(name, {})
         state = _state(old, now) if old else None
-        ends_at = command.get("ends_at")
+        ends_at, before = command.get("ends_at"), old.get("excluded", {})
+        excluded = _excluded(before, command)
         match kind, state:
             case "advance_sales", _ if any(
                 _state(each, now) != _state(each, self.shown_at)
@@ -104,12 +105,17 @@ class OffersModel:
                     **_given(command, ("percent", *SELECTION_FIELDS)),
                     "starts_at": max(command.get("starts_at", now), now),
                     "ends_at": ends_at,
+                    "excluded": dict.fromkeys(excluded, 0),
                 }
             # The workload never changes a sale's percentage or selection.
-            case "put_sale", "running" if (
-                command.get("starts_at", 0) <= old["starts_at"]
-            ):
-                self.sales[name] = {**old, "ends_at": ends_at and max(ends_at, now)}
+            case "put_sale", "running" if command.get("starts_at", 0) <= old[
+                "starts_at"
+            ] and {*before} <= {*excluded}:
+                self.sales[name] = {
+                    **old,
+                    "ends_at": ends_at and max(ends_at, now),
+                    "excluded": dict.fromkeys(excluded, now) | before,
+                }
             case _:
                 return
         self.shown_at = now
@@ -133,6 +139,17 @@ class OffersModel:
 
 def _given(values: Json, names: Iterable[str]) -> dict[str, Any]:
     return {name: values[name] for name in names if values.get(name) is not None}
+
+
+def _excluded(
+    before: Iterable[tuple[str, str]], command: Json
+) -> list[tuple[str, str]]:
+    """Return the kinds and names that a command wants a sale to exclude."""
+    return [
+        (kind, name)
+        for kind in ("categories", "groups", "items")
+        for name in command.get(f"excluded_{kind}", [n for k, n in before if k == kind])
+    ]
 
 
 def _state(sale: Json, at: int) -> str:
