@@ -6,7 +6,7 @@ import pytest
 
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.world import EPOCH
-from tests.released import BEFORE_V9, source
+from tests.released import BEFORE_V9, LATEST, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.profiles import BUSY_SHOP, ScriptedRun, scripted
 
@@ -32,11 +32,12 @@ def test_leaders_crash_and_clocks_jump() -> None:
     )
 
 
-def test_features_arrive_by_a_rolling_upgrade() -> None:
+@pytest.mark.parametrize("release", [BEFORE_V9, LATEST])
+def test_features_arrive_by_a_rolling_upgrade(release: str) -> None:
     assert_reached(
         *ORDERS,
         minutes=0.25,
-        former=source(BEFORE_V9),
+        former=source(release),
         faults=("reset",),
         sizes=SIZES,
         offers=True,
