@@ -176,6 +176,12 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
             return default
         return Currency(self.currency, self.decimals)
 
+    def due_on_delivery(self) -> int:
+        """Return the amount that the customer has yet to pay on delivery or pickup."""
+        method = self.payment_method
+        is_due = method and method.id == "on_delivery" and self.payment is None
+        return (self.total or 0) if is_due else 0
+
     def unrefunded_units(self) -> list[tuple[ShownLine, int]]:
         """Return each line that is not wholly refunded, with its remaining units."""
         left = Counter({line.item: line.quantity for line in self.lines})

@@ -23,6 +23,7 @@ Read in this order::
     redirects.py         uploads and downloads the redirects
     tax_table.py         replaces the tax table with an uploaded file
     shipment_orders.py   finds orders, and decides which of them may be shipped
+    house_numbers.py     splits an address line into street and house number
     shipment_export.py   lists addresses and weights for a label tool
     shipment_upload.py   ships the orders in that export
     pictures.py          uploads and serves pictures of items

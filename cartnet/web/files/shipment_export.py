@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 import re
+from functools import cache
+from itertools import compress
 from typing import TYPE_CHECKING, Any, Final
+
+from babel.core import get_global
 
 from cartnet.base.contact import Contact
 from cartnet.base.currencies import Currency, format_amount
@@ -16,6 +20,7 @@ from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import GET_ITEMS
 from cartnet.web.files import shipment_orders
 from cartnet.web.files.csv_format import parse_flag
+from cartnet.web.files.house_numbers import split_street
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, AsyncIterator, Mapping, Sequence
@@ -30,23 +35,20 @@ COLUMNS: Final = (
     *("Order", "Name", "Company", "Address 1", "Address 2", "Street", "House number"),
     *("City", "Region", "Postcode", "Country", "Email", "Phone", "Weight (kg)"),
     *("Weight (oz)", "Shipping method", "Value", "Currency", "Contents"),
-    "Collect on delivery",
+    *("Collect on delivery", "Country (3 letters)"),
 )
-"""The columns of the file. The last is included only with ``collect=true``."""
+"""The columns of the file. New ones go last, because label tools map them by position.
+
+``Collect on delivery`` is included only with ``collect=true``.
+"""
 
 FILTERS: Final = ("orders", "shipping_method", "collect")
 
 _GRAMS_PER_OUNCE: Final = 28.349523125
 _PHONE: Final = re.compile(r"[+(][0-9 ()+./-]+((x|ext\.?) ?[0-9]+)?", re.IGNORECASE)
 
-_NUMBER_FIRST_COUNTRIES: Final = ("AU", "CA", "FR", "GB", "IE", "LU", "NZ", "US", "ZA")
-_NUMBER_FIRST: Final = re.compile(
-    r"(?P<number>\d+(-\d+|[a-z]| ?bis| ?ter)?),? (?P<street>(\D|\d+(st|nd|rd|th))+)",
-    re.IGNORECASE,
-)
-_NUMBER_LAST: Final = re.compile(
-    r"(?P<street>[^\d,#]{3,}?),?( n[or]\.?)? ?(?P<number>\d+( ?[a-z]|[-/]\d+)?)",
-    re.IGNORECASE,
+_WITHDRAWN_CODES: Final = (
+    *("ANT", "BUR", "DDR", "FXX", "NTZ", "SCG", "SUN", "TMP", "YMD", "YUG", "ZAR"),
 )
 
 
@@ -57,8 +59,9 @@ async def generate_shipments(
     await shop.require_right("orders")
     info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
     currency = Currency(info.currency, info.decimals)
-    width = None if parse_flag(query, "collect") else -1
-    header: Sequence[str] | None = COLUMNS[:width]
+    collects = parse_flag(query, "collect")
+    is_shown = [collects or title != "Collect on delivery" for title in COLUMNS]
+    header: Sequence[str] | None = [*compress(COLUMNS, is_shown)]
     async for page in _select(shop, query):
         orders = [each for each in page if not shipment_orders.reason_not_to_ship(each)]
         ids = tuple({line.item for order in orders for line in order.lines})
@@ -69,7 +72,7 @@ async def generate_shipments(
             found = await send(inventory.call, lookup, resend=True)
             items |= {item.id: item for item in found.items}
         rows = (format_row(o, items, currency, csv_format.decimal) for o in orders)
-        yield csv_format.encode((row[:width] for row in rows if row), header)
+        yield csv_format.encode(([*compress(r, is_shown)] for r in rows if r), header)
         header = None
 
 
@@ -125,8 +128,7 @@ def format_row(
     grams = 0 if None in weights else sum(filter(None, weights))
     ounces = f"{grams / _GRAMS_PER_OUNCE:.2f}".replace(".", point)
     currency = order.currency_or(currency)
-    method = order.payment_method
-    is_owed = method and method.id == "on_delivery" and order.payment is None
+    due = order.due_on_delivery()
     cells = (
         str(order.number or order.id),
         *(address.name, address.company, address.line1, address.line2),
@@ -137,7 +139,8 @@ def format_row(
         order.shipping_method.name if order.shipping_method else None,
         *(format_amount(value, currency.decimals, point), currency.code),
         "; ".join(contents),
-        format_amount(order.total or 0, currency.decimals, point) if is_owed else None,
+        format_amount(due, currency.decimals, point) if due else None,
+        _three_letter_codes().get(address.country),
     )
     return [_escape_formula(one_line(cell or "")) for cell in cells]
 
@@ -152,11 +155,14 @@ def _address_from_text(contact: Contact) -> PostalAddress | None:
     return PostalAddress(name=name, line1=first, line2=", ".join(rest), country="")
 
 
-def split_street(line: str, country: str) -> tuple[str, str]:
-    """Return the street and the house number, which is empty if it is unclear."""
-    pattern = _NUMBER_FIRST if country in _NUMBER_FIRST_COUNTRIES else _NUMBER_LAST
-    found = pattern.fullmatch(one_line(line)) if country else None
-    return (found["street"], found["number"]) if found else (line, "")
+@cache
+def _three_letter_codes() -> dict[str, str]:
+    """Return the ISO 3166-1 alpha-3 code for each alpha-2 code."""
+    return {
+        countries[0]: code
+        for code, countries in get_global("territory_aliases").items()
+        if re.fullmatch("[A-Z]{3}", code) and code not in _WITHDRAWN_CODES
+    }
 
 
 def _escape_formula(text: str) -> str:

@@ -9,8 +9,11 @@ import pytest
 from cartnet.base import versions
 from cartnet.base.contact import Contact
 from cartnet.base.currencies import Currency
+from cartnet.shop.addresses.countries import country_codes
+from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.orders.results import Order, Paid, ShownLine
-from cartnet.web.files.shipment_export import format_row, split_street
+from cartnet.web.files.house_numbers import split_street
+from cartnet.web.files.shipment_export import format_row
 from cartnet.web.files.shipment_orders import reason_not_to_ship
 from tests.shop.books.bookshop import GERMANY
 from tests.web.http_harness import HOST, ConsoleHarness, asset_folder
@@ -34,6 +37,21 @@ ADDRESS = {
         ("IT", "Via Roma, 10", ("Via Roma", "10")),
         ("FR", "12 bis, rue Haute", ("rue Haute", "12 bis")),
         ("US", "350 W 5th Avenue", ("W 5th Avenue", "350")),
+        ("DE", "Straße des 17. Juni 135", ("Straße des 17. Juni", "135")),
+        ("DE", "8.-Mai-Straße 12a - 14", ("8.-Mai-Straße", "12a - 14")),
+        ("AT", "Kirchgasse 5/2/14", ("Kirchgasse", "5/2/14")),
+        ("NL", "1e Jan Steenstraat 8-hs", ("1e Jan Steenstraat", "8-hs")),
+        ("NL", "Laan 1940-1945 7-B", ("Laan 1940-1945", "7-B")),
+        ("PL", "ul. 3 Maja 5/7", ("ul. 3 Maja", "5/7")),
+        ("PT", "Rua 25 de Abril, nº 12", ("Rua 25 de Abril", "12")),
+        ("FR", "3 rue du 8 Mai 1945", ("rue du 8 Mai 1945", "3")),
+        ("AU", "2/14 High Street", ("High Street", "2/14")),
+        ("GB", "12 May Street", ("May Street", "12")),
+        ("US", "4100 County Road 45", ("County Road 45", "4100")),
+        ("US", "5th Avenue", None),
+        ("DE", "Hauptstraße 5 Haus 3", None),
+        ("DE", "Hauptstraße 5. Stock 3", None),
+        ("NL", "Kerkstraat 12 2", None),
         ("US", "PO Box 12", None),
         ("GB", "Flat 2, 14 High Street", None),
         ("DE", "Hauptstraße 5, Wohnung 3", None),
@@ -44,13 +62,26 @@ def test_house_number(country, line, expected):
     assert split_street(line, country) == (expected or (line, ""))
 
 
+def test_every_country_has_its_present_code():
+    def code(country):
+        address = PostalAddress(name="Ann", line1="Weg 1", country=country)
+        order = Order(
+            "x-1", "placed", (ShownLine("A", "", 1, 5),), 5, 0, address=address
+        )
+        return format_row(order, {}, Currency("EUR", 2), ".")[-1]
+
+    assert all(len(code(country)) == 3 for country in country_codes())
+    renamed = ("CD", "CW", "DE", "FR", "MM", "RS", "RU", "SA", "TL", "YE")
+    assert " ".join(map(code, renamed)) == "COD CUW DEU FRA MMR SRB RUS SAU TLS YEM"
+
+
 def test_order_of_an_early_release():
     contact = Contact(name="Ann", address="Ann\nRue 1\nGenève\nCH", phone="+1+cmd|x")
     order = Order(
         "x-1", "placed", (ShownLine("A", "Tea", 2, 50),), 100, 0, contact=contact
     )
     assert ";".join(format_row(order, {}, Currency("CHF", 2), ",")) == (
-        "x-1;Ann;;Rue 1;Genève, CH;Rue 1;;;;;;;'+1+cmd|x;;;;1,00;CHF;2 x Tea;"
+        "x-1;Ann;;Rue 1;Genève, CH;Rue 1;;;;;;;'+1+cmd|x;;;;1,00;CHF;2 x Tea;;"
     )
     assert reason_not_to_ship(order) is None
     for hold in ({"refunding": True}, {"payment": Paid("r", 100, test=True)}):
@@ -145,7 +176,7 @@ def test_download_has_only_what_goes_into_parcels(shop):
 
     assert ";".join(row.values()) == (
         "1;'=Jörg;Ton, Steine;Am Markt 12e;;Am Markt;12e;Dresden;;01067;DE;"
-        "j@example.org;+49 351 1234;0.700;24.69;Parcel;18.00;EUR;2 x Mug"
+        "j@example.org;+49 351 1234;0.700;24.69;Parcel;18.00;EUR;2 x Mug;DEU"
     )
     assert unweighed["Weight (kg)"] == unweighed["Weight (oz)"] == ""
     selected = shop.download(f"orders=1,1,{packed['id']},4,5,6")
@@ -163,6 +194,8 @@ def test_download_states_what_the_carrier_must_collect(shop):
     owed, paid = (row["Collect on delivery"] for row in shop.download("collect=true"))
 
     assert (owed, paid) == (f"{total / 100:.2f}", "")
+    titles = [*shop.download("collect=true")[0]]
+    assert titles[18:] == ["Contents", "Collect on delivery", "Country (3 letters)"]
 
 
 def test_upload_ships_once_and_skips_the_rest(shop):

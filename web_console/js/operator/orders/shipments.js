@@ -54,8 +54,8 @@ export function downloadAddresses(selected, method, withdrawn) {
     ],
     description:
       `The file lists the ${scope}, for your label tool. It leaves out orders that need no ` +
-      "parcel, have no address or must not be shipped. Its last column is the amount to " +
-      "collect on delivery, if any.",
+      "parcel, have no address or must not be shipped. It includes any amount to collect " +
+      "on delivery.",
     fields: [separator, decimal],
     confirmLabel: "Download",
     send(format) {
