@@ -37,6 +37,10 @@ _REWORDINGS: Final = {
     r"This sale is running, so only its end can change\. (.*)": (
         r"This sale is running, so only its end and its exclusions can change. \1"
     ),
+    r"This shop does not offer that payment method\.": (
+        "That payment method is not available for this order. Choose one that the"
+        " quote lists, or another shipping method."
+    ),
     r"Nothing has to be paid back for this order\.": "No refund is due for this order.",
     r"The names of all items, .* too long together: (\d+) bytes of (\d+)\.": (
         r"The catalogue is too large: its names, categories and picture URLs would take"

@@ -97,7 +97,7 @@ def price_order(
         return prices
     if prices.missing is not None:
         return prices.missing
-    method = _choose_payment(prices.total, settings, choice.payment_method)
+    method = _choose_payment(prices, settings, choice.payment_method)
     if isinstance(method, Declined):
         return method
     breakdown = Breakdown(
@@ -187,7 +187,7 @@ def quote_cart(
         prices_include_tax=settings.prices_include_tax,
         taxes=prices.taxes,
         total=prices.total,
-        payment_methods=tuple(_payment_methods_for(prices.total, settings)),
+        payment_methods=tuple(_payment_methods_for(prices, settings)),
         needs=_needed_field(tables, prices, postcode),
         tax_place=prices.rates.tax_place,
     )
@@ -247,44 +247,49 @@ def _price(
     return prices
 
 
-def _payment_methods_for(total: int, settings: Settings) -> list[PaymentMethod]:
-    if total == 0:
+def _payment_methods_for(prices: Prices, settings: Settings) -> list[PaymentMethod]:
+    if prices.total == 0:
         return []
-    return [each for each in _offered(settings) if total >= (each.minimum or 0)]
+    offered = _offered(prices, settings)
+    return [each for each in offered if prices.total >= (each.minimum or 0)]
 
 
-def _offered(settings: Settings) -> list[PaymentMethod]:
-    """Return the shop's payment methods, with Stripe's ``dashboard`` flag filled in.
+def _offered(prices: Prices, settings: Settings) -> list[PaymentMethod]:
+    """Return the payment methods for a cart's shipping, as quotes and orders show them.
 
-    The flag is set if the ways to pay are chosen in Stripe's dashboard. Quotes and
-    stored orders both include it.
+    Stripe's ``dashboard`` flag is set if the ways to pay are chosen in its dashboard.
     """
     has_dashboard = settings.stripe_methods == "dashboard"
+    shipping = prices.shipping.chosen
     return [
-        replace(each, dashboard=True) if has_dashboard and each.id == "stripe" else each
+        replace(
+            each, dashboard=has_dashboard and each.id == "stripe", shipping_methods=()
+        )
         for each in settings.payment_methods
+        if not each.shipping_methods
+        or (shipping is not None and shipping.id in each.shipping_methods)
     ]
 
 
 def _choose_payment(
-    total: int, settings: Settings, wanted: str | None
+    prices: Prices, settings: Settings, wanted: str | None
 ) -> PaymentMethod | Declined | None:
     """Return the method by which an order is paid, or None if it needs none.
 
     If ``wanted`` is None, prefer the method ``outside`` (an external payment provider),
-    which clients of earlier releases expect. If the shop does not offer it, choose the
-    first usable method.
+    which clients of earlier releases expect. If it is not offered for this order,
+    choose the first usable method.
     """
-    offered = {method.id: method for method in _offered(settings)}
-    if total == 0 or (wanted is None and not offered):
+    offered = {method.id: method for method in _offered(prices, settings)}
+    if prices.total == 0 or (wanted is None and not settings.payment_methods):
         return None
-    if wanted is None:
-        usable = _payment_methods_for(total, settings) or settings.payment_methods
+    if wanted is None and offered:
+        usable = _payment_methods_for(prices, settings) or [*offered.values()]
         wanted = "outside" if "outside" in offered else usable[0].id
     method = next((each for each in offered.values() if each.id == wanted), None)
     if method is None:
         return Declined("payment_method_unavailable")
-    if total < (method.minimum or 0):
+    if prices.total < (method.minimum or 0):
         return Declined("payment_minimum", method.minimum)
     return method
 

@@ -110,6 +110,9 @@ ShippingMethodId = Annotated[
         description="1 to 32 characters of A-Z a-z 0-9 _ -",
     ),
 ]
+ShippingMethodIds = Annotated[
+    tuple[ShippingMethodId, ...], at_most(SHIPPING_METHODS_MAX, "shipping methods")
+]
 Destination = Annotated[
     str,
     Meta(

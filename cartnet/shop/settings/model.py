@@ -60,6 +60,7 @@ from cartnet.shop.settings.field_types import (
     Rate,
     Regions,
     ShippingMethodId,
+    ShippingMethodIds,
     StripeMethods,
     TaxClass,
     Text,
@@ -162,6 +163,8 @@ class PaymentMethod(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar dashboard: Whether Stripe's payment page offers all the methods that are
         turned on in the owner's Stripe dashboard, and not only cards. It is set only
         for ``stripe``, in quotes and orders.
+    :ivar shipping_methods: The ids of the only shipping methods that it can be used
+        with; empty if any order can be paid this way. Quotes and orders leave it out.
     """
 
     id: PaymentMethodId
@@ -170,6 +173,7 @@ class PaymentMethod(msgspec.Struct, frozen=True, omit_defaults=True):
     days: int | None = None
     minimum: int | None = None
     dashboard: bool = False
+    shipping_methods: Annotated[tuple[str, ...], Since(versions.V10)] = ()
 
 
 class Seller(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -212,6 +216,7 @@ class PaymentMethodArgs(Arguments, frozen=True):
     instructions: Text | None = None
     days: PaymentDays | None = None
     minimum: Total | None = None
+    shipping_methods: ShippingMethodIds | msgspec.UnsetType | None = msgspec.UNSET
 
 
 Pages = Annotated[tuple[PageArgs, ...], at_most(SHOP_PAGES_MAX, "pages")]

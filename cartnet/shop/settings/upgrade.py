@@ -15,7 +15,7 @@ import msgspec
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.api.marks import marked_fields
-from cartnet.shop.settings.model import Settings, ShippingMethod
+from cartnet.shop.settings.model import PaymentMethod, Settings, ShippingMethod
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -26,7 +26,11 @@ NEWER_SETTINGS: Final = {
 }
 """The format version of each setting that release 0.6.0 lacks."""
 
-NEWER_METHOD_FIELDS: Final = marked_fields(ShippingMethod, Since)
+NEWER_METHOD_FIELDS: Final = {
+    "shipping_methods": marked_fields(ShippingMethod, Since),
+    "payment_methods": marked_fields(PaymentMethod, Since),
+}
+"""The fields that release 0.6.0 lacks, for each setting that lists methods."""
 
 _DEFAULTS: Final = msgspec.to_builtins(Settings())
 
@@ -55,8 +59,9 @@ def version_for(changes: Mapping[str, Any]) -> int:
     # An older leader refuses these fields even if they are empty.
     needed += [
         mark.version
-        for method in changes.get("shipping_methods") or ()
-        for name, mark in NEWER_METHOD_FIELDS.items()
+        for setting, fields in NEWER_METHOD_FIELDS.items()
+        for method in changes.get(setting) or ()
+        for name, mark in fields.items()
         if name in method
     ]
     return max(needed, default=versions.SAVED_SETTINGS.since)

@@ -6,6 +6,7 @@ the leader and never in a state machine.
 
 from __future__ import annotations
 
+from itertools import product
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 import msgspec
@@ -100,11 +101,13 @@ def _merge(current: Settings, changes: Mapping[str, Any]) -> Settings:
     for rate in merged["tax_rates"]:
         rate.setdefault("class", STANDARD_CLASS)
     # A client that does not know a method's newer fields must not remove them.
-    old_methods = {method.id: method for method in current.shipping_methods}
-    for method in merged["shipping_methods"]:
-        if old := old_methods.get(method["id"]):
-            for name in upgrade.NEWER_METHOD_FIELDS:
-                method.setdefault(name, getattr(old, name))
+    for setting, fields in upgrade.NEWER_METHOD_FIELDS.items():
+        old_methods = {method.id: method for method in getattr(current, setting)}
+        for method, name in product(merged[setting], fields):
+            if name not in method and method["id"] in old_methods:
+                method[name] = getattr(old_methods[method["id"]], name)
+            if method.get(name) is None:
+                method.pop(name, None)
     return msgspec.convert(merged, Settings)
 
 
@@ -302,6 +305,7 @@ def _payment_methods(
     checked = list(methods)
     for at, method in enumerate(methods):
         prefix = f"payment_methods.{at}."
+        _check_limit(method, settings, previous, f"{prefix}shipping_methods")
         if method.id == "bank_transfer":
             checked[at] = replace(
                 method, days=method.days or BANK_TRANSFER_DAYS_DEFAULT
@@ -316,6 +320,25 @@ def _payment_methods(
             minimum = _stripe_minimum(method, currency, previous, f"{prefix}minimum")
             checked[at] = replace(method, minimum=minimum)
     return tuple(checked)
+
+
+def _check_limit(
+    method: PaymentMethod, settings: Settings, previous: Settings, field: str
+) -> None:
+    """Refuse a limit that names a missing shipping method.
+
+    Dropping the name instead could empty the list, and so allow every shipping method.
+    """
+    existing = {each.id for each in settings.shipping_methods}
+    names = {each.id: each.name for each in previous.shipping_methods}
+    for missing in (each for each in method.shipping_methods if each not in existing):
+        raise ApiError(
+            "bad_request",
+            "A payment method is limited to the shipping method"
+            f" {quote_value(names.get(missing, missing))}, which these settings lack."
+            " Change that limit, or keep the shipping method.",
+            {"field": field},
+        )
 
 
 def _check_stripe(currency: Currency, is_allowed: bool, field: str) -> None:

@@ -158,9 +158,10 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
             return _partial_refund(shop, order)
         case ("packed", _) if is_pickup:
             ready = _("Your order is ready for you to collect.")
+            due = _amount_due(shop, order, is_first=True)
             return _Announcement(
                 _("Your order %(number)s is ready"),
-                [ready, *_shipping_instructions(order), *_note(order)],
+                [ready, *_shipping_instructions(order), *due, *_note(order)],
             )
         case ("shipped" | "tracked", _) if not is_pickup:
             return _shipping_notice(shop, order)
@@ -277,7 +278,28 @@ def _shipping_notice(shop: SettingsCache, order: Order) -> _Announcement | None:
     blocks = [block for number in new for block in _parcel(number, template)]
     if old := numbers[: -len(new)]:
         blocks.append("\n".join([_("Earlier parcels:"), *map(isolate_bidi, old)]))
-    return _Announcement(title, [*blocks, *_note(order)])
+    due = _amount_due(shop, order, is_first=is_first)
+    return _Announcement(title, [*blocks, *due, *_note(order)])
+
+
+def _amount_due(shop: SettingsCache, order: Order, *, is_first: bool) -> Iterator[str]:
+    """Say what is to be paid on delivery, if anything.
+
+    :param is_first: False if the customer may have paid for an earlier parcel, which
+        staff have not recorded yet.
+    """
+    if not (amount := order.due_on_delivery()):
+        return
+    if is_first:
+        request = _("Please pay %(total)s when you receive your order.")
+    else:
+        request = _(
+            "Unless you have already paid, %(total)s is due on delivery for the whole "
+            "order."
+        )
+    yield request % {"total": _money(shop, order, amount)}
+    if order.payment_method and order.payment_method.instructions:
+        yield isolate_bidi(order.payment_method.instructions)
 
 
 def _parcel(tracking: str, template: str | None) -> Iterator[Block]:

@@ -5,16 +5,19 @@ import {
   PAYMENT_DAYS_MAX,
   PAYMENT_MINUTES_MAX,
 } from "../../../generated/constants.js";
-import { h } from "../../lib/dom.js";
+import { h, setText } from "../../lib/dom.js";
+import { ChipsField } from "../chips_field.js";
 import {
   areValid,
   FieldGroup,
   fieldRow,
   integerField,
   moneyField,
+  optionalArguments,
   SelectField,
 } from "../fields.js";
 import { CheckboxField, TextField } from "../form_dialog.js";
+import { formatList } from "../words.js";
 import { linkField } from "./settings_checkout.js";
 
 /** Each method's `[label, description]`. */
@@ -62,11 +65,12 @@ export function paymentSection({ draft, shop }) {
   stripeToggle.element.after(keysNote);
   const hintIds = stripeToggle.input.getAttribute("aria-describedby");
   const note = h("p", { class: "notice" }, "Without a method, orders are placed without payment.");
+  const gaps = h("p", { class: "notice warn wrap-anywhere" });
   return {
     title: "Payment",
     description: "Customers choose from the methods that you turn on.",
     fields: [methods, stripeMethods, url, text, minutes],
-    content: [note, methods.element, fieldRow(minutes)],
+    content: [note, methods.element, gaps, fieldRow(minutes)],
     update(saved) {
       const { stripe, outside } = methods.rows;
       const lacksKeys = shop.info?.stripe === false;
@@ -76,13 +80,50 @@ export function paymentSection({ draft, shop }) {
       stripeToggle.input.setAttribute("aria-describedby", lacksKeys ? keysNote.id : hintIds);
       keysNote.hidden = !lacksKeys;
       keysNote.classList.toggle("warn", wasOn);
-      for (const row of Object.values(methods.rows)) row.details.hidden = !row.toggle.value;
+      const shipping = draft.shipping_methods.filter(({ name }) => name);
+      for (const row of Object.values(methods.rows)) {
+        row.details.hidden = !row.toggle.value;
+        row.limit.update(shipping);
+      }
+      const unpayable = shipping.filter(({ id }) => !methods.allow(id)).map(({ name }) => name);
+      gaps.hidden = unpayable.length === 0;
+      setText(gaps, `Customers cannot order with ${formatList(unpayable)}: no method allows it.`);
       url.element.hidden = text.element.hidden = !outside.toggle.value;
       minutes.element.hidden = !stripe.toggle.value && !outside.toggle.value;
       note.hidden = methods.value.length > 0;
     },
-    complete: (changes) => ("payment_methods" in changes ? { payment: "none" } : {}),
+    complete({ payment_methods: edited }, saved) {
+      if (edited === undefined) return {};
+      const completed = edited.map(({ shipping_methods = [], ...method }) => {
+        const old = saved.payment_methods.find(({ id }) => id === method.id);
+        return { ...method, ...optionalArguments({ shipping_methods }, old) };
+      });
+      return { payment_methods: completed, payment: "none" };
+    },
   };
+}
+
+/** The field for the shipping methods that a payment method is limited to. */
+class ShippingLimitField extends ChipsField {
+  #shown = "";
+
+  constructor() {
+    super("shipping_methods", "Only with these shipping methods", {
+      noun: "shipping method",
+      hint: "If you add none, every order can be paid this way, even one that needs no shipping.",
+    });
+  }
+
+  /** Offer the form's shipping methods, including those that are not saved yet. */
+  update(methods) {
+    this.element.hidden = methods.length === 0 && this.chosen.length === 0;
+    const isUnique = (name) => methods.filter((each) => each.name === name).length === 1;
+    const choices = methods.map(({ id, name }) => [id, isUnique(name) ? name : `${name} (${id})`]);
+    if (JSON.stringify(choices) === this.#shown) return;
+    this.#shown = JSON.stringify(choices);
+    this.offer(choices);
+    this.draw();
+  }
 }
 
 /** The setting `payment_methods`, with a switch and further fields for each method. */
@@ -109,6 +150,12 @@ class PaymentMethods {
 
   read() {
     return areValid(this.#offered) ? this.value : null;
+  }
+
+  /** Return whether a customer can order with a shipping method. */
+  allow(id) {
+    const limits = this.#offered.map(({ limit }) => limit.chosen);
+    return limits.length === 0 || limits.some((ids) => ids.length === 0 || ids.includes(id));
   }
 
   /** Show the methods. Without any, `payment = outside` appears as the outside provider. */
@@ -154,11 +201,13 @@ function methodRow(id, draft) {
     on_delivery: () => [new TextField("instructions", "Instructions", { lines: 2 })],
   };
   const [instructions, ...others] = own[id]?.() ?? [];
+  const limit = new ShippingLimitField();
   const details = h(
     "div",
     { class: "stack" },
     instructions?.element,
     fieldRow(...others, ...common),
+    limit.element,
   );
   const element = h(
     "div",
@@ -166,6 +215,6 @@ function methodRow(id, draft) {
     toggle.element,
     details,
   );
-  const fields = [instructions, ...others, ...common].filter(Boolean);
-  return Object.assign(new FieldGroup(fields, element), { toggle, details });
+  const fields = [instructions, ...others, ...common, limit].filter(Boolean);
+  return Object.assign(new FieldGroup(fields, element), { toggle, details, limit });
 }

@@ -1,6 +1,6 @@
 // The checkout's section for choosing a payment method.
 
-import { h } from "../../lib/dom.js";
+import { h, setText } from "../../lib/dom.js";
 import { gettext, interpolate, ngettext } from "../../lib/i18n.js";
 import { paymentMethodName } from "../../lib/invoice.js";
 import { formSection } from "../components.js";
@@ -23,11 +23,7 @@ function explanation({ id, days, instructions }) {
 export function paymentSection(draft, settings) {
   const section = formSection("payment", gettext("Payment"));
   const list = choiceList("payment-method", section.title, (id) => draft.set("payment_method", id));
-  const noMethod = h(
-    "p",
-    { class: "notice bad", tabindex: "-1", hidden: true },
-    gettext("The shop cannot take a payment for this order at the moment. Try again later."),
-  );
+  const noMethod = h("p", { class: "notice bad", tabindex: "-1", hidden: true });
   section.body.append(list.element, noMethod);
   let offered = [];
 
@@ -43,9 +39,23 @@ export function paymentSection(draft, settings) {
       const methods = quote?.payment_methods ?? [];
       // Card payments stay turned on in the settings when Stripe's keys are removed.
       offered = methods.filter(({ id }) => id !== "stripe" || settings.stripe !== false);
-      section.element.hidden = methods.length === 0;
+      const isLimited =
+        quote?.total > 0 &&
+        (quote.shipping_method !== null || !quote.requires_shipping) &&
+        settings.payment_methods.some(
+          ({ shipping_methods: only }) => only && !only.includes(quote.shipping_method),
+        );
+      section.element.hidden = methods.length === 0 && !isLimited;
       list.element.hidden = offered.length === 0;
-      noMethod.hidden = offered.length > 0 || methods.length === 0;
+      noMethod.hidden = offered.length > 0 || section.element.hidden;
+      setText(
+        noMethod,
+        isLimited && quote.requires_shipping
+          ? gettext("No payment method is available with this delivery method. Choose another one.")
+          : gettext(
+              "The shop cannot take a payment for this order at the moment. Try again later.",
+            ),
+      );
       list.show(
         offered.map((each) => ({
           id: each.id,
