@@ -7,5 +7,7 @@ Read in this order::
     tax_rows.py         reads the rows of a WooCommerce or Avalara rate file
     tax_plan.py         checks those rows together, and splits them into calls
     tracking_numbers.py decides whether a text is one whole tracking number
+    label_marks.py      recognises voided labels and return labels
     shipment_rows.py    reads the tracking numbers in a label tool's export
+    recipients.py       compares the recipient of a label with that of an order
 """

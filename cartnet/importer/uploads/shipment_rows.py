@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from io import BytesIO
-from itertools import islice
+from itertools import islice, product
 from typing import TYPE_CHECKING, Final, Literal
 
 import msgspec
@@ -13,16 +13,23 @@ from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.letters import column_letters
 from cartnet.importer.rows.sheets import Cell, Sheet, read_sheets
 from cartnet.importer.rows.text import clean_cell, shorten
+from cartnet.importer.uploads.label_marks import IN_NUMBER, find_marks, is_marked
+from cartnet.importer.uploads.tracking_numbers import (
+    ROUNDED,
+    SPREADSHEET_DIGITS,
+    find_fault,
+    find_rounded,
+)
 from cartnet.shop.api.field_types import CONTACT_CHARACTERS_MAX
+from cartnet.shop.orders.references import normalise_tracking
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterable, Sequence
 
 SHIPMENT_ROWS_MAX: Final = 5_000
 """The most parcels in one file of tracking numbers."""
 
 _HEAD_ROWS: Final = 20
-_SPREADSHEET_DIGITS: Final = 15
 
 # The first match counts: Click & Drop's "Order number" is its own, and not the shop's.
 _TITLES: Final = (
@@ -30,21 +37,18 @@ _TITLES: Final = (
     ("trackingnumber", "sendungsnummer", "tracking"),
 )
 
-_TRACKING: Final = re.compile(r"(?=.*[0-9])(\w[\w ./-]*|https?://[!-~]+)", re.ASCII)
-_ROUNDED: Final = re.compile(r"(?i)\d([.,]\d+E\+?|E\+)\d+|[1-9]\d{14}0{5,}")
+_TO: Final = (
+    "recipient|receiver|consignee|shipto|destination|empf(ä|ae)nger(in)?"
+    "|(ship|shipping|to|delivery)(address)?(?=.)"
+)
+_POSTCODE: Final = "(zip(code)?|post(al)?code|plz|postleitzahl)"
+_NAME_TITLES: Final = (
+    f"({_TO})((full|last)?name1?)?|name1?empf(ä|ae)nger",
+    "(customer|buyer)(name)?",
+)
+_POSTCODE_TITLES: Final = (f"({_TO}){_POSTCODE}|plzempf(ä|ae)nger", _POSTCODE)
 
-# Voided labels and return labels are skipped. A status column marks them, or a column
-# such as "Voided" says yes.
-_STATUS_TITLE: Final = re.compile(r"(?i)status|type")
-_SKIPPED_STATUS: Final = re.compile(
-    r"(?i)(?!(no[nt]?|nicht)\b)(.*[ _])?"
-    r"(void|refund|cancel|storn|return([ _]label)?$)"
-)
-_FLAG_TITLES: Final = (
-    *("void", "voided", "refunded", "cancelled", "canceled", "storniert"),
-    *("isreturn", "isreturnlabel"),
-)
-_YES: Final = ("yes", "y", "true", "1", "x", "ja")
+_VOIDED: Final = "The file marks this label as voided, refunded or a return."
 
 
 class Parcel(msgspec.Struct):
@@ -54,6 +58,10 @@ class Parcel(msgspec.Struct):
         order that has been shipped. ``skip`` comes with a ``reason``.
     :ivar order_id: The id of the order that the row matches.
     :ivar customer: The name on that order.
+    :ivar recipient: The name on the label, if the file has it. Likewise ``postcode``.
+    :ivar order_recipient: The name in the order's address, which ``order_postcode``
+        belongs to.
+    :ivar warning: A doubt about a row that is not skipped.
     """
 
     row: int
@@ -63,6 +71,11 @@ class Parcel(msgspec.Struct):
     reason: str | None = None
     order_id: str | None = None
     customer: str | None = None
+    recipient: str | None = None
+    postcode: str | None = None
+    order_recipient: str | None = None
+    order_postcode: str | None = None
+    warning: str | None = None
 
 
 class ShipmentReport(msgspec.Struct):
@@ -120,23 +133,53 @@ def _read_sheet(sheet: Sheet, chosen: tuple[str, ...]) -> ShipmentReport | None:
         return report
     # Without titles, the first row is a parcel too.
     start = 0 if _has_digit(titles[positions[1]]) else head.index(titles) + 1
-    statuses = [at for at, title in enumerate(titles) if _STATUS_TITLE.search(title)]
-    flags = [at for at, title in enumerate(titles) if _simplify(title) in _FLAG_TITLES]
-    skipped = set()
-    for number, row in islice(sheet.rows(), start, None):
-        order, tracking = _texts(row, positions)
-        is_flagged = any(text.lower() in _YES for text in _texts(row, flags))
-        if is_flagged or any(map(_SKIPPED_STATUS.match, _texts(row, statuses))):
-            skipped.add(tracking)
-        if _has_digit(order + tracking):
-            report.rows.append(Parcel(number, order, tracking, reason=_check(tracking)))
-        if len(report.rows) > SHIPMENT_ROWS_MAX:
-            raise UnreadableFile(f"it has more than {SHIPMENT_ROWS_MAX} rows: split it")
-    # A label's purchase and its refund can be separate rows.
-    for parcel in report.rows:
-        if parcel.tracking in skipped and not parcel.reason:
-            parcel.reason = "The file marks this label as voided, refunded or a return."
+    report.rows = _read_rows(islice(sheet.rows(), start, None), titles, positions)
     return report
+
+
+def _read_rows(
+    rows: Iterable[tuple[int, Sequence[Cell]]], titles: list[str], positions: list[int]
+) -> list[Parcel]:
+    """Read the parcels, given the positions of their order and tracking number."""
+    titles = list(map(_simplify, titles))
+    marks = {
+        at: found for at, title in enumerate(titles) if (found := find_marks(title))
+    }
+    postcode_at = _find_title(titles, _POSTCODE_TITLES)
+    # Outside an address, "Name" could be that of a product or a carrier.
+    bare = () if postcode_at is None else ("(full|last)?name1?",)
+    name_at = _find_title(titles, (*_NAME_TITLES, *bare))
+    parcels, voided = [], set()
+    for number, row in rows:
+        order, tracking, name, postcode = _texts(
+            row, [*positions, name_at, postcode_at]
+        )
+        if is_marked(tracking, IN_NUMBER) or any(
+            map(is_marked, _texts(row, marks), marks.values())
+        ):
+            voided.add(normalise_tracking(tracking))
+        if _has_digit(order + tracking):
+            parcel = Parcel(number, order, tracking, reason=find_fault(tracking))
+            parcel.recipient, parcel.postcode = name or None, postcode or None
+            parcels.append(parcel)
+        if len(parcels) > SHIPMENT_ROWS_MAX:
+            raise UnreadableFile(f"it has more than {SHIPMENT_ROWS_MAX} rows: split it")
+    rounded = find_rounded(parcel.tracking for parcel in parcels)
+    for parcel in parcels:
+        if parcel.tracking in rounded:
+            parcel.reason = ROUNDED
+        # A label's purchase and its refund can be separate rows.
+        elif normalise_tracking(parcel.tracking) in voided:
+            parcel.reason = parcel.reason or _VOIDED
+    return parcels
+
+
+def _find_title(titles: list[str], patterns: Iterable[str]) -> int | None:
+    """Return the position of a title that matches the earliest possible pattern."""
+    pairs = product(patterns, enumerate(titles))
+    return next(
+        (at for wanted, (at, title) in pairs if re.fullmatch(wanted, title)), None
+    )
 
 
 def _find_column(
@@ -161,22 +204,14 @@ def _has_digit(text: str) -> bool:
     return any(map(str.isdigit, text))
 
 
-def _texts(row: Sequence[Cell], positions: list[int]) -> list[str]:
-    return [_text(row[at]) if at < len(row) else "" for at in positions]
+def _texts(row: Sequence[Cell], positions: Iterable[int | None]) -> list[str]:
+    return ["" if at is None or at >= len(row) else _text(row[at]) for at in positions]
 
 
 def _text(cell: Cell) -> str:
     """Return a cell as text. A number that has lost digits gets an exponent."""
-    if not isinstance(cell, str) and cell.adjusted() >= _SPREADSHEET_DIGITS:
+    if not isinstance(cell, str) and cell.adjusted() >= SPREADSHEET_DIGITS:
         return f"{cell:.4E}"
     # Exports write ="0034" to keep a spreadsheet from reading it as a number.
     text = re.sub(r"""^(?:="(.*)"|'(.*)|(\d+)[.,]00?)$""", r"\1\2\3", clean_cell(cell))
     return shorten(text, CONTACT_CHARACTERS_MAX)
-
-
-def _check(tracking: str) -> str | None:
-    if _ROUNDED.fullmatch(tracking):
-        return "A spreadsheet has rounded this number. Upload the original export."
-    if not _TRACKING.fullmatch(tracking):
-        return "The row needs exactly one tracking number."
-    return None

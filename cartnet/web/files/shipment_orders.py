@@ -29,6 +29,16 @@ async def search(shop: ShopClient, **filters: Any) -> AsyncIterator[Sequence[Ord
         filters["before"] = page.next
 
 
+async def newest_shipped(shop: ShopClient, count: int) -> list[Order]:
+    """Return the newest shipped orders, from the shards that respond."""
+    orders: list[Order] = []
+    async for page in search(shop, delivery="shipped", partial=True):
+        orders += page
+        if len(orders) >= count:
+            break
+    return orders[:count]
+
+
 def parse_name(text: str) -> int | str:
     """Return the order number in a text such as ``#12``, or else the text itself."""
     number = parse_order_number(text)

@@ -10,6 +10,7 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.importer.uploads.recipients import Recipient
 from cartnet.shop.orders.calls import SHIP_ORDER
 from cartnet.shop.orders.references import normalise_tracking
 from cartnet.web.files import shipment_orders
@@ -29,7 +30,15 @@ if TYPE_CHECKING:
 
 COLUMN_PARAMETERS: Final = ("order_column", "tracking_column")
 
+SHIPPED_ORDERS_COMPARED: Final = 500
+"""The newest shipped orders, whose tracking numbers a file may not give to others."""
+
 _ORDERS_AT_ONCE: Final = 20
+
+_OTHER_RECIPIENT: Final = (
+    "This label is for another recipient. It may belong to another sales channel."
+)
+_SHARED: Final = "Another customer's order has the same tracking number."
 
 
 @dataclass(frozen=True)
@@ -66,18 +75,52 @@ class ShipmentUpload:
         parcels: dict[int | str, list[Parcel]] = defaultdict(list)
         for parcel in report.rows:
             parcels[shipment_orders.parse_name(parcel.order)].append(parcel)
-        names = list(parcels)
+        names, shared = list(parcels), await _find_shared(shop, parcels)
         for start in range(0, len(names), _ORDERS_AT_ONCE):
             some = names[start : start + _ORDERS_AT_ONCE]
             found = await shipment_orders.look_up(shop, some)
-            due = {name: _plan(found.get(name), parcels[name]) for name in some}
+            due = {name: _plan(found.get(name), parcels[name], shared) for name in some}
             if report.imported:
                 await gather(_ship(shop, found[name], due[name]) for name in found)
             report.orders += sum(any(not p.reason for p in due[name]) for name in found)
         return respond(request, msgspec.json.encode(report))
 
 
-def _plan(order: Order | None, parcels: list[Parcel]) -> list[Parcel]:
+async def _find_shared(
+    shop: ShopClient, parcels: Mapping[int | str, list[Parcel]]
+) -> set[str]:
+    """Return the tracking numbers that the file would give to different customers."""
+    claims: dict[str, dict[int | str, Parcel]] = defaultdict(dict)
+    for name, rows in parcels.items():
+        for parcel in (each for each in rows if not each.reason):
+            claims[normalise_tracking(parcel.tracking)][name] = parcel
+    holders: dict[str, dict[str, Recipient]] = defaultdict(dict)
+    for order in await shipment_orders.newest_shipped(shop, SHIPPED_ORDERS_COMPARED):
+        for number in claims.keys() & _numbers(order):
+            holders[number][order.id] = Recipient.of(order)
+    doubtful = [n for n, rows in claims.items() if len(rows) > 1 or n in holders]
+    names = dict.fromkeys(name for number in doubtful for name in claims[number])
+    found = await shipment_orders.look_up(shop, names)
+    for number in doubtful:
+        for name, parcel in claims[number].items():
+            if name in found and _compare(parcel, found[name]) != "other":
+                holders[number][found[name].id] = Recipient.of(found[name])
+    return {
+        number
+        for number, (first, *others) in ((n, h.values()) for n, h in holders.items())
+        if not all(map(first.can_share_parcel, others))
+    }
+
+
+def _numbers(order: Order) -> set[str]:
+    return set(map(normalise_tracking, (order.tracking or "", *order.tracking_numbers)))
+
+
+def _compare(parcel: Parcel, order: Order) -> str:
+    return Recipient.of(order).compare(parcel.recipient or "", parcel.postcode or "")
+
+
+def _plan(order: Order | None, parcels: list[Parcel], shared: set[str]) -> list[Parcel]:
     """Set the outcome of one order's rows, and return those that change the order."""
     if order is None:
         for parcel in parcels:
@@ -86,19 +129,27 @@ def _plan(order: Order | None, parcels: list[Parcel]) -> list[Parcel]:
     is_shipped = order.delivery in ("shipped", "returned")
     # An order that was reopened for a replacement must not ship with its old label.
     has_left = is_shipped or any(c.what == "shipped" for c in order.changes or ())
-    numbers = (order.tracking or "", *order.tracking_numbers) if has_left else ()
-    known = set(map(normalise_tracking, numbers))
+    known, recipient = _numbers(order) if has_left else set(), Recipient.of(order)
     due = []
     for parcel in parcels:
         parcel.order_id = order.id
         parcel.customer = order.contact.name if order.contact else None
-        if normalise_tracking(parcel.tracking) in known and not parcel.reason:
+        parcel.order_recipient = recipient.name or None
+        parcel.order_postcode = recipient.postcode or None
+        number, match = normalise_tracking(parcel.tracking), _compare(parcel, order)
+        if number in known and not parcel.reason:
             parcel.outcome = "unchanged"
+        elif match == "other":
+            parcel.reason = parcel.reason or _OTHER_RECIPIENT
         elif reason := parcel.reason or shipment_orders.reason_not_to_ship(order):
             parcel.reason = reason
+        elif number in shared:
+            parcel.reason = _SHARED
         else:
             parcel.outcome = "add" if is_shipped else "ship"
-            known.add(normalise_tracking(parcel.tracking))
+            if match == "unsure":
+                parcel.warning = "The name or the postcode differs from the order's."
+            known.add(number)
             due.append(parcel)
     return due
 

@@ -1,6 +1,7 @@
 """Orders go out to a label tool as a file, and come back shipped."""
 
 import csv
+import re
 
 import pytest
 from playwright.sync_api import expect
@@ -157,3 +158,19 @@ def test_warnings_of_a_withdrawal_and_a_second_label(browsers, shop):
     field(page, "Select order 1").check()
     click(page, "Download addresses …")
     expect(page.get_by_text("already a parcel for order 1.")).to_be_visible()
+
+
+def test_preview_shows_both_recipients(browsers, shop):
+    for _ in range(3):
+        buy(shop)
+    page = open_page(browsers, shop, "orders")
+    page.get_by_role("link", name="Upload tracking numbers").click()
+    rows = "1,A1,Sam Rivera,11201\n2,B1,Sam Rivera,11215\n3,C1,<b>Zed</b>,85701"
+    choose_files(page, {"labels.csv": f"Order,Tracking,Recipient,Zip\n{rows}".encode()})
+    expected = [
+        r"Sam Rivera\s*11201\s*<b>Zed</b>\s*85701.*another recipient",
+        r"11201\s*Sam Rivera\s*11215.*differs",
+        r"A1\s*Ready to ship\s*$",
+    ]
+    expect(page.locator("tbody tr:visible")).to_have_text([*map(re.compile, expected)])
+    check_accessibility(page)

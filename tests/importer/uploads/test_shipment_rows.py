@@ -74,12 +74,62 @@ def test_damaged_number_is_skipped(cell):
         ("is_return", "true", "false"),
         ("Label Type", "Return label", "Outbound"),
         ("Type", "Return", "Certified Mail with Return Receipt"),
+        ("Status", "Return shipment", "Return to sender"),
+        ("Statut/Status", "Geannuleerd", "Returned"),
+        ("Void Flag", "True", "False"),
+        ("Void Indicator", "Y", "N"),
+        ("Void Date", "1/5/2027", "1/1/0001 12:00"),
+        ("refund_status", "submitted", "rejected"),
+        ("direction", "incoming", "outgoing"),
+        ("Return Label", "Yes", "No"),
+        ("Produkt", "DHL Retoure Online", "DHL Paket mit Retoure"),
+        ("Service", "Tracked Returns 48", "Standard with free returns"),
     ],
 )
 def test_voided_or_return_label_is_skipped_in_every_row(title, void, valid):
     rows = f"1,A1,,{valid}\n1,A1,,{void}\n1,A2,Void Ltd,{valid}\n2,B1"
     report = read(f"Order,Tracking,Name,{title}\n{rows}")
     assert [bool(row.reason) for row in report.rows] == [True, True, False, False]
+
+
+@pytest.mark.parametrize(
+    ("title", "cell"),
+    [
+        ("Return Receipt", "Yes"),
+        ("Include return label", "true"),
+        ("Refundable", "Yes"),
+        ("Product", "Return of the King"),
+    ],
+)
+def test_other_columns_do_not_void_a_label(title, cell):
+    assert not read(f"Order,Tracking,{title}\n1,A1,{cell}").rows[0].reason
+
+
+def test_mark_in_the_number_or_for_another_spelling_of_it():
+    rows = "1,VOID A1\n2,B1 cancelled\n3,1z 99\n3,1Z99,Voided\n4,ANUL123"
+    report = read(f"Order,Tracking,Status\n{rows}")
+    assert [bool(row.reason) for row in report.rows] == [*4 * [True], False]
+
+
+def test_number_without_its_leading_zeros_and_last_digits():
+    rounded, whole = read(f"{TITLES}1,340434161094042000\n2,{DHL}").rows
+    assert ("rounded" in rounded.reason, whole.reason) == (True, None)
+
+
+@pytest.mark.parametrize(
+    ("titles", "expected"),
+    [
+        ("Recipient,Zipcode,From Zip,Name", ("a", "b")),
+        ("Customer,Postcode,Ship To Name,Ship Postal Code", ("c", "d")),
+        ("Absender Name 1,Absender PLZ,Empfänger Name 1,Empfänger PLZ", ("c", "d")),
+        ("from_address_postal_code,to_address_postal_code", (None, "b")),
+        ("Shipping,Name,Postcode", ("b", "c")),
+        ("Name,Carrier name", (None, None)),
+    ],
+)
+def test_recipient_is_read(titles, expected):
+    [row] = read(f"Order,Tracking,{titles}\n1,A1,a,b,c,d").rows
+    assert (row.recipient, row.postcode) == expected
 
 
 def test_too_many_rows():

@@ -27,6 +27,8 @@ ADDRESS = {
     "city": "Dresden",
     "country": "DE",
 }
+ELSEWHERE = ADDRESS | {"name": "Ute Rau", "line1": "Weg 1", "postcode": "10969"}
+WITH_RECIPIENT = "Order,Tracking,Recipient,Postcode\n"
 
 
 @pytest.mark.parametrize(
@@ -113,14 +115,14 @@ class ShippingDesk(ConsoleHarness):
         assert response.status < 300, (response.body, self.logged())
         return response.json
 
-    def buy(self, items="A", method="parcel", pays=True):
+    def buy(self, items="A", method="parcel", pays=True, address=ADDRESS):
         """Place an order, and return its path."""
         for item in items:
             self.ask(
                 "POST", "/cart/items", {"item": item, "quantity": 1}, self.customer
             )
         contact = {"email": "j@example.org", "phone": "+49 351 1234"}
-        body = {"address": ADDRESS, "contact": contact, "shipping_method": method}
+        body = {"address": address, "contact": contact, "shipping_method": method}
         order = self.ask("POST", "/checkout", body, self.customer)
         path = f"/orders/{order['id']}"
         if pays:
@@ -142,11 +144,11 @@ class ShippingDesk(ConsoleHarness):
             csv.DictReader(io.StringIO(wire.transport.value().decode("utf-8-sig")))
         )
 
-    def upload(self, rows, query=""):
+    def upload(self, rows, query="", titles=TITLES):
         return self.api(
             "POST",
             f"/shipments.csv?{query}",
-            (TITLES + rows).encode(),
+            (titles + rows).encode(),
             Authorization=self.packer,
         )
 
@@ -215,6 +217,32 @@ def test_upload_ships_once_and_skips_the_rest(shop):
     assert shop.upload(rows).json["orders"] == 0
     assert shop.ask("GET", path) == order
     assert outcomes(shop.upload("1,A2\n1,A3")) == ["unchanged", "add"]
+
+
+def test_label_of_another_channel_is_skipped(shop):
+    paths = [shop.buy(address=ELSEWHERE) for _ in range(2)]
+    rows = "1,A1,Zed Marsh,85701\n2,B1,Ute Rau,10999"
+
+    other, moved = shop.upload(rows, titles=WITH_RECIPIENT).json["rows"]
+
+    assert "another recipient" in other["reason"]
+    assert "differs" in moved["warning"]
+    assert [shop.ask("GET", path)["delivery"] for path in paths] == ["open", "shipped"]
+    shown = ("recipient", "postcode", "order_recipient", "order_postcode")
+    assert [other[name] for name in shown] == ["Zed Marsh", "85701", "Ute Rau", "10969"]
+
+
+def test_one_number_goes_to_one_customer(shop):
+    for address in (ADDRESS, ADDRESS, ELSEWHERE):
+        shop.buy(address=address)
+    shared = "Another customer's order has the same tracking number."
+
+    assert outcomes(shop.upload("1,A1\n3,a 1")) == [shared, shared]
+    rows = "1,A1,Jörg,1067\n3,A1,Jörg,1067"
+    assert outcomes(shop.upload(rows, "check=true", WITH_RECIPIENT))[0] == "ship"
+    assert outcomes(shop.upload("1,A1\n2,A1\n9,A1"))[:2] == ["ship", "ship"]
+    assert outcomes(shop.upload("3,A1")) == [shared]
+    assert outcomes(shop.upload("1,A1\n3,A1")) == ["unchanged", shared]
 
 
 def test_second_upload_completes_an_interrupted_one(shop):

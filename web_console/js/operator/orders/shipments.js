@@ -111,7 +111,7 @@ export class TrackingUpload {
     });
     const ship = () => this.#send(content, { ...query, check: "false" });
     const summary = report.orders
-      ? "Nothing has changed yet. Check the names, because shipping notifies the customers."
+      ? "Nothing has changed yet. Check the recipients, because shipping notifies the customers."
       : "This file has nothing to ship.";
     this.file.show(
       fieldRow(...fields),
@@ -137,6 +137,11 @@ async function withdrawalWarnings({ rows }) {
   return handOverWarnings([...orders.values()], withdrawals.withdrawn);
 }
 
+/** @param {(string | null)[]} texts */
+function lines(...texts) {
+  return texts.map((text) => text && h("div", { class: "wrap-anywhere" }, h("bdi", {}, text)));
+}
+
 /**
  * Create the table of a file's rows, starting with those that need attention.
  * @param {{ rows: Record<string, any>[], imported: boolean }} report
@@ -145,18 +150,33 @@ function parcelTable({ rows, imported }) {
   const cells = Object.entries(OUTCOMES).flatMap(([name, [tone, before, after]]) =>
     rows
       .filter(({ outcome }) => outcome === name)
-      .map(({ row, order, customer, tracking, reason }) => [
-        `Row ${row}`,
-        ...[order, customer, tracking].map((text) => h("bdi", { class: "wrap-anywhere" }, text)),
+      .sort((one, other) => Number(!one.warning) - Number(!other.warning))
+      .map((parcel) => [
+        `Row ${parcel.row}`,
+        lines(parcel.order),
+        lines(parcel.order_recipient ?? parcel.customer, parcel.order_postcode),
+        lines(parcel.recipient, parcel.postcode),
+        lines(parcel.tracking),
         h(
           "span",
           {},
-          h("span", { class: `badge ${tone}` }, imported ? after : before),
+          h(
+            "span",
+            { class: `badge ${parcel.warning ? "warn" : tone}` },
+            imported ? after : before,
+          ),
           " ",
-          reason,
+          parcel.reason ?? parcel.warning,
         ),
       ]),
   );
-  const headings = ["Row", "Order", "Customer", "Tracking number", "Result"];
+  const headings = [
+    "Row",
+    "Order",
+    "Recipient in order",
+    "Recipient in file",
+    "Tracking number",
+    "Result",
+  ];
   return cells.length > 0 && table("Parcels", headings, cells);
 }

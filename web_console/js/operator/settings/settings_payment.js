@@ -87,7 +87,10 @@ export function paymentSection({ draft, shop }) {
       }
       const unpayable = shipping.filter(({ id }) => !methods.allow(id)).map(({ name }) => name);
       gaps.hidden = unpayable.length === 0;
-      setText(gaps, `Customers cannot order with ${formatList(unpayable)}: no method allows it.`);
+      setText(
+        gaps,
+        `Customers cannot order with ${formatList(unpayable)} until a payment method allows it.`,
+      );
       url.element.hidden = text.element.hidden = !outside.toggle.value;
       minutes.element.hidden = !stripe.toggle.value && !outside.toggle.value;
       note.hidden = methods.value.length > 0;

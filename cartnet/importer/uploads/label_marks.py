@@ -1,0 +1,48 @@
+"""Recognises how a label tool's export marks voided labels and return labels."""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+_VOID: Final = "void|refund|cancel|storn|(ge)?ann?ul|deleted|gelöscht"
+_RETURN: Final = "returns?|retoure?|rücksendung"
+_MARK: Final = (
+    rf"(?!(no[nt]?|nicht|keine?)\b)(.*[ :/(-])?({_VOID}|"
+    # A parcel that comes with a return label, or is on its way back, has been sent.
+    r"(?<!with )(?<!mit )(?<!free )(?<!incl\. )(?<!inkl\. )(?<![+&] )(?<!and )"
+    rf"({_RETURN})\b(?! (receipt|to )))"
+)
+_VOID_TITLE: Final = (
+    "(shipment(information)?|label|is|ist)*"
+    "(void(ed)?|refund(ed|requested)?|cancell?(ed|ation)|storn(o|iert))"
+)
+_YES: Final = "(yes|y|true|1|x|ja|j|wahr|oui)$"
+
+_RULES: Final = [
+    (re.compile(title), re.compile(value))
+    for title, value in (
+        (".*(status|type).*|state|sendungsart", _MARK),
+        ("(carrier|shipping)?service(code|name)?|shippingoptioncode|produkt", _MARK),
+        ("direction", "incoming|inbound|return"),
+        (f"{_VOID_TITLE}(flag|indicator)?", f"{_YES}|{_VOID}"),
+        (f"{_VOID_TITLE}status", "submitted|requested|pending|approved"),
+        # Some databases write the year 0 or 1 for an empty date.
+        (f"{_VOID_TITLE}(date|at|on|datum|am)", r"(?!.*\b000[01]\b).*[1-9]"),
+        (f"(shipment|is|ist)*({_RETURN})(label)?(flag)?", _YES),
+    )
+]
+"""Patterns for a simplified column title, and for the start of a cell with a mark."""
+
+IN_NUMBER: Final = [re.compile(rf"(?!http).*\b({_VOID}|{_RETURN})[a-z]*( |$)")]
+"""The patterns for a mark in a tracking number's own cell, as in ``VOID 1Z99``."""
+
+
+def find_marks(title: str) -> list[re.Pattern[str]]:
+    """Return the patterns for :func:`is_marked`, given a column's simplified title."""
+    return [value for titles, value in _RULES if titles.fullmatch(title)]
+
+
+def is_marked(cell: str, marks: list[re.Pattern[str]]) -> bool:
+    """Return whether a cell says that its label is voided, refunded or a return."""
+    return any(mark.match(cell.lower().replace("_", " ")) for mark in marks)
