@@ -10,12 +10,14 @@ from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
 from tests.importer.files import (
     changes,
+    compare,
     csv_text,
     excel,
     export_csv,
     items,
     libreoffice,
     parse,
+    read,
 )
 
 SHIRT = DescribedItem(
@@ -97,6 +99,49 @@ def test_a_single_woocommerce_category_clears_the_others_if_there_are_any() -> N
     assert changes(woocommerce("Men"))[0].extra_categories is None
     assert changes(woocommerce("Men"), [SHIRT])[0].extra_categories == ()
     assert changes(woocommerce(""), [SHIRT])[0].extra_categories is None
+
+
+WIX = "handleId,fieldType,name,sku,price,collection\np,Product,Shirt,x,9,"
+
+
+@pytest.mark.parametrize(
+    "data",
+    [
+        f"{WIX}Men;Sale;Men;Gifts",
+        "handle,fieldType,name,sku,price,primaryCategorySlug,categorySlugs\n"
+        "p,PRODUCT,Shirt,,9,Men,Sale;Men;Gifts\np,VARIANT,,x,9,,",
+        "Item Name,Variation Name,SKU,Price,Categories\n"
+        'Shirt,Regular,x,9,"Men, Sale, Gifts"',
+        "sku,attribute_set_code,product_type,name,price,categories\nx,Default,simple,"
+        'Shirt,9,"Default Category/Men,Default Category/Sale,Default Category/Gifts"',
+        "Product ID;Active (0/1);Name *;Categories (x,y,z...);Price tax included;"
+        "Tax rules ID;Reference #\n1;1;Shirt;Home,Sale,Gifts,Men;9;1;x",
+    ],
+    ids=["Wix", "Wix with slugs", "Square", "Magento", "PrestaShop"],
+)
+def test_other_platforms_further_categories(data: str) -> None:
+    (item,) = items(data)
+
+    assert (item.category, item.extra_categories) == ("Men", ("Sale", "Gifts"))
+
+
+def test_other_platforms_only_add_to_the_owners_categories() -> None:
+    shirt = replace(SHIRT, extra_categories=("Own", "Sale"))
+
+    assert changes(f"{WIX}Men", [shirt])[0].extra_categories is None
+    (item,) = changes(f"{WIX}Men;Gifts;Sale", [shirt])
+    assert item.extra_categories == ("Own", "Sale", "Gifts")
+    notices = compare(read(f"{WIX}Men;Sale"), [shirt]).report("").notices
+    assert any(each.text.endswith(": x (Own)") for each in notices)
+
+
+def test_categories_that_do_not_fit_beside_the_owners_are_reported() -> None:
+    shirt = replace(SHIRT, extra_categories=tuple("abcdefgh"))
+    data = f"{WIX}Men;Gifts;Sale"
+
+    assert changes(data, [shirt])[0].extra_categories == (*"abcdefgh", "Gifts")
+    notices = compare(read(data), [shirt]).report("").notices
+    assert any("categories were left out" in each.text for each in notices)
 
 
 def test_export_restores_and_clears_them() -> None:

@@ -217,6 +217,9 @@ def _parse_row(header: Header, number: int, cells: Row) -> ProductRow:
         row.skip_reason = "it is a total"
     elif cells[0] == columns[0] and tuple(cells) == columns:
         row.skip_reason = "it repeats the header"
+    if header.platform.categories.adds_further:
+        positions = header.positions.get("category", ())
+        lists["category"] = [cell_text(cells[at]) for at in positions if at < length]
     return row
 
 

@@ -307,7 +307,7 @@ class Comparison:
                 self._repriced_by_name.add(row, row)
             if old is not None and "name" in changes and self._is_demo:
                 self._renamed_demo_items.add(row, row)
-            elif old is not None and old.price and item.price:
+            elif old is not None and old.price:
                 self.prices.add(row, old.price, item.price)
             if changes:
                 self._review.check(row, old, changes)

@@ -10,11 +10,15 @@ from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.damage import is_damaged
 from cartnet.importer.plan.findings import Findings
 from cartnet.importer.products.edits import merge_edits
+from cartnet.importer.products.values.categories import (
+    TOO_MANY_CATEGORIES,
+    those_that_fit,
+)
 from cartnet.importer.rows.text import quoted
 from cartnet.shop.settings.model import STANDARD_CLASS
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Mapping
+    from collections.abc import Collection, Mapping, Sequence
 
     from cartnet.importer.fields.columns.headers import Header
     from cartnet.importer.products.parsed_file import ParsedFile
@@ -67,6 +71,15 @@ _NO_ZERO_RATE: Final = _NO_RATE._replace(
     text="The standard rate applies to {items} that should have 0 % tax. In Settings,"
     ' under Tax, add the tax class "zero-rate" and enter 0 as its rate'
 )
+_KEPT_CLASS: Final = Note(
+    "The tax class of {items} is kept, because the old shop's class in brackets has no"
+    " rate here. To use that class, enter its rate in Settings, under Tax, and import"
+    " the file again",
+    is_warning=True,
+)
+_KEPT_CATEGORIES: Final = Note(
+    "The further categories in brackets are not in the file, but are kept for {items}"
+)
 _SALE_ENDED: Final = Note(
     "The price of {items} is no longer below the compare-at price. Raise that too if"
     " the sale should go on",
@@ -113,15 +126,37 @@ class ItemReview:
                 self.findings.add(_DEARER, row)
         if old is not None and header.is_own_export:
             item = self._merge_export(row, old, item)
+        if old and old.extra_categories and header.platform.categories.adds_further:
+            item = self._add_categories(row, old.extra_categories, item)
         if (name := item.tax_class) and name not in self._tax_classes:
             if header.is_platform_export and name == "reduced-rate":
                 name = "reduced"  # The name that the shop's settings suggest.
                 item = replace(item, tax_class=name)
             own_rate = old.tax if old and item.tax is None else item.tax
-            if name not in self._tax_classes and not own_rate:
+            is_replaced = old and old.tax_class not in (None, name)
+            if name in self._tax_classes:
+                return item
+            if is_replaced and header.is_platform_export:
+                self.findings.add(_KEPT_CLASS, row, name)
+                return replace(item, tax_class=None)
+            if not own_rate:
                 note = _NO_ZERO_RATE if name == "zero-rate" else _NO_RATE
                 self.findings.add(note, row, name)
         return item
+
+    def _add_categories(
+        self, row: int, existing: Sequence[str], item: StagedItem
+    ) -> StagedItem:
+        """Keep an item's further categories, which the owner may have chosen."""
+        if item.extra_categories is None:
+            return item
+        listed = (item.category, *item.extra_categories)
+        if kept := [path for path in existing if path not in listed]:
+            self.findings.add(_KEPT_CATEGORIES, row, ", ".join(kept))
+        paths = [*existing, *(p for p in item.extra_categories if p not in existing)]
+        if (fitting := those_that_fit(paths)) != tuple(paths):
+            self.findings.add(TOO_MANY_CATEGORIES, row)
+        return replace(item, extra_categories=fitting)
 
     def _merge_export(
         self, row: int, old: DescribedItem, item: StagedItem

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from cartnet.base.currencies import format_amount
+from cartnet.importer.fields.cells.money import OtherReading
 from cartnet.importer.fields.notices import Notice
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.findings import Findings
@@ -15,10 +16,10 @@ from cartnet.importer.plan.findings import Findings
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from cartnet.importer.fields.cells.money import OtherReading
     from cartnet.importer.products.parsed_file import ParsedFile
 
 _NEARLY_ALL: Final = 0.9
+_THOUSANDS: Final = OtherReading("thousands", "decimals", 1000, items_min=1)
 _TENFOLD: Final = Note(
     "The price of {items} rises or falls tenfold or more", is_warning=True
 )
@@ -34,13 +35,19 @@ class PriceChanges:
         self._affected: Counter[tuple[int, OtherReading]] = Counter()
         self._explained: Counter[tuple[int, OtherReading]] = Counter()
 
-    def add(self, row: int, old: int, new: int) -> None:
-        """Compare an item's price in the shop with its price in the file."""
-        is_tenfold = max(old, new) >= 10 * min(old, new)
+    def add(self, row: int, old: int, new: int | None) -> None:
+        """Compare an item's price in the shop with the amounts in its row."""
+        sheet = self._parsed.sheet_index(row)
+        if guess := self._parsed.guessed_decimals.get(str(row)):
+            self._affected[sheet, _THOUSANDS] += 1
+            if not _is_tenfold(old, guess * _THOUSANDS.factor):
+                self._explained[sheet, _THOUSANDS] += 1
+        if not new:
+            return
+        is_tenfold = _is_tenfold(old, new)
         if is_tenfold:
             amounts = (format_amount(each, self._decimals) for each in (old, new))
             self._findings.add(_TENFOLD, row, " to ".join(amounts))
-        sheet = self._parsed.sheet_index(row)
         for reading in self._parsed.other_readings[sheet]:
             if new >= reading.lowest_price:
                 self._affected[sheet, reading] += 1
@@ -62,3 +69,7 @@ class PriceChanges:
             options["prices"] = reading.option
         for notice in self._findings.notices():
             yield replace(notice, options=options, confirm=True)
+
+
+def _is_tenfold(old: float, new: float) -> bool:
+    return max(old, new) >= 10 * min(old, new)

@@ -38,7 +38,7 @@ _SKIPPED_KINDS: Final = {
     "rule": "it only changes the variants of the product above",
     "other": "it is not a product",
 }
-_INHERITED_LISTS: Final = ("option name", "category levels", "gallery")
+_INHERITED_LISTS: Final = ("option name", "category", "category levels", "gallery")
 _NOT_ALPHANUMERIC: Final = re.compile(r"[\W_]")
 _STORED_DIGITS_MAX: Final = 15
 """A spreadsheet keeps only this many digits of a number."""

@@ -75,6 +75,8 @@ class ParsedFile:
         self.edits = DiskMap[Edits](scratch, "edits")
         # An export's tax cells such as 0.15, which may mean 0.15 % or 15 %.
         self.small_rates = DiskMap[str](scratch, "small_rates")
+        # The amounts such as 1.299 that were read as 1.30, but may mean 1299.00.
+        self.guessed_decimals = DiskMap[int](scratch, "guessed_decimals")
         self.other_readings: list[list[OtherReading]] = [[] for _ in tables]
         self.contradicted: list[set[int]] = [set() for _ in tables]
         self.has_tax_classes = False

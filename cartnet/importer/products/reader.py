@@ -62,6 +62,7 @@ _MEANINGS: Final = {
     "whole": "Prices without decimals were read as whole amounts, not as cents",
     "cents": "Prices without decimals were read as cents, not as whole amounts",
     "decimals": "In prices such as 1.279, the last three digits were read as decimals",
+    "thousands": "Prices such as 1.279 were read as 1279.00, not as 1.28",
 }
 
 

@@ -313,6 +313,8 @@ class TableReader:
             self._reject_repeat(item_row.id, item, position, first)
         elif item is not None:
             parsed.has_tax_classes |= bool(item.tax_class)
+            if (guess := self._prices.amounts.guessed_decimal) and guess[0] is row:
+                parsed.guessed_decimals[str(position)] = guess[1]
             if digest := row.text("digest"):
                 edits = find_edits(digest, item, self._header)
                 if edits is not None:

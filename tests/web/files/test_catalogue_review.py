@@ -106,6 +106,33 @@ def test_weak_evidence_only_warns(shop, rows, price, count):
     assert shop.column("price")["mug"] == price
 
 
+@pytest.mark.parametrize(
+    ("rows", "sofa"),
+    [
+        ("sofa;Sofa;1.299;\nmug;Mug;49.90;\nbed;Bed;2.500;", "1299.00"),
+        ("sofa;Sofa;1,299;\nmug;Mug;1,30;\nbed;Bed;2,500;", "1299.00"),
+        ("sofa;Sofa;3.999;\nmug;Mug;12.9555;\nbed;Bed;2.500;", "3999.00"),
+        ("sofa;Sofa;999.00;1.299\nbed;Bed;2.500;", "999.00"),
+    ],
+)
+def test_known_price_shows_a_thousands_separator(shop, rows, sofa):
+    shop.send("id,name,price\nsofa,Sofa,1299.00\n")
+
+    warnings = shop.send(f"SKU;Name;Price;compare_at_price\n{rows}\n")
+
+    prices = shop.column("price")
+    assert (prices["sofa"], prices["bed"]) == (sofa, "2500.00")
+    assert "rises or falls" not in warnings
+    assert shop.offers(prices="decimals")
+
+
+def test_known_prices_that_disagree_about_a_separator_only_warn(shop):
+    shop.send("id,name,price\nsofa,Sofa,1299.00\n")
+    warnings = shop.send("SKU,Price\nsofa,1.299\nmug,14.245\njug,27.50\n")
+    assert "tenfold or more: sofa (1299.00 to 1.30)" in warnings
+    assert shop.column("price")["mug"] == "14.25"
+
+
 def test_one_item_shows_that_a_sheet_has_cents(shop):
     titles = ["SKU", "Name", "Price"]
     sheets = {
@@ -296,6 +323,34 @@ def test_translated_tax_titles(shop, titles):
 def test_tax_column_that_is_not_recognised(shop, text):
     assert "tax settings" in shop.send(text)
     assert "tax settings" not in shop.send(text, "ignore_tax=true")
+
+
+def test_old_shops_class_replaces_the_owners_only_if_it_has_a_rate(shop):
+    def set_rates(version, *names):
+        rates = [{"country": "DE", "class": name, "rate": "7"} for name in names]
+        changed = shop.console.api(
+            "PATCH",
+            "/settings",
+            {"expected_version": version, "tax_rates": rates},
+            Authorization=f"Bearer {shop.token}",
+        )
+        assert changed.status == 200, changed.json
+        shop.console.clock.advance(1)
+
+    set_rates(0, "standard", "food")
+    shop.send(WOO)
+    shop.send("id,tax_class\ntea,food\njam-s,food\n")
+
+    warnings = shop.send(WOO)
+
+    assert shop.column("tax_class") == {"jam-s": "food", "tea": "food"}
+    assert "class of 2 items is kept" in warnings
+    assert "tea (reduced), jam-s (ermassigt)" in warnings
+    assert "standard rate applies" not in warnings
+
+    set_rates(1, "standard", "food", "reduced")
+    shop.send(WOO)
+    assert shop.column("tax_class") == {"jam-s": "food", "tea": "reduced"}
 
 
 def test_class_without_a_rate(shop):

@@ -167,7 +167,9 @@ MAGENTO: Final = Platform(
     hidden=("2",),
     listed=("catalog, search", "catalog", "search", "2", "3", "4"),
     unlisted=("not visible individually", "1"),
-    categories=Categories(levels=r"(?<!\\)/", noise=r"\A(Default Category\b|\d+\Z)"),
+    categories=Categories(
+        levels=r"(?<!\\)/", noise=r"\A(Default Category\b|\d+\Z)", adds_further=True
+    ),
 )
 
 BIGCOMMERCE: Final = Platform(
@@ -209,7 +211,10 @@ BIGCOMMERCE: Final = Platform(
     untracked=("none", "n"),
     shared_stock=("product", "by product"),
     categories=Categories(
-        r"[;|]", r"(?<!\\)/", r"\A\d+\Z|\ACategory (ID|Name): .*Category Path: "
+        r"[;|]",
+        r"(?<!\\)/",
+        r"\A\d+\Z|\ACategory (ID|Name): .*Category Path: ",
+        adds_further=True,
     ),
 )
 
@@ -234,7 +239,7 @@ WIX: Final = Platform(
     structure="position",
     product_role="product",
     kinds={"variant": "variant", "media": "picture"},
-    categories=Categories(";", _NEVER),
+    categories=Categories(";", _NEVER, adds_further=True),
     picture_prefix="https://static.wixstatic.com/media/",
 )
 
@@ -256,7 +261,7 @@ SQUARESPACE: Final = Platform(
         "product type": "product type( non editable)?",
     },
     structure="continuation",
-    categories=Categories(levels="/"),
+    categories=Categories(levels="/", adds_further=True),
 )
 
 SQUARE: Final = Platform(
@@ -279,7 +284,7 @@ SQUARE: Final = Platform(
     exclusions=(Exclusion("price", "variable", "its price is variable"),),
     untracks_empty_stock=True,
     hidden=("unavailable", "unindexed"),
-    categories=Categories(noise=r" \([A-Z0-9]{24}\)"),
+    categories=Categories(noise=r" \([A-Z0-9]{24}\)", adds_further=True),
 )
 
 ETSY: Final = Platform(
@@ -423,7 +428,7 @@ LIGHTSPEED_E_SERIES: Final = Platform(
         "product_option": "choice",
         "category": "other",
     },
-    categories=_SLASHED_PATH,
+    categories=_SLASHED_PATH._replace(adds_further=True),
 )
 
 MEDUSA: Final = Platform(
@@ -452,7 +457,7 @@ MEDUSA: Final = Platform(
     ignored="product discountable, .*sales channel.*",
     product_role="product",
     hidden=("proposed", "rejected"),
-    categories=Categories(_NEVER, noise=r"\Apcat_\w+"),
+    categories=Categories(_NEVER, noise=r"\Apcat_\w+", adds_further=True),
     weight_unit="g",
 )
 
@@ -504,7 +509,11 @@ PRESTASHOP: Final = Platform(
     ", precio imp excl, .*available .+, only .+, text .+",
     listed=("both", "catalog", "search"),
     unlisted=("none",),
-    categories=Categories(position=-1),
+    categories=Categories(
+        position=-1,
+        adds_further=True,
+        roots=("Home", "Accueil", "Inicio", "Startseite"),
+    ),
     weight_unit="kg",
 )
 

@@ -27,12 +27,17 @@ class Categories(NamedTuple):
     :ivar levels: separates the levels of a nested category.
     :ivar noise: matches text to remove from a category, such as an internal number.
     :ivar position: the index of the main category.
+    :ivar adds_further: whether the other categories, in all of the category columns,
+        are added to the item's further categories.
+    :ivar roots: the names of the platform's root category, which is not added.
     """
 
     separator: str = r"(?<!\\),"
     levels: str = r"(?<!\\)>"
     noise: str = r"\A\d+\Z"
     position: int = 0
+    adds_further: bool = False
+    roots: tuple[str, ...] = ()
 
 
 class Exclusion(NamedTuple):

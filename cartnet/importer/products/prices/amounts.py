@@ -45,6 +45,8 @@ class AmountReader:
     """Converts cells to minor units, once all rows have been surveyed.
 
     :ivar are_cents: whether the file gives its prices in minor units.
+    :ivar guessed_decimal: the latest row in which an amount such as 1.299 was read as
+        1.30 although no option says so, and that amount.
     """
 
     def __init__(self, context: Context) -> None:
@@ -60,6 +62,7 @@ class AmountReader:
         is_plain_list = header.source is None and spelling == "price"
         self._reading = reading = options.prices or options.inferred_prices
         self.are_cents = reading == "cents" or (reading is None and is_plain_list)
+        self.guessed_decimal: tuple[ProductRow, int] | None = None
         self._has_fractions = self._has_guessed_thousands = False
         self._money_roles: set[str] = set()
         self._long_fraction_points: set[str] = set()
@@ -145,7 +148,8 @@ class AmountReader:
         try:
             number = parse_number(figure, decimals)
             is_doubtful = bool(number.thousands) and self._is_doubtful(number)
-            if number.thousands and self._is_decimal_point(number.thousands):
+            separator = number.thousands
+            if separator and self._is_decimal_point(separator):
                 number = parse_number(figure, decimals=3)
             self._has_guessed_thousands |= bool(number.thousands)
             amount, is_rounded = to_minor_units(
@@ -159,6 +163,8 @@ class AmountReader:
             if is_by_hand and reason.endswith("is not a number"):
                 reason += "; write only the amount in this cell, or skip the row"
             raise InvalidCell(role, reason) from None
+        if separator and not number.thousands and self._reading is None:
+            self.guessed_decimal = row, amount
         self._warn_of_ignored_text(row, cell, figure)
         if is_rounded and self._rounded is None:
             text = f"Some prices were rounded, for example {quoted(cell)}"

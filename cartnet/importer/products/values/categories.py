@@ -13,6 +13,7 @@ from cartnet.base.categories import (
 )
 from cartnet.base.limits import CATEGORY_CHARACTERS_MAX
 from cartnet.importer.fields.cells.html_text import plain_line
+from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.rows.text import one_line, shorten
 from cartnet.shop.catalogue.details import (
@@ -32,6 +33,7 @@ _LIMITS: Final = (
     f"an item can have {EXTRA_CATEGORIES_MAX} further categories, of"
     f" {EXTRA_CATEGORIES_BYTES_MAX} bytes in all"
 )
+TOO_MANY_CATEGORIES: Final = Note(f"Some categories were left out, because {_LIMITS}")
 
 
 def read_category(row: ProductRow, header: Header) -> str:
@@ -65,23 +67,32 @@ def read_extra_categories(row: ProductRow, header: Header) -> tuple[str, ...] | 
         if not _fit_in_item(paths):
             raise InvalidCell("extra_categories", f"{_LIMITS}: remove some")
         return tuple(paths)
-    if header.source == "WooCommerce" and (text := row.text("category")):
-        listed = list(map(_path, _split_cell(text, header.platform.categories)))
+    notation = header.platform.categories
+    cells = row.lists.get("category", [row.text("category")])
+    if (header.source == "WooCommerce" or notation.adds_further) and any(cells):
+        main = _path(main_levels(row.text("category"), notation))
+        listed = [_path(each) for cell in cells for each in _split_cell(cell, notation)]
         paths = [
             shorten(path, CATEGORY_CHARACTERS_MAX)
-            for path in listed[1:]
-            if category_path(path)
+            for path in dict.fromkeys(listed)
+            if path not in (main, *notation.roots) and category_path(path)
         ]
         if not _fit_in_item(paths):
             # An item is listed under the ancestors of its categories anyway.
             implied = {each for p in listed for each in path_and_ancestors(p)[:-1]}
             paths = [path for path in paths if path not in implied]
         if not _fit_in_item(paths):
-            row.note(f"Some categories were left out, because {_LIMITS}")
-        while not _fit_in_item(paths):
-            paths.pop()
-        return tuple(paths)
+            row.notes.append(TOO_MANY_CATEGORIES)
+        return those_that_fit(paths)
     return () if header.is_own_export and "extra_categories" in row.texts else None
+
+
+def those_that_fit(paths: Sequence[str]) -> tuple[str, ...]:
+    """Return as many of the first paths as an item can have as further categories."""
+    paths = tuple(paths[:EXTRA_CATEGORIES_MAX])
+    while not _fit_in_item(paths):
+        paths = paths[:-1]
+    return paths
 
 
 def main_levels(text: str, notation: Categories) -> tuple[str, ...]:
