@@ -196,6 +196,12 @@ EXTRA_CATEGORIES: Final = Capability(V9)
 PRICE_HISTORY: Final = Capability(V9)
 """An edit of an item records its earlier prices."""
 
+UNUSED_CODES: Final = Capability(V10)
+"""An order uses a code for free shipping only if the code covers its method."""
+
+EXPECTED_PRICES: Final = Capability(V10)
+"""A change of an item can depend on the item's stored price."""
+
 SECOND_FACTORS: Final = Capability(V9)
 """An account can need a TOTP code to log in."""
 

@@ -59,6 +59,7 @@ class Prices(NamedTuple):
         up to ``total``.
     :ivar missing: The reason why the amounts are only an estimate, or None.
     :ivar rates: The tax rates that apply, and their place as far as it is known.
+    :ivar uses_code: Whether an order would count as a use of the discount code.
     """
 
     total: int
@@ -68,6 +69,7 @@ class Prices(NamedTuple):
     taxes: tuple[Tax, ...]
     missing: Declined | None
     rates: LocalRates
+    uses_code: bool
 
     @property
     def tax(self) -> int | None:
@@ -136,7 +138,15 @@ def quote(
         taxes,
         shipping.missing or missing,
         rates,
+        discount is not None and _is_used(discount, shipping, version),
     )
+
+
+def _is_used(discount: Discount, shipping: Shipping, version: int) -> bool:
+    if not (discount.free_shipping and versions.UNUSED_CODES.is_available(version)):
+        return True
+    method = None if shipping.chosen is None else shipping.chosen.id
+    return shipping.cost is not None and discount.covers_shipping(method)
 
 
 def _discount_shares(

@@ -105,7 +105,7 @@ def price_order(
         prices.shipping_charges,
         prices.taxes,
         settings.prices_include_tax,
-        choice.discount_code,
+        choice.discount_code if prices.uses_code else None,
         prices.shipping.chosen,
         method,
         tax_place=prices.rates.tax_place,

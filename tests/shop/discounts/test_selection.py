@@ -128,6 +128,47 @@ def test_free_shipping_covers_only_the_chosen_methods(market):
     assert quoted["shipping_method"] == "post"
 
 
+def uses(market):
+    return market.ask("list_discounts", market.operator)["discounts"][0]["used"]
+
+
+def test_code_is_used_only_with_a_method_that_it_covers(market):
+    def order(method):
+        address = {"name": "Ada", "line1": "1 Elm St", "city": "Akron", "region": "OH"}
+        address |= {"postcode": "44301", "country": "US"}
+        args = {"discount_code": "X", "address": address, "shipping_method": method}
+        return market.order(market.session, **args)
+
+    def cancel(order):
+        market.ask("cancel_order", market.operator, order=order["id"])
+        market.run(5)
+
+    offer_methods(market, "overnight", "post")
+    put(market, free_shipping=True, shipping_methods=["post"], uses=1)
+
+    paid = order("overnight")
+    assert (paid["shipping"], paid.get("discount_code"), uses(market)) == (900, None, 0)
+    free = order("post")
+    assert (free["shipping"], free["discount_code"], uses(market)) == (0, "X", 1)
+    cancel(paid)
+    assert (market.stock("cap"), uses(market)) == (9, 1)
+    cancel(free)
+    assert uses(market) == 0
+
+
+@pytest.mark.parametrize(("version", "used"), [(versions.V9, 1), (versions.V10, 0)])
+def test_free_shipping_is_not_used_by_an_order_without_shipping(version, used):
+    market = Market(version=version)
+    offer_methods(market, "post")
+    market.ask("change_item", market.operator, item="A", requires_shipping=False)
+    put(market, free_shipping=True)
+
+    market.order(market.log_in("s1", "ada"), discount_code="X")
+
+    assert uses(market) == used
+    market.stop()
+
+
 def test_rules_are_kept_if_omitted_and_absent_if_cleared(market):
     offer_methods(market, "post")
     plain = put(market, free_shipping=True)

@@ -426,14 +426,23 @@ class InventoryModel(LogModel):
         if numbered:
             self._last_order_number += 1
             purchase = purchase._replace(number=self._last_order_number)
-        if choice is not None and "discount_code" in choice:
-            self.code_uses[order] = choice["discount_code"]
+        code = (choice or {}).get("discount_code")
+        if code and self._is_used(self.offers.codes.get(code, {}), decision or {}):
+            self.code_uses[order] = code
         self.allocations[order] = purchase
         for item, count in requested:
             price, stock = self.table[item]
             self.table[item] = price, adjusted(stock, -count)
             self.sold_items.append(item)
             self.sold[item] += count
+
+    def _is_used(self, code: Json, decision: Json) -> bool:
+        """Return whether an allocated order counts towards its code."""
+        if self.version < versions.V10 or not code.get("free_shipping"):
+            return True
+        method = decision.get("breakdown", {}).get("shipping_method", {}).get("id")
+        covered = code.get("shipping_methods") or [method]
+        return decision.get("shipping") is not None and method in covered
 
     def _price(
         self,
