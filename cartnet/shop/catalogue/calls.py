@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Annotated, Any, Final, Protocol, cast
 
 from typing_extensions import override
@@ -36,6 +37,7 @@ from cartnet.shop.api.field_types import (
 )
 from cartnet.shop.api.marks import Logged, Omittable, Trusted
 from cartnet.shop.carts.calls import FIND_ITEM
+from cartnet.shop.catalogue import expected_prices
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
     BeginImport,
@@ -130,7 +132,7 @@ class ChangeItemArgs(ItemChange, frozen=True, kw_only=True):
     @override
     def __post_init__(self) -> None:
         super().__post_init__()
-        names = (name for name in self.__struct_fields__ if name not in ("item", "by"))
+        names = set(self.__struct_fields__) - {"item", "by", "expected_price"}
         if all(getattr(self, name) is None for name in names):
             raise ValueError("at least one field to change must be given")
 
@@ -156,6 +158,7 @@ class SharedChangeArgs(ItemDetails, frozen=True):
     description: Description | None = None
     description_markdown: DescriptionMarkdown | None = None
     regular_price: Price | None = None
+    expected_price: Price | None = None
 
 
 class ChangeItemsArgs(Arguments, frozen=True):
@@ -231,6 +234,12 @@ class CancelImportArgs(Arguments, frozen=True):
 def _version_for(*changes: ItemChange) -> int:
     """Return the format version that every process needs for these changes, or 0."""
     return required_version(changes, above=versions.V6)
+
+
+def _version_for_staging(changes: Sequence[ItemChange], above: int) -> int:
+    """Return the same for an import, whose stored changes include expected prices."""
+    for_fields = required_version(changes, above=above)
+    return max(for_fields, expected_prices.required_version(changes))
 
 
 GET_INVENTORY: Final = Call(
@@ -408,7 +417,7 @@ STAGE_ITEMS: Final = Call(
     right="catalogue",
     group="inventory",
     command=StageItems,
-    shuts_out_older=lambda args: _version_for(*args.items),
+    shuts_out_older=lambda args: _version_for_staging(args.items, versions.V6),
 )
 
 IMPORT_ITEMS: Final = Call(
@@ -456,7 +465,7 @@ ADD_IMPORT_ITEMS: Final = Call(
     command=AddImportItems,
     # begin_import has already shut out the releases that lack import jobs, so only
     # fields that are newer than import jobs matter here.
-    shuts_out_older=lambda args: required_version(args.items, above=BeginImport.since),
+    shuts_out_older=lambda args: _version_for_staging(args.items, BeginImport.since),
 )
 
 COMMIT_IMPORT: Final = Call(

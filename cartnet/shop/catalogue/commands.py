@@ -25,6 +25,7 @@ _OPTIONAL_FIELDS: Final = (
     "description_markdown",
     *(each.name for each in DETAILS),
     "regular_price",
+    "expected_price",
 )
 
 # A struct can inherit fields from only one base class, and would inherit the fields'

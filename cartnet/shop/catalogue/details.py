@@ -99,6 +99,8 @@ class ItemChange(ItemDetails, frozen=True):
 
     A ``price`` that equals the item's price in a running sale is ignored.
     ``regular_price`` sets the stored price if ``price`` is absent or ignored.
+
+    With ``expected_price``, the change is refused unless that is the stored price.
     """
 
     item: Logged[ItemId]
@@ -108,6 +110,7 @@ class ItemChange(ItemDetails, frozen=True):
     description: Description | None = None
     description_markdown: DescriptionMarkdown | None = None
     regular_price: Price | None = None
+    expected_price: Price | None = None
 
 
 def plain_fields() -> list[tuple[str, Any, Any]]:
@@ -117,6 +120,7 @@ def plain_fields() -> list[tuple[str, Any, Any]]:
     """
     types = get_type_hints(ItemChange)
     types["regular_price"] = Annotated[int | None, Since(versions.V9)]
+    types["expected_price"] = Annotated[int | None, Since(versions.V10)]
     fields = msgspec.structs.fields(ItemChange)
     return [(each.name, types[each.name], each.default) for each in fields]
 

@@ -21,6 +21,7 @@ from cartnet.shop.carts.calls import FIND_ITEM, FindItemArgs
 from cartnet.shop.carts.results import ItemForSale
 from cartnet.shop.catalogue import (
     calls,
+    expected_prices,
     import_jobs,
     page_revision,
     size,
@@ -306,7 +307,8 @@ def _reject_newer_fields(command: Command, version: int) -> None:
     else:
         return
     # The version of the command itself is checked when it is proposed.
-    if required_version(changes, above=max(version, command.since)):
+    has_newer = required_version(changes, above=max(version, command.since))
+    if has_newer or expected_prices.required_version(changes) > version:
         release = versions.RELEASES.get(version, "0.5.0")
         raise still_upgrading(
             "the inventory",

@@ -12,7 +12,14 @@ import msgspec
 
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.catalogue import fields, import_jobs, sale_prices, size, view
+from cartnet.shop.catalogue import (
+    expected_prices,
+    fields,
+    import_jobs,
+    sale_prices,
+    size,
+    view,
+)
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import Imported, Staged
@@ -114,7 +121,7 @@ def _dry_run(
         new = fields.updated(old, item, 0)
         new_size = new_size.with_change(None if command.replace else old, new)
         unchanged += catalogue.is_unchanged(tables, old, item)
-    rejection = size.check(tables, new_size)
+    rejection = expected_prices.check(existing, items) or size.check(tables, new_size)
     # A dry run ignores a rejection that only asks for a newer format version, because
     # the caller would then require that version, and older releases could no longer
     # run.

@@ -22,7 +22,7 @@ from cartnet.base.limits import (
     SMALL_CATALOGUE_ITEMS_MAX,
 )
 from cartnet.replication.objects.group import minimum_version, version
-from cartnet.shop.catalogue import fields, sale_prices, view
+from cartnet.shop.catalogue import expected_prices, fields, sale_prices, view
 from cartnet.shop.catalogue.details import SALES_DETAILS
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
@@ -256,11 +256,19 @@ def after_job(tables: Tables, job: ImportJobRow) -> CatalogueSize:
 def _recount_in_job(
     tables: Tables, catalogue: CatalogueRow, old: ItemRow | None, new: ItemRow
 ) -> None:
-    """Correct an import job's size totals after an edit to one of its staged items."""
+    """Correct an import job's size totals after an edit to one of its staged items.
+
+    If the job expects the item to have another price, cancel the job.
+    """
     job = None if catalogue.batch is None else tables.get(ImportJobRow, catalogue.batch)
     if job is None or job.state != "staging":
         return
     imported = tables.get(ImportedItemRow, (job.number, new.item))
     if imported is not None and imported.change is not None:
         change = view.decode_change(imported.change)
-        tables.put(counted(counted(job, old, change, -1), new, change))
+        job = counted(counted(job, old, change, -1), new, change)
+        if not expected_prices.is_met(new, change):
+            reason = f"the price of {new.item} is no longer the expected one"
+            job = replace(job, state="cancelled", reason=reason)
+            tables.put(replace(stored(tables), discard_until=job.number))
+        tables.put(job)

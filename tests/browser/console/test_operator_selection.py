@@ -63,6 +63,38 @@ def test_reprice_keeps_a_price_that_was_edited_meanwhile(browsers, shop):
     assert [shop.price(item) for item in "AB"] == [100, 333]
 
 
+def test_reprice_keeps_prices_that_are_edited_while_it_saves(browsers, shop):
+    def edit_first(route):
+        edit = {"ids": ["B", "C"], "price": 333}
+        shop.operator.call("change_items", {"items": [edit]})
+        route.continue_()
+
+    browsers.allow_error("status of 409")
+    page = open_page(browsers, shop, "items")
+    modal = start(page, "Reprice", "A", "B", "C")
+    modal.get_by_role("textbox").fill("7")
+    page.route("**/v1/inventory", edit_first, times=1)
+    modal.get_by_role("button", name="Reprice").click()
+    expect(modal).to_contain_text(re.compile("Item B has changed.*Item C has changed"))
+    assert [shop.price(item) for item in "ABC"] == [100, 333, 333]
+
+
+def test_reprice_during_an_upgrade(browsers, shop):
+    """An older web server refuses ``expected_price`` as it does any unknown field."""
+
+    def act_as_older(route):
+        body = route.request.post_data.replace("expected_price", "expected_price_")
+        route.continue_(post_data=body)
+
+    browsers.allow_error("status of 400")
+    page = open_page(browsers, shop, "items")
+    modal = start(page, "Reprice", "A")
+    modal.get_by_role("textbox").fill("7")
+    page.route("**/v1/inventory", act_as_older)
+    confirm(modal, "Reprice")
+    assert shop.price("A") == 700
+
+
 def test_reprice(browsers, shop):
     """Prices are exact, and an item that is gone meanwhile stops the whole change."""
     browsers.allow_error("status of 404")

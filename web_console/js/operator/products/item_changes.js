@@ -12,6 +12,7 @@ const PART_ITEMS = 150;
 const wayOfKey = new Map();
 // A retry must also have the same arguments, even if a sale has been created since.
 const hasSalesByKey = new Map();
+const keysWithoutExpectedPrices = new Set();
 
 /**
  * Apply an edit atomically, and resolve to the catalogue's new revision.
@@ -28,8 +29,9 @@ export async function changeItems(socket, edit, key, onProgress) {
   if (changes.length > ITEM_IDS_MAX) return changeInJob(changes, key, onProgress);
   if (wayOfKey.get(key) !== "steps") {
     try {
-      const body = { items: pack(changes), add, remove };
-      return (await api("PATCH", "/inventory", { body, key })).revision;
+      const send = (sent) =>
+        api("PATCH", "/inventory", { body: { items: pack(sent), add, remove }, key });
+      return (await sendChanges(changes, key, send)).revision;
     } catch (error) {
       if (error.outcomeUnknown) wayOfKey.set(key, "at once");
       const isOlderWebServer = error.status === 405;
@@ -38,7 +40,25 @@ export async function changeItems(socket, edit, key, onProgress) {
     }
   }
   wayOfKey.set(key, "steps");
-  return changeDuringUpgrade(socket, { changes, add, remove }, key);
+  return changeDuringUpgrade(socket, { changes: withoutExpectedPrices(changes), add, remove }, key);
+}
+
+/** Call `send(changes)`, without their expected prices if some process is too old for those. */
+async function sendChanges(changes, key, send) {
+  const expectsPrices = changes.some(([, fields]) => "expected_price" in fields);
+  if (expectsPrices && !keysWithoutExpectedPrices.has(key)) {
+    try {
+      return await send(changes);
+    } catch (error) {
+      if (!error.details?.upgrading && !error.message.includes("expected_price")) throw error;
+      keysWithoutExpectedPrices.add(key);
+    }
+  }
+  return send(withoutExpectedPrices(changes));
+}
+
+function withoutExpectedPrices(changes) {
+  return changes.map(([id, { expected_price: _, ...fields }]) => [id, fields]);
 }
 
 /** Send `regular_price` once sales exist, because a `price` that equals a sale price is ignored. */
@@ -59,11 +79,12 @@ async function changeInJob(changes, batch, onProgress) {
   const { state } = await api("PUT", job, { body: { total: changes.length } });
   try {
     for (let start = 0; state === "staging" && start < changes.length; start += PART_ITEMS) {
-      const items = changes
-        .slice(start, start + PART_ITEMS)
-        .map(([item, fields]) => ({ item, ...fields }));
-      await api("POST", `${job}/items`, { body: { part: start / PART_ITEMS, items } });
-      onProgress(start + items.length);
+      const part = changes.slice(start, start + PART_ITEMS);
+      await sendChanges(part, batch, (sent) => {
+        const items = sent.map(([item, fields]) => ({ item, ...fields }));
+        return api("POST", `${job}/items`, { body: { part: start / PART_ITEMS, items } });
+      });
+      onProgress(start + part.length);
     }
     await api("POST", `${job}/commit`, { body: { count: changes.length } });
   } catch (error) {

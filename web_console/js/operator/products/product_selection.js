@@ -18,7 +18,10 @@ import {
   removeDialog,
   repriceDialog,
   showDialog,
+  variantName,
 } from "./selection_dialogs.js";
+
+const NAMED_EDITS_MAX = 10;
 
 /** The selection. `element` is the action bar above the list. Every action is atomic. */
 export class ProductSelection {
@@ -179,9 +182,18 @@ export class ProductSelection {
       confirmLabel: verb,
       send: async (values, { key }) => {
         const edited = edit(values);
-        await checkPrices(getItems(), new Map(edited.changes), query);
+        const check = () => checkPrices(getItems(), new Map(edited.changes), query);
+        // A shop that is being upgraded cannot check the prices itself.
+        await check();
         checkOpen();
-        await changeItems(this.socket, edited, key, showProgress).finally(draw);
+        try {
+          await changeItems(this.socket, edited, key, showProgress);
+        } catch (error) {
+          if (error.code === "conflict") await check(); // It has the names and the prices.
+          throw error;
+        } finally {
+          draw();
+        }
       },
       done: () => {
         toast(`${plural(getItems().length, "item")} ${outcome}.`);
@@ -203,12 +215,16 @@ async function checkPrices(items, changes, query) {
   const repriced = items.filter(({ id }) => changes.get(id)?.price !== undefined);
   const found = query ? await findAllItems(query) : new Map();
   const rest = await fetchItems(repriced.map(({ id }) => id).filter((id) => !found.has(id)));
-  for (const item of repriced) {
+  const edits = repriced.flatMap((item) => {
     const price = regularPrice(found.get(item.id) ?? rest.get(item.id) ?? item);
-    if (price === regularPrice(item) || price === changes.get(item.id).price) continue;
-    const change = `The price of ${item.name} has changed to ${formatMoney(price)}.`;
-    throw new ApiError("conflict", `${change} Cancel, and check the prices before you try again.`);
-  }
+    if (price === regularPrice(item) || price === changes.get(item.id).price) return [];
+    return `The price of ${variantName(item)} has changed to ${formatMoney(price)}.`;
+  });
+  if (edits.length === 0) return;
+  const more = edits.length - NAMED_EDITS_MAX;
+  if (more > 0) edits.splice(NAMED_EDITS_MAX, more, `Not listed: ${plural(more, "more change")}.`);
+  const advice = "Cancel, and check the prices before you try again.";
+  throw new ApiError("conflict", `${edits.join(" ")} ${advice}`);
 }
 
 /** Find the variants of the selected products that are not selected, such as on another page. */

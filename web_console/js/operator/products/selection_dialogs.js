@@ -108,9 +108,20 @@ export function repriceDialog(getItems) {
       ["Price", (item) => formatMoney(regularPrice(item))],
       ["New price", (item) => formatMoney(priceOf(item))],
     ],
-    edit: () => ({ changes: getItems().map((item) => [item.id, { price: priceOf(item) }]) }),
+    edit: () => ({
+      changes: getItems().map((item) => [
+        item.id,
+        { price: priceOf(item), expected_price: regularPrice(item) },
+      ]),
+    }),
     outcome: "repriced",
   };
+}
+
+/** Return an item's name, with its options unless the name has them. */
+export function variantName(item) {
+  const options = optionText(optionsOf(item));
+  return item.name.includes(options) ? item.name : `${item.name} (${options})`;
 }
 
 /** The list of the items that an action will change. */
@@ -134,8 +145,7 @@ export class AffectedItems {
 
   show(items) {
     const row = (item) => {
-      const options = optionText(optionsOf(item));
-      const name = item.name.includes(options) ? item.name : `${item.name} (${options})`;
+      const name = variantName(item);
       return h(
         "tr",
         {},
