@@ -96,7 +96,7 @@ def nginx(folder: Path, servers: str, port: int) -> Iterator[None]:
     temporary = "".join(f"{kind}_temp_path {folder}/{kind};\n" for kind in kinds)
     (folder / "nginx.conf").write_text(
         f"daemon off; master_process off; pid {folder}/pid; events {{}}\n"
-        f"http {{\naccess_log off;\n{temporary}{servers}}}\n"
+        f"http {{\naccess_log {folder}/access.log;\n{temporary}{servers}}}\n"
     )
     process = subprocess.Popen([NGINX, "-e", "stderr", "-c", folder / "nginx.conf"])
 

@@ -14,6 +14,12 @@ _SITE: Final = """\
 # ports 80 and 443 must be open.
 %(domain)s {
 	reverse_proxy %(upstream)s
+	# Caddy logs the URL of a failed request unless its error is handled. Some apps put
+	# their key into the URL, so only the errors of other requests are raised again.
+	handle_errors {
+		@keyless not expression `{http.request.orig_uri}.contains("consumer_")`
+		error @keyless 502
+	}
 %(tls)s}
 """
 

@@ -78,6 +78,7 @@ _PHRASES: Final = {status.value: status.phrase.encode() for status in HTTPStatus
 _MIB: Final = 1024**2
 _ENCODINGS: Final = (b"chunked", b"identity")
 _ABSOLUTE: Final = re.compile(rb"https?://[^/?]*", re.IGNORECASE)
+_DOUBLE_SLASH: Final = re.compile(rb"\A/+(?=/(wp-json|wc-auth)(/|\Z))")
 
 
 class SiteServices(Protocol):
@@ -113,6 +114,13 @@ class SiteServices(Protocol):
 
     def log_failure(self, request_id: str, failure: Failure) -> None:
         """Log an unexpected exception that occurred while handling a request."""
+
+
+def _path_of(target: bytes) -> bytes:
+    # Accept the absolute form of the request target (RFC 9112, 3.2.2).
+    path = _ABSOLUTE.sub(b"", target.partition(b"?")[0], count=1)
+    # Apps append their paths to the shop's address, even if that ends with a slash.
+    return _DOUBLE_SLASH.sub(b"", path) or b"/"
 
 
 class HttpRequest(server.Request):
@@ -170,8 +178,9 @@ class HttpRequest(server.Request):
         # The body is either small, or an upload that is moved to a temporary file once
         # the upload has been permitted.
         self.content = BytesIO()
-        method, target = self.channel.request_line
-        path = _ABSOLUTE.sub(b"", target.partition(b"?")[0], count=1)
+        # Twisted sets `uri` only after the body, but an app's key may be in the query.
+        method, self.uri = self.channel.request_line
+        path = _path_of(self.uri)
         self.cors_headers = cors_headers(self._services.origins, self, path)
         if ALLOW_ORIGIN in self.cors_headers:
             # Handlers treat a listed site like any program that has no cookies.
@@ -239,8 +248,7 @@ class HttpRequest(server.Request):
 
     @override
     def process(self) -> None:
-        # Accept the absolute form of the request target (RFC 9112, 3.2.2).
-        self.path = _ABSOLUTE.sub(b"", self.path, count=1) or b"/"
+        self.path = _path_of(self.uri)
         problem = self._validation_error()
         if problem is not None:
             self.channel.reject(ApiError("bad_request", problem))

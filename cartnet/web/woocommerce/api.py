@@ -5,7 +5,7 @@ from __future__ import annotations
 import hmac
 import re
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
-from urllib.parse import urlencode
+from urllib.parse import parse_qsl, urlencode
 
 import msgspec
 
@@ -22,6 +22,7 @@ from cartnet.web.pages.urls import origin
 from cartnet.web.woocommerce import notes, orders, products, reference, webhooks
 from cartnet.web.woocommerce.usage import UsageRecorder
 from cartnet.web.woocommerce.wire import (
+    KEY_PARAMETERS,
     PREFIX,
     AppRequest,
     Page,
@@ -30,6 +31,7 @@ from cartnet.web.woocommerce.wire import (
     Site,
     WooError,
     invalid,
+    is_control_parameter,
 )
 
 if TYPE_CHECKING:
@@ -56,7 +58,7 @@ _NUMBER: Final = re.compile(r"[0-9]{1,15}")
 _ALIASES: Final = {"HEAD": "GET", "POST": "PUT", "PATCH": "PUT", "PUT": "POST"}
 _UNKNOWN_KEY: Final = (
     "The key is missing, wrong or revoked. Send the consumer key and secret by Basic "
-    "authentication, over HTTPS."
+    "authentication or in the query, over HTTPS."
 )
 _NOT_SECURE: Final = (
     "Apps must use HTTPS. If a proxy provides it, list it in [console] proxies."
@@ -100,8 +102,7 @@ class WooCommerceApi:
         """Return the request's app and its API token, or raise ``ApiError``."""
         reject_cross_origin(request)
         self._rate_limits.admit((), HttpCaller(request))
-        if consumer_key := request.getUser().decode("latin-1"):
-            secret = request.getPassword().decode("latin-1")
+        for consumer_key, secret in _credentials(request):
             find = FIND_APP_KEYS(app_key=hash_token(consumer_key))
             for key in await send(self._inventory.call, find, resend=True):
                 session = derive_token(self._inventory.group.name, key.salt, secret)
@@ -140,9 +141,7 @@ class WooCommerceApi:
         if not request.isSecure():
             raise ApiError("forbidden", _NOT_SECURE)
         site = Site(origin(request, self._settings.config), await self._settings.get())
-        query = Query(
-            request.uri.decode(errors="replace").partition("?")[2], site.timezone
-        )
+        query = Query(_query_of(request), site.timezone)
         method, path = request.method.decode(), request.path.decode("latin-1")
         if method == "POST":
             override = query.text("_method") or header(
@@ -151,7 +150,14 @@ class WooCommerceApi:
             method = (override or method).upper()
         route, numbers = _find_route(method, path)
         _check_allowed(route, login.app, query)
-        body = _read_body(request, query) if route.method in ("POST", "PUT") else {}
+        body = {}
+        if route.method in ("POST", "PUT"):
+            body = _read_body(request, query)
+            ignored += (
+                f"The query's {name[:60]} was ignored, because the request has a body."
+                for name, _ in query.pairs
+                if name not in body and not is_control_parameter(name)
+            )
         shop = ShopClient(self._calls, self._clock, request, login.session)
         sent = numbers, query, body
         result = await route.handler(
@@ -165,6 +171,19 @@ class WooCommerceApi:
             result = _select(result, {each.partition(".")[0] for each in fields})
         status = 201 if _creates(route) else 200
         return respond(request, msgspec.json.encode(result), status, headers)
+
+
+def _query_of(request: Request) -> str:
+    query: bytes = request.uri.partition(b"?")[2]
+    return query.decode(errors="replace")
+
+
+def _credentials(request: Request) -> list[tuple[str, str]]:
+    """Return the consumer key and secret of Basic authentication, and of the query."""
+    basic = request.getUser().decode("latin-1"), request.getPassword().decode("latin-1")
+    values = dict(parse_qsl(_query_of(request)))
+    key, secret = (values.get(name, "") for name in KEY_PARAMETERS)
+    return [pair for pair in (basic, (key, secret)) if pair[0]]
 
 
 def _creates(route: Route) -> bool:

@@ -12,6 +12,7 @@ from typing import Any, Final, TypeAlias
 
 from cartnet.shop.documents.pdf.content import payment_method_name
 from cartnet.shop.settings.model import (
+    NO_TAX,
     STANDARD_CLASS,
     TAX_LIKE_GOODS,
     Settings,
@@ -102,6 +103,20 @@ def _product_options(_: Settings) -> _Entries:
     return _options(weight_unit="kg", dimension_unit="cm", manage_stock="yes")
 
 
+def _tax_options(settings: Settings) -> _Entries:
+    shown = "incl" if settings.prices_include_tax else "excl"
+    slugs = {TAX_LIKE_GOODS: "inherit", STANDARD_CLASS: "", NO_TAX: "zero-rate"}
+    return _options(
+        prices_include_tax="yes" if settings.prices_include_tax else "no",
+        tax_based_on="shipping",
+        shipping_tax_class=slugs.get(settings.shipping_tax, settings.shipping_tax),
+        tax_round_at_subtotal="yes",
+        tax_display_shop=shown,
+        tax_display_cart=shown,
+        tax_total_display="itemized",
+    )
+
+
 def _payment_gateways(settings: Settings) -> _Entries:
     return [
         {
@@ -180,6 +195,7 @@ async def _get(
 _OPTIONS: Final[dict[str, Callable[[Settings], _Entries]]] = {
     "settings/general": _general_options,
     "settings/products": _product_options,
+    "settings/tax": _tax_options,
 }
 _LISTS: Final[dict[str, Callable[[Settings], _Entries]]] = {
     **_OPTIONS,

@@ -31,6 +31,8 @@ WOOCOMMERCE_VERSION: Final = "10.0.2"
 APP_ENTRIES_MAX: Final = 100
 """The most entries in a page or a batch of WooCommerce's API."""
 
+KEY_PARAMETERS: Final = ("consumer_key", "consumer_secret")
+
 _OVERLAP_SECONDS: Final = 30
 """A period starts this much earlier than asked, as changes can commit out of order."""
 
@@ -76,6 +78,11 @@ def to_flag(name: str, value: object) -> bool:
     if (flag := _FLAGS.get(str(value).lower())) is None:
         raise invalid(f"{name} must be true or false.")
     return flag
+
+
+def is_control_parameter(name: str) -> bool:
+    """Return whether a name steers a request, instead of naming a value to write."""
+    return name in ("id", "context") or name.startswith(("_", "oauth_"))
 
 
 def is_changed(written: object, current: object) -> bool:
@@ -134,10 +141,12 @@ class Page(NamedTuple):
 
 
 class Query:
-    """A request's query parameters. Empty ones count as missing."""
+    """A request's query parameters. Empty ones count as missing, and so do keys."""
 
     def __init__(self, query: str, timezone: ZoneInfo) -> None:
-        self.pairs = parse_qsl(query)
+        self.pairs = [
+            pair for pair in parse_qsl(query) if pair[0] not in KEY_PARAMETERS
+        ]
         self._timezone = timezone
         self._values: dict[str, list[str]] = {}
         for name, value in self.pairs:
@@ -244,7 +253,7 @@ class AppRequest:
             in WooCommerce too, and therefore differ in an outdated copy.
         """
         for name, value in self.body.items():
-            if name in known or name in ("id", "context") or name.startswith("_"):
+            if name in known or is_control_parameter(name):
                 continue
             if is_changed(value, current.get(name)):
                 self.ignore(f"The field {name[:60]} of {noun} was ignored.")

@@ -178,3 +178,48 @@ class ApiTests(AppTestCase):
             ],
         )
         self.assertEqual(len(self.app()["refusals"]), 2)
+
+    def test_values_in_the_query_beside_a_body_are_listed(self) -> None:
+        self.wc("PUT", "things/1?name=x&_fields=id&consumer_key=k", {})
+        (entry,) = self.app()["ignored"]
+        self.assertIn("query's name was ignored", entry["message"])
+
+    def with_keys(self, method: str, path: str, body: Any = None, **more: Any) -> Any:
+        keys = f"consumer_key={self.key['consumer_key']}"
+        keys += f"&consumer_secret={self.key['consumer_secret']}"
+        return self.console.request(method, path.format(keys), body, **more)
+
+    def test_keys_in_the_query_are_accepted_and_never_repeated(self) -> None:
+        things = "/wp-json/wc/v3/things"
+        page = self.with_keys("GET", things + "?{}&page=2&a=b", secure=True)
+        self.assertIn('things?a=b&page=3>; rel="next"', page.headers["link"])
+        self.assertNotIn("consumer", str(page.headers))
+        written = self.with_keys("PUT", things + "/7?name=x&{}", secure=True)
+        self.assertEqual(written.json, {"id": 7, "name": "x"})
+        self.assertEqual(self.with_keys("GET", things + "?{}").status, 403)
+        self.assertEqual(
+            self.with_keys("GET", things + "?{}0", secure=True).status, 401
+        )
+        misplaced = self.with_keys(
+            "GET", things + "&{}", secure=True, Authorization=basic(self.key)
+        )
+        self.assertEqual(misplaced.status, 404)
+        self.console.clock.advance(60)
+        self.assertEqual(
+            [each["status"] for each in self.app()["refusals"]], [403, 404]
+        )
+        self.assertNotRegex(str(self.app()), "c[ks]_[0-9a-f]")
+
+    def test_either_place_may_hold_the_right_key(self) -> None:
+        wrong = basic(self.key | {"consumer_key": "proxy"})
+        path = "/wp-json/wc/v3/things?{}"
+        response = self.with_keys("GET", path, secure=True, Authorization=wrong)
+        self.assertEqual(response.status, 200)
+        response = self.wc("GET", "things?consumer_key=a&consumer_secret=b")
+        self.assertEqual(response.status, 200)
+
+    def test_a_shop_address_with_a_trailing_slash(self) -> None:
+        path, body = "//wp-json/wc/v3/things?{}", {"name": "x" * 200_000}
+        page = self.with_keys("GET", path, secure=True)
+        self.assertNotIn("//wp-json", page.headers["link"])
+        self.assertEqual(self.with_keys("POST", path, body, secure=True).json, body)

@@ -49,6 +49,15 @@ class ReferenceTests(AppTestCase):
         index = self.wc("GET", "/wp-json/").json
         self.assertEqual(index["timezone_string"], "America/Los_Angeles")
 
+    def test_tax_settings(self) -> None:
+        self.save(tax_rates=RATES, shipping_tax="reduced", prices_include_tax=False)
+
+        options = {o["id"]: o["value"] for o in self.wc("GET", "settings/tax").json}
+
+        self.assertEqual(options["woocommerce_shipping_tax_class"], "reduced")
+        one = self.wc("GET", "settings/tax/woocommerce_prices_include_tax").json
+        self.assertEqual(one["value"], "no")
+
     def test_empty_lists_have_paging_headers_and_refuse_writes(self) -> None:
         for path in "customers", "coupons", "products/tags":
             response = self.wc("GET", path)
