@@ -208,6 +208,9 @@ SECOND_FACTORS: Final = Capability(V9)
 APP_KEYS: Final = Capability(V9)
 """Apps can have keys for WooCommerce's API."""
 
+PRODUCT_MEMORY: Final = Capability(V10)
+"""The product index records items' earlier prices, and why variations are hidden."""
+
 HASHED_KEY_ARGUMENTS: Final = Capability(V9)
 """Anonymising an order replaces the arguments in its idempotency keys with a hash."""
 

@@ -32,8 +32,8 @@ OLD_TOTAL = 1890
 """An item for 10.00 and shipping for 8.00, plus 5 %."""
 
 
-def start(cluster, host, *, is_old=False):
-    cluster.environment = {"PYTHONPATH": str(source(BEFORE_V9))} if is_old else {}
+def start(cluster, host, *, is_old=False, release=BEFORE_V9):
+    cluster.environment = {"PYTHONPATH": str(source(release))} if is_old else {}
     options = [f"--replica={cluster.members(group)[host]}" for group in cluster.groups]
     cluster.start(f"host{host}", *options, "--admin", "none")
 
@@ -53,9 +53,9 @@ def as_operator(cluster, **calls):
         return operator.session
 
 
-def open_old_shop(cluster):
+def open_old_shop(cluster, release=BEFORE_V9):
     for host in range(len(cluster.balancers)):
-        start(cluster, host, is_old=True)
+        start(cluster, host, is_old=True, release=release)
     cluster.wait_until_serving()
     item = {"item": "A", "price": 1200}
     as_operator(cluster, change_settings=SETTINGS, change_item=item)

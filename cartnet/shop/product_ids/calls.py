@@ -13,6 +13,8 @@ from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, ItemId, SingleLine, Total
 from cartnet.shop.catalogue.results import DescribedItem
+from cartnet.shop.product_ids.commands import MarkHidden
+from cartnet.shop.product_ids.machine import category_paths_by_id
 from cartnet.shop.product_ids.tables import ProductIdRow
 
 ProductType = Literal["simple", "variable", "variation", "category"]
@@ -22,6 +24,15 @@ _Ids = Annotated[tuple[Total, ...], list_of(ITEM_IDS_MAX, "ids", 0)]
 
 class GetProductIdsArgs(Arguments, frozen=True):
     items: tuple[ItemId, ...]
+
+
+class GetCategoryPathsArgs(Arguments, frozen=True):
+    ids: tuple[int, ...]
+
+
+class MarkHiddenArgs(Arguments, frozen=True):
+    items: tuple[ItemId, ...]
+    hidden_as: int
 
 
 class PageProductsArgs(Arguments, frozen=True):
@@ -77,11 +88,13 @@ class ProductPage(msgspec.Struct, frozen=True):
     """As many of the requested rows as fit into one response.
 
     :ivar products: The values for each row, by id. A category has none.
+    :ivar version: The inventory's format version, or 0 from release 0.8.0.
     """
 
     total: int
     rows: list[ProductIdRow]
     products: dict[int, Product]
+    version: int = 0
 
 
 GET_PRODUCT_IDS: Final = Call(
@@ -103,4 +116,18 @@ PAGE_PRODUCTS: Final = Call(
     since=versions.V9,
 )
 
-CALLS: Final = (GET_PRODUCT_IDS, PAGE_PRODUCTS)
+GET_CATEGORY_PATHS: Final = Call(
+    "get_category_paths",
+    GetCategoryPathsArgs,
+    "replica",
+    response=dict[int, str],
+    group="inventory",
+    query=lambda tables, args: category_paths_by_id(tables, args.ids),
+    since=versions.V10,
+)
+
+MARK_HIDDEN: Final = Call(
+    "mark_hidden", MarkHiddenArgs, "replica", group="inventory", command=MarkHidden
+)
+
+CALLS: Final = (GET_PRODUCT_IDS, PAGE_PRODUCTS, GET_CATEGORY_PATHS, MARK_HIDDEN)

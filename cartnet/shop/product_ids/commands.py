@@ -1,4 +1,4 @@
-"""The log command of the product index."""
+"""The log commands of the product index."""
 
 from __future__ import annotations
 
@@ -33,3 +33,13 @@ class IndexProducts(Command, frozen=True, tag="index_products"):
     items: tuple[str, ...] = ()
     changed: tuple[str, ...] = ()
     position: Position | None = None
+
+
+class MarkHidden(Command, frozen=True, tag="mark_hidden"):
+    """Set ``ProductIdRow.hidden_as`` of some items, until they are shown again."""
+
+    since = versions.V10
+    locks = (Lock.CATALOGUE,)
+
+    items: tuple[str, ...]
+    hidden_as: int

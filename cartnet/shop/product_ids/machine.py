@@ -3,22 +3,26 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Sequence
 from hashlib import sha256
 from typing import Final
 
 import msgspec
 from msgspec.structs import asdict, replace
 
+from cartnet.base import versions
 from cartnet.base.categories import category_paths, path_and_ancestors
 from cartnet.base.limits import ENTRIES_PER_SECOND_MAX
-from cartnet.replication.objects.group import to_wall_time
+from cartnet.replication.objects.group import to_wall_time, version
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.tables import ApiTokenRow
 from cartnet.shop.catalogue import sale_prices, view
 from cartnet.shop.catalogue.rules import to_response, with_description
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.machines.machine import Part
-from cartnet.shop.product_ids.commands import IndexProducts
+from cartnet.shop.machines.results import NoResult
+from cartnet.shop.product_ids import prices
+from cartnet.shop.product_ids.commands import IndexProducts, MarkHidden
 from cartnet.shop.product_ids.tables import (
     HIDDEN,
     REMOVED,
@@ -61,12 +65,19 @@ def variants_of(tables: Tables, group: int, limit: int) -> list[ProductIdRow]:
     return tables.select(ProductIdRow, f"{condition} {order}", group, limit)
 
 
+def category_paths_by_id(tables: Tables, ids: Sequence[int]) -> dict[int, str]:
+    """Look up categories, including those that have become empty."""
+    rows = (row for each in ids for row in tables.select(ProductIdRow, "id = ?", each))
+    return {row.id: row.name for row in rows if row.kind == "category"}
+
+
 class _Update:
     """Indexes items, and then the groups and categories that they affect."""
 
     def __init__(self, tables: Tables, index: int, time: int) -> None:
         self._tables, self._time = tables, time
         self._restored_at = restored_at(tables)
+        self._remembers = versions.PRODUCT_MEMORY.is_available(version(tables))
         self._groups: set[int] = set()
         self._counts: Counter[int] = Counter()
         self.last_id = max(scan_state(tables).last_id, highest_lost_id(index))
@@ -93,6 +104,14 @@ class _Update:
             category_ids=self._category_ids(paths),
             checksum=checksum,
         )
+        if self._remembers:
+            time = max(old.modified_at, self._time)
+            is_shown_again = old.availability >= HIDDEN and not item.hidden
+            new = replace(
+                new,
+                prices=prices.with_current(old, item, price, time),
+                hidden_as=0 if is_shown_again else old.hidden_as,
+            )
         self._store(old, new)
         self._groups |= {old.parent_id, parent}
 
@@ -168,4 +187,15 @@ def _index(tables: Tables, index: int, now: int, command: IndexProducts) -> None
     tables.put(replace(scan, last_id=update.last_id))
 
 
-INVENTORY: Final = Part(tables=(ProductIdRow, ProductScanRow), rules=(_index,))
+def _mark_hidden(tables: Tables, index: int, now: int, command: MarkHidden) -> NoResult:
+    keys = [("item", sku) for sku in command.items]
+    tables.load(ProductIdRow, keys)
+    for key in keys:
+        if row := tables.get(ProductIdRow, key):
+            tables.put(replace(row, hidden_as=command.hidden_as))
+    return NoResult()
+
+
+INVENTORY: Final = Part(
+    tables=(ProductIdRow, ProductScanRow), rules=(_index, _mark_hidden)
+)

@@ -10,6 +10,7 @@ import msgspec
 
 from cartnet.base.categories import category_paths
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
+from cartnet.replication.objects.group import version
 from cartnet.replication.objects.tables import Tables, padded
 from cartnet.shop.catalogue import sale_prices, view
 from cartnet.shop.catalogue.rules import to_response, with_description
@@ -63,7 +64,8 @@ def page(tables: Tables, args: PageProductsArgs) -> ProductPage:
     )
     count = f"SELECT COUNT(*) FROM product_ids WHERE {where}"  # noqa: S608 (constants)
     tables.cursor.execute(count, values)
-    found, length = ProductPage(int(tables.cursor.fetchone()[0]), [], {}), 0
+    total = int(tables.cursor.fetchone()[0])
+    found, length = ProductPage(total, [], {}, version(tables)), 0
     skus = [row.name for row in rows if row.kind == "item"]
     tables.load(ItemRow, skus)
     view.description_rows(tables, skus)

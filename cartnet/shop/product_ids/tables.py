@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Final, Literal
+from typing import Annotated, Final, Literal
 
 import msgspec
 
-from cartnet.replication.objects.layout import stored
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since, stored
 
 Kind = Literal["item", "group", "category"]
 
@@ -14,6 +15,10 @@ SOLD_OUT: Final = 1
 HIDDEN: Final = 2
 REMOVED: Final = 4
 """The bits of :attr:`ProductIdRow.availability`."""
+
+HIDDEN_ALONE: Final = 1
+HIDDEN_WITH_PRODUCT: Final = 2
+"""The values of :attr:`ProductIdRow.hidden_as`."""
 
 
 @stored(
@@ -40,6 +45,9 @@ class ProductIdRow(msgspec.Struct, frozen=True, gc=False):
     :ivar category_ids: Its categories and their ancestors, with spaces around each id.
     :ivar product_count: The number of products in a category and its descendants.
     :ivar checksum: A hash of an item's values, by which a scan notices changes.
+    :ivar prices: An item's latest prices, as a JSON list of
+        :class:`~cartnet.shop.product_ids.prices.DatedPrices`.
+    :ivar hidden_as: Why a variant is hidden, or 0 if no app has recorded that.
     """
 
     kind: Kind
@@ -55,6 +63,8 @@ class ProductIdRow(msgspec.Struct, frozen=True, gc=False):
     category_ids: str = ""
     product_count: int = 0
     checksum: str = ""
+    prices: Annotated[str | None, Since(versions.V10)] = None
+    hidden_as: Annotated[int, Since(versions.V10)] = 0
 
 
 @stored("product_scan", "id", kept=True, caches_absence=True)

@@ -12,7 +12,10 @@ Read in this order::
     notes.py            an order's notes, and the tracking numbers in them
     products.py         lists, reads and updates products
     product_body.py     presents items, groups and categories
+    product_reader.py   reads them from the product index
     product_changes.py  translates a written product into changes of items
+    product_details.py  translates its tax class, categories and pictures
+    product_variations.py  passes a change on to a product's variations
     webhooks.py         an app's webhooks
     reference.py        the read-only and the empty lists
 """

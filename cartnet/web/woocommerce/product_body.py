@@ -20,7 +20,7 @@ SALE_DATES: Final = tuple(
     f"date_on_sale_{end}{zone}" for end in ("from", "to") for zone in ("", "_gmt")
 )
 
-_CONSTANTS: Final[dict[str, object]] = {
+CONSTANTS: Final[dict[str, object]] = {
     **dict.fromkeys((*SALE_DATES, "low_stock_amount")),
     **dict.fromkeys(("downloadable", "backorders_allowed", "backordered"), False),
     **dict.fromkeys(("featured", "sold_individually", "reviews_allowed"), False),
@@ -87,7 +87,7 @@ def product_body(row: ProductIdRow, product: Product, site: Site) -> dict[str, A
         "attributes": _attributes(row, product),
         "variations": product.variations,
         "has_options": row.kind == "group",
-        **_CONSTANTS,
+        **CONSTANTS,
         **links(site, collection, row.id),
     }
     if row.parent_id:

@@ -3,51 +3,98 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from decimal import ROUND_HALF_UP, Decimal
 from typing import Any, Final
 
 from cartnet.base.limits import DESCRIPTION_CHARACTERS_MAX, STOCK_MAX
 from cartnet.importer.fields.cells.html_text import plain_text
-from cartnet.web.woocommerce.product_body import SALE_DATES
-from cartnet.web.woocommerce.wire import WooError, invalid, to_flag
-
-NEW_PRODUCT: Final = {"type": "simple", "tax_status": "taxable", "backorders": "no"}
-"""The fields that every new product has, and that an app cannot set differently."""
-
-_READ_ONLY: Final = (
-    *(*NEW_PRODUCT, *SALE_DATES, "sku", "tax_class"),
-    *("categories", "images", "image", "attributes"),
+from cartnet.shop.product_ids.prices import DatedPrices
+from cartnet.web.woocommerce.product_body import CONSTANTS, SALE_DATES
+from cartnet.web.woocommerce.product_details import DETAILS, details_change
+from cartnet.web.woocommerce.wire import (
+    AppRequest,
+    WooError,
+    dates,
+    invalid,
+    is_changed,
+    to_flag,
 )
+
+NEW_PRODUCT: Final = {**CONSTANTS, "type": "simple", "tax_class": "", "categories": ()}
+"""The body with which the fields of a new product are compared."""
+
+_FIXED: Final = ("type", "tax_status", "backorders", "sku", "attributes", *SALE_DATES)
 """The fields whose change is refused, since ignoring it would mislead the app."""
 
-_SHARED: Final = {"title", "hidden", "description", "description_markdown"}
-"""The arguments that a variable product passes on to all its variations."""
+_KNOWN: Final = {
+    *("name", "status", "virtual", "weight", "global_unique_id", "description"),
+    *("manage_stock", "stock_quantity", "stock_status", "regular_price", "sale_price"),
+    *DETAILS,
+    *("date_modified", "date_modified_gmt", "permalink", "variations", "has_options"),
+    *("price", "price_html", "on_sale", "purchasable"),
+    *("shipping_required", "shipping_taxable"),
+}
+"""The fields that this module handles, and those that follow from them."""
+
+_SHARED: Final = {
+    *("title", "hidden", "description", "description_markdown"),
+    *("tax_class", "category", "extra_categories", "pictures"),
+}
+"""The arguments that a variable product passes on to its variations."""
 
 _STATUSES: Final = ("publish", "private", "draft", "pending")
 _NUMBER: Final = re.compile(r"-?([0-9]{1,15}\.?|[0-9]{0,15}\.[0-9]{1,30})")
 
 
-def to_change(
-    written: Mapping[str, Any], current: Mapping[str, Any], decimals: int
+async def to_change(
+    request: AppRequest, current: Mapping[str, Any], prices: Sequence[DatedPrices] = ()
 ) -> dict[str, Any]:
-    """Return the arguments for the fields that differ from a product's current body."""
+    """Return the arguments for the fields that differ from a product's current body.
+
+    :param prices: The product's latest prices, which an outdated copy may not restore.
+    """
+    written = request.body
     new = {key: v for key, v in written.items() if v not in (None, current.get(key))}
-    for name in _READ_ONLY:
-        if new.get(name) and not _matches(new[name], current.get(name)):
+    for name in _FIXED:
+        if new.get(name) and is_changed(new[name], current.get(name)):
             raise invalid(f"Apps cannot change {name}. Leave it out of the request.")
-    is_variable = current["type"] == "variable"
-    change = _stock(new, current)
+    request.ignore_other_fields("products", current, _KNOWN)
+    change = _stock(request, new, current) | _texts_and_flags(request, new, current)
     if "regular_price" in new or "sale_price" in new:
-        change |= _prices({**current, **new}, decimals)
+        change |= _prices(request, {**current, **new})
+        _reject_restored_prices(request, current, prices)
+    elif new.get("price") and written.keys().isdisjoint(
+        ("regular_price", "sale_price")
+    ):
+        request.ignore("The field price was ignored. Send regular_price or sale_price.")
+    change |= await details_change(request, current)
+    if current["type"] == "variable" and change.keys() - _SHARED:
+        raise invalid(
+            "A variable product has only a name, status, description, tax class,"
+            " categories and images. Set everything else on its variations."
+        )
+    return change
+
+
+def _texts_and_flags(
+    request: AppRequest, new: Mapping[str, Any], current: Mapping[str, Any]
+) -> dict[str, Any]:
+    change: dict[str, Any] = {}
+    is_variable = current["type"] == "variable"
     if "name" in new:
         change["title" if is_variable else "name"] = new["name"]
         if current["type"] == "simple":
             change["title"] = ""  # Pages would show it instead of the name.
-    if "status" in new:
-        if new["status"] not in _STATUSES:
+    # A status on its own counts even if it seems unchanged, because a variation may be
+    # hidden with its product. In a copy of the product, it is only an echo.
+    status = (new if "date_modified_gmt" in request.body else request.body).get(
+        "status"
+    )
+    if status is not None:
+        if status not in _STATUSES:
             raise invalid(f"status must be one of: {', '.join(_STATUSES)}.")
-        change["hidden"] = new["status"] != "publish"
+        change["hidden"] = status != "publish"
     if "virtual" in new:
         change["requires_shipping"] = not to_flag("virtual", new["virtual"])
     if "weight" in new:
@@ -60,22 +107,9 @@ def to_change(
 
         change["description"] = plain_text(html)[:DESCRIPTION_CHARACTERS_MAX]
         change["description_markdown"] = to_markdown(html, keeps_lines=True).text
-    if is_variable and change.keys() - _SHARED:
-        raise invalid(
-            "A variable product has only a name, a status and a description. Set"
-            " everything else on its variations."
-        )
+    elif "description" in new:
+        request.ignore("A description that was not text was ignored.")
     return change
-
-
-def _matches(written: object, current: object) -> bool:
-    """Return whether a value is unchanged, ignoring keys that only one side has."""
-    if isinstance(written, list) and isinstance(current, list):
-        return len(written) == len(current) and all(map(_matches, written, current))
-    if isinstance(written, dict) and isinstance(current, dict):
-        shared = [key for key in current if written.get(key) is not None]
-        return bool(shared) and all(written[key] == current[key] for key in shared)
-    return written == current
 
 
 def _is_old_copy(new: Mapping[str, Any], current: Mapping[str, Any]) -> bool:
@@ -86,12 +120,20 @@ def _is_old_copy(new: Mapping[str, Any], current: Mapping[str, Any]) -> bool:
     return created_at <= read_at < modified_at
 
 
-def _stock(new: Mapping[str, Any], current: Mapping[str, Any]) -> dict[str, Any]:
+def _stock(
+    request: AppRequest, new: Mapping[str, Any], current: Mapping[str, Any]
+) -> dict[str, Any]:
     stock = _number(new, "stock_quantity", 0)
     change: dict[str, Any] = {}
     is_tracked = current.get("manage_stock", stock is not None)
     if "manage_stock" in new:
         is_tracked = to_flag("manage_stock", new["manage_stock"])
+    # In WooCommerce, the status alone can stop sales. Here, only a stock of 0 can.
+    status = (new if current["type"] == "variable" else request.body).get(
+        "stock_status"
+    )
+    if not is_tracked and status == "outofstock":
+        is_tracked, stock = True, 0
     if is_tracked != current.get("manage_stock"):
         change["track_stock"] = is_tracked
     if is_tracked and stock is not None:
@@ -104,11 +146,45 @@ def _stock(new: Mapping[str, Any], current: Mapping[str, Any]) -> dict[str, Any]
         change["stock"] = min(max(stock, 0), STOCK_MAX)
     elif new.get("stock_status") == "outofstock":
         raise invalid("To mark this as sold out, set manage_stock and stock_quantity.")
+    elif stock is not None:
+        request.ignore("The field stock_quantity was ignored. Also set manage_stock.")
+    has_stock = not is_tracked or change.get("stock", current.get("stock_quantity"))
+    if new.get("stock_status") not in (None, "instock" if has_stock else "outofstock"):
+        request.ignore("The field stock_status was ignored. It follows stock_quantity.")
     return change
 
 
-def _prices(fields: Mapping[str, Any], decimals: int) -> dict[str, int]:
+def _reject_restored_prices(
+    request: AppRequest, current: Mapping[str, Any], prices: Sequence[DatedPrices]
+) -> None:
+    """Raise 409 if a dated copy would put back a price that it had at that date."""
+    zone = "_gmt" if request.body.get("date_modified_gmt") else ""
+    read_at = str(request.body.get(f"date_modified{zone}") or "")
+    earlier = [
+        each
+        for each in prices
+        if str(dates("since", each.since, request.site)[f"since{zone}"]) <= read_at
+    ]
+    if not earlier or read_at < current[f"date_created{zone}"]:
+        return
+    decimals, then = request.site.currency.decimals, earlier[-1]
+    for name, price in (("regular_price", then.regular), ("sale_price", then.sale)):
+        if request.body.get(name) is None:
+            continue
+        written, now = (
+            _number(e, name, decimals) or 0 for e in (request.body, current)
+        )
+        if written == price != now:
+            message = (
+                f"This product's {name} has changed since the app read it. Read it"
+                " again, or send only what you change."
+            )
+            raise WooError(409, "woocommerce_rest_conflict", message)
+
+
+def _prices(request: AppRequest, fields: Mapping[str, Any]) -> dict[str, int]:
     """Return the prices to store. In cartnet, ``regular_price`` is the price to pay."""
+    decimals = request.site.currency.decimals
     regular = _number(fields, "regular_price", decimals)
     sale = _number(fields, "sale_price", decimals)
     if regular is None:
@@ -116,6 +192,8 @@ def _prices(fields: Mapping[str, Any], decimals: int) -> dict[str, int]:
     # Programs that cannot leave a number empty send 0, which must not give goods away.
     if sale and sale < regular:
         return {"regular_price": sale, "compare_at_price": regular}
+    if sale:
+        request.ignore("A sale_price was ignored, as it was not below regular_price.")
     return {"regular_price": regular, "compare_at_price": 0}
 
 

@@ -6,10 +6,8 @@ from functools import partial
 from typing import Any, Final
 
 import msgspec
-from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import ITEM_IDS_MAX
 from cartnet.shop.api.field_types import ItemId, is_valid
 from cartnet.shop.catalogue.calls import CHANGE_ITEMS
 from cartnet.shop.product_ids.calls import (
@@ -19,8 +17,15 @@ from cartnet.shop.product_ids.calls import (
     ProductSort,
     ProductType,
 )
-from cartnet.web.woocommerce.product_body import category_body, product_body
+from cartnet.shop.product_ids.prices import prices_of
+from cartnet.shop.product_ids.tables import HIDDEN_ALONE
 from cartnet.web.woocommerce.product_changes import NEW_PRODUCT, to_change
+from cartnet.web.woocommerce.product_reader import Entry, read_entries
+from cartnet.web.woocommerce.product_variations import (
+    change_variations,
+    mark_hidden,
+    with_own_picture,
+)
 from cartnet.web.woocommerce.wire import (
     AppRequest,
     Page,
@@ -49,26 +54,6 @@ _UNSUPPORTED: Final = (
     *("include_status", "exclude_status", "include_types", "exclude_types"),
     *("global_unique_id", "search_sku", "search_name_or_sku", "search_fields"),
 )
-
-
-async def _read(
-    request: AppRequest, args: PageProductsArgs, modified_until: int | None = None
-) -> tuple[list[dict[str, Any]], int]:
-    """Return the bodies of a full page, and the length of the whole list."""
-    bodies = []
-    while True:
-        page = await request.ask_inventory(PAGE_PRODUCTS.bind(args))
-        for row in page.rows:
-            if product := page.products.get(row.id):
-                time = min(row.modified_at, modified_until or row.modified_at)
-                dated = replace(row, modified_at=time)
-                bodies.append(product_body(dated, product, request.site))
-            else:
-                bodies.append(category_body(row, request.site))
-        count = len(page.rows)
-        args = replace(args, offset=args.offset + count, limit=args.limit - count)
-        if not args.limit or args.offset >= page.total:
-            return bodies, page.total
 
 
 async def _list(types: tuple[ProductType, ...], request: AppRequest) -> Page:
@@ -102,7 +87,8 @@ async def _list(types: tuple[ProductType, ...], request: AppRequest) -> Page:
     )
     # No router validates an internal call before it is sent.
     PAGE_PRODUCTS.decode(msgspec.json.encode(args), trusted=False)
-    return Page(*await _read(request, args, until))
+    entries, total = await read_entries(request, args, until)
+    return Page([each.body for each in entries], total)
 
 
 async def _list_products(request: AppRequest) -> Page:
@@ -114,35 +100,45 @@ def _parents(request: AppRequest) -> tuple[int, ...]:
     return (request.path["parent"],) if "parent" in request.path else ()
 
 
+async def _find(
+    request: AppRequest, number: int = 0, types: tuple[ProductType, ...] = _PRODUCTS
+) -> Entry:
+    ids = (number or request.path["id"],)
+    args = PageProductsArgs(types, ids, parents=_parents(request))
+    entries, _ = await read_entries(request, args)
+    if not entries:
+        message = f"Nothing here has the id {ids[0]}. It may have been removed."
+        raise WooError(404, "woocommerce_rest_product_invalid_id", message)
+    return entries[0]
+
+
 async def _get(
     request: AppRequest, number: int = 0, types: tuple[ProductType, ...] = _PRODUCTS
 ) -> dict[str, Any]:
-    ids = (number or request.path["id"],)
-    args = PageProductsArgs(types, ids, parents=_parents(request))
-    bodies, _ = await _read(request, args)
-    if not bodies:
-        message = f"Nothing here has the id {ids[0]}. It may have been removed."
-        raise WooError(404, "woocommerce_rest_product_invalid_id", message)
-    return bodies[0]
+    return (await _find(request, number, types)).body
 
 
 async def _update(request: AppRequest) -> dict[str, Any]:
-    current = await _get(request)
-    change: Any = to_change(request.body, current, request.site.currency.decimals)
-    if not change:
-        return current
+    current = await _find(request)
+    change: Any = await to_change(request, current.body, prices_of(current.row))
     items = [current]
-    if ids := current["variations"]:
-        args = PageProductsArgs(
-            ("variation",), parents=(current["id"],), limit=len(ids)
+    if change and current.body["variations"]:
+        items = await change_variations(request, current, change)
+    else:
+        if picture := change.pop("picture", None):
+            change["pictures"] = await with_own_picture(request, current, picture)
+        if change.get("hidden") and current.row.parent_id:
+            await mark_hidden(request, items, HIDDEN_ALONE)
+        if change.get("hidden") == (not current.body["purchasable"]):
+            del change["hidden"]
+        if not change:
+            return current.body
+        await request.send(CHANGE_ITEMS(items=(change | {"ids": [current.row.name]},)))
+    if "tax_class" in change and any(e.product and e.product.item.tax for e in items):
+        request.ignore(
+            "A tax_class has no effect while the product has its own tax rate. Remove"
+            " that rate under Products."
         )
-        items, _ = await _read(request, args)
-        # The variation that represents the product changes last. Otherwise the repeat
-        # of an interrupted request would find nothing left to do.
-        items.sort(key=lambda each: each["permalink"] == current["permalink"])
-    for start in range(0, len(items), ITEM_IDS_MAX):
-        skus = [each["sku"] for each in items[start : start + ITEM_IDS_MAX]]
-        await request.send(CHANGE_ITEMS(items=(change | {"ids": skus},)))
     return await _get(request)
 
 
@@ -156,7 +152,7 @@ async def _create(request: AppRequest) -> dict[str, Any]:
             " regular_price."
         )
     blank = {**NEW_PRODUCT, "sku": body["sku"]}
-    change: Any = to_change(body, blank, request.site.currency.decimals)
+    change: Any = await to_change(request, blank)
     try:
         await request.send(CHANGE_ITEMS(items=(change | {"ids": [sku]},), add=(sku,)))
     except ApiError as error:

@@ -67,3 +67,14 @@ def test_approval(browsers, shop):
     press(password, "Enter")
     click(page, "Approve")
     expect(page).to_have_url(f"{back}&success=1&user_id=7")
+
+
+def test_ignored_changes_are_shown_as_text(browsers, shop):
+    page = open_page(browsers, shop, "apps")
+    message = "The field <b>tags of products was ignored."
+    entry = {"at": 1, "request": "PUT /wp-json/wc/v3/products/7", "message": message}
+    app = {"name": "erp", "scope": "write", "used_at": 1, "refusals": []}
+    apps = {"apps": [app | {"ignored": [entry]}]}
+    page.route("**/api/v1/apps", lambda route: route.fulfill(json=apps))
+    page.reload()
+    expect(page.get_by_role("table", name="Ignored changes")).to_contain_text(message)

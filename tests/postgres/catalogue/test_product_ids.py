@@ -11,9 +11,9 @@ from twisted.trial.unittest import TestCase
 
 from cartnet.config.shop import Terms
 from cartnet.shop.catalogue.commands import PutItem
-from cartnet.shop.product_ids import queries
+from cartnet.shop.product_ids import machine, prices, queries
 from cartnet.shop.product_ids.calls import PageProductsArgs
-from cartnet.shop.product_ids.commands import IndexProducts
+from cartnet.shop.product_ids.commands import IndexProducts, MarkHidden
 from cartnet.shop.product_ids.job import next_step
 from cartnet.tools.backup import backup, restore
 from cartnet.verification.offline import check
@@ -34,7 +34,7 @@ async def open_shop(test):
     test.addCleanup(shop.pool.stop)
     await shop.open()
     for group in shop.groups.values():
-        await group.require_version(IndexProducts.since)
+        await group.require_version(MarkHidden.since)
     return shop, shop.groups["it"]
 
 
@@ -42,6 +42,21 @@ class IndexTests(TestCase):
     @pytest.fixture(autouse=True)
     def _database(self, server, request):
         self.engine = server.database(request.node.name)
+
+    async def test_prices_marks_and_categories(self):
+        _, store = await open_shop(self)
+        for price in (5, 6):
+            await store.propose(
+                PutItem(None, None, "A", "A", price, 1, category="Oils")
+            )
+            await listed(store)
+        await store.propose(MarkHidden(("A", "unknown"), 2))
+        row = (await listed(store))["A"]
+        assert [each.regular for each in prices.prices_of(row)] == [5, 6]
+        assert row.hidden_as == 2
+        ids = int(row.category_ids), row.id, -(10**15)
+        paths = await store.read(lambda t: machine.category_paths_by_id(t, ids))
+        assert paths == {ids[0]: "Oils"}
 
     async def test_filters(self):
         _, store = await open_shop(self)

@@ -7,10 +7,11 @@ from random import Random
 
 import pytest
 
+from cartnet.base import versions
 from cartnet.base.categories import path_and_ancestors
 from cartnet.replication.storage.recovery import index_after_gap
 from cartnet.shop.catalogue import commands, rules
-from cartnet.shop.product_ids import job, machine, queries
+from cartnet.shop.product_ids import job, machine, prices, queries
 from cartnet.shop.product_ids.calls import PageProductsArgs
 from cartnet.shop.restores.commands import ReportRecovery
 from cartnet.shop.restores.rules import new_review
@@ -128,3 +129,23 @@ def test_a_restore_from_before_the_first_scan_modifies_every_product(monkeypatch
     shop.do(ReportRecovery(new_review(shop.time, connected)))
     catch_up(shop)
     assert len(rows(shop, modified_since=shop.time)) == 4
+
+
+def test_prices_are_recorded_from_version_10_and_up_to_a_limit():
+    def recorded():
+        catch_up(shop)
+        return [each.regular for each in prices.prices_of(rows(shop)["hat"])]
+
+    shop = HatShop(versions.V9)
+    shop.edit("hat", 1100)
+    assert recorded() == []
+    shop = HatShop()
+    assert recorded() == [1000]
+    shop.edit("hat", 1200)
+    assert recorded() == [1000, 1200]
+    shop.edit("hat", description="Felt")
+    assert recorded() == [1000, 1200]
+    for price in range(1, 21):
+        shop.edit("hat", price)
+        catch_up(shop)
+    assert recorded() == list(range(5, 21))

@@ -8,40 +8,14 @@ import pytest
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.product_ids import job, queries
-from cartnet.web.woocommerce import products
+from cartnet.web.woocommerce import product_variations
 from cartnet.web.woocommerce.wire import AppRequest
-from tests.web.woocommerce.app_fixture import AppTestCase
+from tests.web.woocommerce.product_fixture import ProductTestCase
 
 pytestmark = pytest.mark.standard
 
 
-class ProductTests(AppTestCase):
-    def setUp(self):
-        super().setUp()
-        self.call("reset_inventory")
-        self.add("Mug", 1000, category="Home > Cups", description="1 < 2")
-        self.add("SH-S", 2000, group="Shirt", options={"Size": "S"})
-        self.add("SH-M", 1900, group="Shirt", options={"Size": "M"})
-
-    def add(self, sku, price, **fields):
-        body = {"name": sku, "price": price, "stock": 5, **fields}
-        assert self.staff("PUT", f"/inventory/{sku}", body).status == 200
-
-    def find(self, sku):
-        (found,) = self.wc("GET", f"products?sku={sku}").json
-        return found
-
-    def write(self, sku, /, **fields):
-        return self.wc("PUT", f"products/{self.find(sku)['id']}", fields)
-
-    def names(self, query):
-        return [each["name"] for each in self.wc("GET", f"products?{query}").json]
-
-    def stored(self, sku):
-        return next(
-            i for i in self.staff("GET", "/items").json["items"] if i["id"] == sku
-        )
-
+class ProductTests(ProductTestCase):
     def test_first_list_is_complete_however_many_steps_and_responses_it_takes(self):
         self.patch(job, "STEP_ITEMS", 2)
         self.patch(queries, "ORDERS_PAGE_BYTES_MAX", 1)
@@ -164,11 +138,11 @@ class ProductTests(AppTestCase):
         )
 
     def test_unchanged_lists_may_be_written_back_with_other_keys(self):
-        home, cups = (c["id"] for c in self.wc("GET", "products/categories").json)
+        _, cups = (c["id"] for c in self.wc("GET", "products/categories").json)
         assert self.write("Mug", categories=[{"id": cups, "name": None}]).status == 200
         size = {"name": "Size", "option": "S", "position": 0}
         assert self.write("SH-S", attributes=[size]).status == 200
-        for wrong in ([{"id": home}], [{"id": cups}, {"id": home}], [cups], [{"x": 1}]):
+        for wrong in ([{"id": 999}], [{"id": -1}], [cups], [{"x": 1}], "Cups"):
             assert self.write("Mug", categories=wrong).status == 400
 
     def test_repeating_an_interrupted_rename_reaches_every_variation(self):
@@ -184,7 +158,7 @@ class ProductTests(AppTestCase):
                 raise ApiError("timeout", "The leader has failed.")
             return await send(request, call)
 
-        self.patch(products, "ITEM_IDS_MAX", 1)
+        self.patch(product_variations, "ITEM_IDS_MAX", 1)
         self.patch(AppRequest, "send", fail_second)
         assert self.wc("PUT", path, {"name": "Top"}).status == 503
         assert self.wc("PUT", path, {"name": "Top"}).status == 200

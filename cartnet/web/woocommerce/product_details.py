@@ -1,0 +1,116 @@
+"""Translates the tax class, categories and pictures that an app gives a product."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from string import punctuation
+from typing import Any, Final
+from urllib.parse import quote
+
+from cartnet.base.limits import ITEM_PICTURES_MAX
+from cartnet.shop.catalogue.details import EXTRA_CATEGORIES_MAX
+from cartnet.shop.picture_copies.calls import FIND_PICTURE_COPIES
+from cartnet.shop.pictures.links import LINK
+from cartnet.shop.pictures.names import NAME
+from cartnet.shop.product_ids.calls import GET_CATEGORY_PATHS
+from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.web.woocommerce.wire import AppRequest, invalid, is_changed, to_integer
+
+DETAILS: Final = ("tax_class", "categories", "images", "image")
+
+
+async def details_change(
+    request: AppRequest, current: Mapping[str, Any]
+) -> dict[str, Any]:
+    """Return the arguments of ``change_items`` for the :data:`DETAILS` that differ."""
+    new = {}
+    for name in DETAILS:
+        value = request.body.get(name)
+        if not is_changed(value, current.get(name)):
+            continue
+        if not _is_empty(value):
+            new[name] = value
+        elif current.get(name):
+            # Many programs send an empty value for every field that they do not manage.
+            request.ignore(f"An empty {name} was ignored, and removed nothing.")
+    change: dict[str, Any] = {}
+    if "tax_class" in new:
+        change |= _tax_class(request, new["tax_class"], current)
+    if "categories" in new:
+        change |= await _categories(request, new["categories"], current)
+    if "images" in new:
+        change["pictures"] = await _pictures(request, new["images"])
+    elif "image" in new:
+        (change["picture"],) = await _pictures(request, [new["image"]])
+    return change
+
+
+def _is_empty(value: object) -> bool:
+    entries = value if isinstance(value, list) else [value]
+    return not any(any(e.values()) if isinstance(e, dict) else e for e in entries)
+
+
+def _tax_class(
+    request: AppRequest, name: object, current: Mapping[str, Any]
+) -> dict[str, object]:
+    rates = request.site.settings.tax_rates
+    classes = list(dict.fromkeys((STANDARD_CLASS, *(each.tax_class for each in rates))))
+    if name == "parent":
+        request.ignore("The tax_class parent was ignored. Variations keep their own.")
+        return {}
+    if name == "reduced-rate" and name not in classes:
+        name = "reduced"  # As in an import.
+    if name == (current["tax_class"] or STANDARD_CLASS):
+        return {}
+    if name not in classes:
+        raise invalid(f"tax_class must be a class with a rate: {', '.join(classes)}.")
+    return {"tax_class": name}
+
+
+async def _categories(
+    request: AppRequest, written: object, current: Mapping[str, Any]
+) -> dict[str, object]:
+    entries = _objects("categories", written, "id", 1 + EXTRA_CATEGORIES_MAX)
+    wanted = dict.fromkeys(to_integer("A category's id", e["id"]) for e in entries)
+    present = [each["id"] for each in current["categories"]]
+    if set(wanted) == set(present):
+        return {}
+    # WooCommerce has no main category, so the present one stays first.
+    ids = sorted(wanted, key=lambda each: each not in present[:1])
+    paths = await request.ask_inventory(GET_CATEGORY_PATHS(ids=tuple(ids)))
+    if unknown := [each for each in ids if each not in paths]:
+        raise invalid(f"No category has the id {unknown[0]}. See products/categories.")
+    main, *extra = (paths[each] for each in ids)
+    return {"category": main, "extra_categories": extra}
+
+
+async def _pictures(request: AppRequest, written: object) -> list[str]:
+    """Return links, as an import would, or the shop's own pictures. Fetch nothing."""
+    pictures = []
+    for image in _objects("images", written, "src", ITEM_PICTURES_MAX):
+        url = quote(str(image["src"]).strip(), safe=punctuation)
+        if not LINK.fullmatch(url):
+            raise invalid("The src of an image must be an https:// address.")
+        name = url.removeprefix(f"{request.site.url}/pictures/")
+        pictures.append(name if NAME.fullmatch(name) else url)
+        if image.get("name") or image.get("alt"):
+            request.ignore("The name and alt of images were ignored.")
+    if urls := tuple(filter(LINK.fullmatch, pictures)):
+        copies = (await request.send(FIND_PICTURE_COPIES(urls=urls))).copies
+        pictures = [copies.get(each, each) for each in pictures]
+    if any(each.startswith("http:") for each in pictures):
+        request.ignore(
+            "Browsers do not show images from http:// addresses. Run cartnet"
+            " copy-pictures, or send https:// addresses."
+        )
+    return list(dict.fromkeys(pictures))
+
+
+def _objects(name: str, written: object, key: str, most: int) -> list[dict[str, Any]]:
+    if (
+        isinstance(written, list)
+        and len(written) <= most
+        and all(isinstance(each, dict) and each.get(key) for each in written)
+    ):
+        return written
+    raise invalid(f"{name} must be a list of at most {most} objects, each with {key}.")
