@@ -72,6 +72,10 @@ def test_products_before_during_and_after_the_upgrade(cluster):
     (copy,) = request("?sku=A")
     read_at = time.time()
     parent = f"/{request('?sku=B')[0]['parent_id']}"
+    # The old inventory cannot store ignored fields, but still records the key's use.
+    key = staff(cluster, "create_app_key", {"name": "pim", "scope": "read_write"})
+    request(parent, {"featured": True})
+    eventually(lambda: staff(cluster, "list_apps")["apps"][1]["used_at"], "it is saved")
     for host in range(3):
         assert shown_after_draft() == ["C", "B"]
         replace(cluster, host)

@@ -81,4 +81,5 @@ class UsageRecorder:
 
 def _cut(text: str, size: int) -> str:
     """Shorten a text, and remove any key that a client has put in the wrong place."""
+    text = text.replace("\0", "")  # No message between processes may contain one.
     return _KEY.sub(r"\1…", text).encode()[:size].decode(errors="ignore")

@@ -180,7 +180,7 @@ class ApiTests(AppTestCase):
         self.assertEqual(len(self.app()["refusals"]), 2)
 
     def test_values_in_the_query_beside_a_body_are_listed(self) -> None:
-        self.wc("PUT", "things/1?name=x&_fields=id&consumer_key=k", {})
+        self.wc("PUT", "things/1?na%00me=x&_fields=id&consumer_key=k", {})
         (entry,) = self.app()["ignored"]
         self.assertIn("query's name was ignored", entry["message"])
 
