@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 import unicodedata
 from functools import cache
+from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
@@ -17,6 +18,7 @@ from msgspec.structs import asdict, replace
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
+from cartnet.shop.addresses.border_zips import BORDER_ZIPS
 from cartnet.shop.addresses.model import AddressForm, Countries, Place, PostalAddress
 
 if TYPE_CHECKING:
@@ -52,6 +54,7 @@ class _Country(NamedTuple):
     :ivar region_codes: The code of each region, by its case-folded code or name.
     :ivar region_postcodes: For the regions that have one, the pattern of the start of
         their postcodes.
+    :ivar iso_regions: The code of each region, by its code in ISO 3166-2.
     """
 
     name: str
@@ -61,6 +64,7 @@ class _Country(NamedTuple):
     printed_prefix: str
     region_codes: dict[str, str]
     region_postcodes: dict[str, str]
+    iso_regions: dict[str, str]
 
 
 @cache
@@ -139,7 +143,7 @@ def normalise_address(given: AddressArgs, prefix: str = "address.") -> PostalAdd
         postcode = _normalise_postcode(found, fields["postcode"], path)
         fields["postcode"] = postcode
         # The region decides the tax rate, so check that the postcode lies in it.
-        if not re.match(found.region_postcodes.get(region or "", ""), postcode):
+        if not _lies_in(found, region, postcode):
             problem = f"{quote_value(postcode)} is not in the region {region}"
             raise _field_error(path, "wrong_region", problem)
     return PostalAddress(**fields)
@@ -157,6 +161,21 @@ def valid_postcode(country: str, given: str | None) -> str | None:
         return _normalise_postcode(found, given, "postcode")
     except ApiError:
         return None
+
+
+def is_postcode(country: str, code: str, region: str | None = None) -> bool:
+    """Return whether an address can have a postcode, given without its separator."""
+    found = _load(country)
+    if found.postcode is None:
+        return any("postcode" in row for row in found.form.rows)
+    separated = (code[:at] + s + code[at:] for at in range(1, len(code)) for s in " -")
+    valid = filter(found.postcode.fullmatch, chain([code], separated))
+    return any(_lies_in(found, region, each) for each in valid)
+
+
+def find_iso_region(country: str, iso_code: str) -> str | None:
+    """Return the region that has a code in ISO 3166-2, such as ``KA`` in India."""
+    return _load(country).iso_regions.get(iso_code) if iso_code else None
 
 
 def format_address(address: PostalAddress, version: int = versions.NEWEST) -> str:
@@ -188,6 +207,12 @@ def format_address(address: PostalAddress, version: int = versions.NEWEST) -> st
         if "%" not in line or any(map(fill, _PLACEHOLDER.finditer(line)))
     ]
     return "\n".join([*lines, country.name])
+
+
+def _lies_in(country: _Country, region: str | None, postcode: str) -> bool:
+    if re.match(country.region_postcodes.get(region or "", ""), postcode):
+        return True
+    return country.form.country == "US" and (region, postcode[:5]) in BORDER_ZIPS
 
 
 def _normalise_postcode(country: _Country, given: str, path: str) -> str:
@@ -282,6 +307,7 @@ def _load(code: str) -> _Country:
         prefix[1] if prefix else "",
         region_codes | own_codes,
         dict(zip(keys, data.get("sub_zips", "").split("~"), strict=False)),
+        dict(zip(data.get("sub_isoids", "").split("~"), keys, strict=False)),
     )
 
 

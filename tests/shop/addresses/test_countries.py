@@ -78,6 +78,8 @@ def test_address_is_laid_out_for_its_country(fields, text):
         ({**BERLIN, "country": "LU", "postcode": "CH-1234"}, "postcode", "invalid"),
         ({**BERLIN, "country": "LU", "postcode": "L-"}, "postcode", "invalid"),
         ({**NEW_YORK, "region": "CA"}, "postcode", "wrong_region"),
+        ({**NEW_YORK, "region": "TX", "postcode": "73961"}, "postcode", "wrong_region"),
+        ({**NEW_YORK, "postcode": "73960"}, "postcode", "wrong_region"),
         ({**NEW_YORK, "region": None}, "region", "missing"),
         ({**NEW_YORK, "region": "Bavaria"}, "region", "invalid"),
     ],
@@ -97,6 +99,13 @@ def test_postcode_is_stored_without_its_printed_prefix(postcode):
 
     assert address.postcode == "1234"
     assert countries.format_address(address) == "Weg 1\nL-1234 Berlin\nLUXEMBOURG"
+
+
+@pytest.mark.parametrize(
+    ("state", "code"), [("TX", "73960"), ("TN", "42223-1000"), ("KY", "42223")]
+)
+def test_zip_code_may_cross_a_border(state, code):
+    assert normalise({**NEW_YORK, "region": state, "postcode": code}).region == state
 
 
 def sample_postcode(form, region_data):
