@@ -190,6 +190,9 @@ and a description in Markdown.
 TAX_TABLE: Final = Capability(V9)
 """The shop can have a table of tax rates by postcode."""
 
+RENAMED_TAX_CLASSES: Final = Capability(V10)
+"""The tax table's class ``reduced-rate`` also covers items of the class ``reduced``."""
+
 EXTRA_CATEGORIES: Final = Capability(V9)
 """An item can be listed in several categories."""
 

@@ -16,6 +16,7 @@ from cartnet.importer.products.values.categories import (
 )
 from cartnet.importer.rows.text import quoted
 from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.shop.settings.tax_classes import shop_class
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping, Sequence
@@ -129,8 +130,8 @@ class ItemReview:
         if old and old.extra_categories and header.platform.categories.adds_further:
             item = self._add_categories(row, old.extra_categories, item)
         if (name := item.tax_class) and name not in self._tax_classes:
-            if header.is_platform_export and name == "reduced-rate":
-                name = "reduced"  # The name that the shop's settings suggest.
+            if header.is_platform_export:
+                name = shop_class(name, self._tax_classes)
                 item = replace(item, tax_class=name)
             own_rate = old.tax if old and item.tax is None else item.tax
             is_replaced = old and old.tax_class not in (None, name)

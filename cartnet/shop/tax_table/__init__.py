@@ -8,10 +8,11 @@ Read in this order::
     tables.py    the stored rates and batches
     results.py   the rates of a place, and the API's responses
     lookup.py    finds the rates of an address
+    check.py     finds the postcodes that no address can have
     commands.py  the commands that replace the table
     rules.py     applies those commands
     machine.py   lists the tables, and passes each command to its rule
     calls.py     the API calls and their arguments
-    handlers.py  stages rates in the inventory group
+    handlers.py  stages rates, and checks the table, in the inventory group
     job.py       deletes unused batches
 """

@@ -14,9 +14,9 @@ from cartnet.shop.api.field_types import Batch, Flag, Label, Positive, SingleLin
 from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.settings.field_types import Rate, TaxClass
 from cartnet.shop.settings.model import STANDARD_CLASS
-from cartnet.shop.tax_table import commands, lookup
+from cartnet.shop.tax_table import commands
 from cartnet.shop.tax_table.lookup import TAX_POSTCODE_CHARACTERS_MAX
-from cartnet.shop.tax_table.results import TaxTable
+from cartnet.shop.tax_table.results import CheckedTaxTable, TaxTable
 from cartnet.shop.tax_table.rules import TAX_TABLE_STEP_ROWS_MAX
 
 PostcodePattern = Annotated[
@@ -68,12 +68,11 @@ GET_TAX_TABLE: Final = Call(
     "get_tax_table",
     NoArguments,
     "staff",
-    "Count the rates in the tax table",
-    TaxTable,
+    "Count the rates in the tax table, and list its postcodes that cannot match",
+    CheckedTaxTable,
     http="GET /tax-table",
     right="settings",
     group="inventory",
-    query=lambda tables, _: lookup.describe(tables),
     since=versions.V9,
 )
 

@@ -1,4 +1,4 @@
-"""The inventory group's handler for staging tax rates."""
+"""The inventory group's handlers for staging tax rates and checking the table."""
 
 from __future__ import annotations
 
@@ -6,13 +6,16 @@ from typing import TYPE_CHECKING
 
 from cartnet.base.arithmetic import normalise_percent
 from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import pause
 from cartnet.shop.addresses.countries import normalise_place
-from cartnet.shop.tax_table import calls
+from cartnet.shop.tax_table import calls, check
 from cartnet.shop.tax_table.commands import StagedRate, StageTaxRates
 
 if TYPE_CHECKING:
+    from cartnet.shop.api.arguments import NoArguments
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.tax_table.results import CheckedTaxTable
 
 
 class TaxTableHandlers:
@@ -20,7 +23,19 @@ class TaxTableHandlers:
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
+        self._progress = check.Progress()
         dispatcher.serve(calls.STAGE_TAX_RATES, self._stage)
+        dispatcher.serve(calls.GET_TAX_TABLE, self._check)
+
+    async def _check(self, context: RequestContext[NoArguments]) -> CheckedTaxTable:
+        """Check the table in steps, and only once: its rows never change."""
+        while True:
+            self._progress = progress = await self._dispatcher.read_linearizable(
+                context, lambda tables: check.advance(tables, self._progress)
+            )
+            if progress.after is None:
+                return progress.result
+            await pause(self._dispatcher.environment.clock, 0)
 
     async def _stage(self, context: RequestContext[calls.StageTaxRatesArgs]) -> object:
         given = enumerate(context.args.rates)

@@ -9,7 +9,9 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
+from cartnet.shop.settings import rules as settings
 from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.shop.settings.tax_classes import RENAMED_CLASSES, shop_class
 from cartnet.shop.tax_table.results import PlaceRate, PlaceRates, TaxTable
 from cartnet.shop.tax_table.tables import TaxPlaceRow, TaxTableRow
 
@@ -66,7 +68,7 @@ def look_up(
     tables.load(TaxPlaceRow, keys)
     best: dict[str, StoredRate] = {}
     for key in reversed(keys):
-        best |= stored_rates(tables, key)
+        best |= _add_shop_classes(tables, stored_rates(tables, key))
     if not best:
         return PlaceRates(table.batch)
     rates = [PlaceRate(c, best[c].rate, best[c].taxes_shipping) for c in sorted(best)]
@@ -78,6 +80,22 @@ def stored_rates(tables: Tables, key: str) -> dict[str, StoredRate]:
     """Return the rates by tax class that are stored under a :func:`place_key`."""
     row = tables.get(TaxPlaceRow, key)
     return {} if row is None else _decode_rates(row.rates)
+
+
+def _add_shop_classes(
+    tables: Tables, rates: dict[str, StoredRate]
+) -> dict[str, StoredRate]:
+    """Also list each rate under the name that a catalogue import gives its class.
+
+    The table keeps its file's names, because an item may have either name.
+    """
+    if RENAMED_CLASSES.keys().isdisjoint(rates):
+        return rates
+    saved, version = settings.saved(tables), group.version(tables)
+    if saved is None or not versions.RENAMED_TAX_CLASSES.is_available(version):
+        return rates
+    known = {each.tax_class for each in saved.tax_rates}
+    return {shop_class(name, known): rate for name, rate in rates.items()} | rates
 
 
 def _normalise_postcode(country: str, postcode: str) -> str:

@@ -34,3 +34,14 @@ class TaxTable(msgspec.Struct, frozen=True):
     """
 
     rows: int
+
+
+class CheckedTaxTable(TaxTable, frozen=True, omit_defaults=True):
+    """The size of the tax table, and its postcodes that no address can have.
+
+    :ivar unusable_count: The number of such postcodes. Their rates are never charged.
+    :ivar unusable: The first 20 of them, each after its country and region.
+    """
+
+    unusable_count: int = 0
+    unusable: tuple[str, ...] = ()

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import msgspec
 import pytest
 
+from cartnet.base import versions
+from cartnet.shop.settings.commands import SaveSettings
+from cartnet.shop.settings.model import Settings
 from cartnet.shop.tax_table import lookup, rules
 from cartnet.shop.tax_table.commands import (
     DiscardTaxRates,
     RemoveTaxTable,
 )
 from cartnet.shop.tax_table.results import PlaceRate, PlaceRates
-from tests.shop.log_fixture import inventory
+from tests.shop.log_fixture import LogFixture, inventory
 from tests.shop.tax_table.steps import stage, stored_batches, switch
 
 
@@ -58,6 +62,19 @@ def test_each_class_is_matched_separately(group):
     assert find(group, "10115", None, "DE") == PlaceRates("a")
     table = group.read(lookup.current)
     assert (table.has_regions("US"), table.has_regions("GB")) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("version", "classes"),
+    [(versions.V9, ["reduced-rate"]), (versions.V10, ["reduced", "reduced-rate"])],
+)
+def test_stored_reduced_rate_covers_reduced_only_after_the_upgrade(version, classes):
+    group = LogFixture("inventory", "stock", version)
+    saved = msgspec.json.encode(Settings()).decode()
+    group.do(SaveSettings(None, None, 0, saved, "", "owner"))
+    group.do(stage("a", "43215", "2", tax_class="reduced-rate"))
+    group.do(switch("a", 1))
+    assert [each.tax_class for each in find(group).rates] == classes
 
 
 def test_only_a_complete_batch_takes_effect(group):

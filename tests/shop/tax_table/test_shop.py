@@ -6,6 +6,7 @@ import pytest
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.books import reports
+from cartnet.shop.tax_table import check
 from cartnet.shop.tax_table.job import TaxCleanupJob
 from cartnet.shop.tax_table.rules import TAX_BATCH_IDLE_SECONDS
 from tests.shop.books.bookshop import Bookshop
@@ -70,6 +71,47 @@ def test_job_deletes_replaced_and_abandoned_batches(shop):
         shop.skip(seconds)
         assert set(shop.wait(store.read(stored_batches))) == left
     job.on_step_down()
+
+
+def test_stored_postcodes_that_cannot_match_are_reported(shop, monkeypatch):
+    monkeypatch.setattr(check, "_STEP_ROWS", 10)
+    assert shop.staff("get_tax_table") == {"rows": 2}
+    rates = [
+        {"country": "CA", "region": "BC", "rate": "5", "postcodes": ["V6B", "V6C*"]},
+        {"country": "GB", "rate": "5", "postcodes": ["BT1", "BT11AA", "*"]},
+        {"country": "PT", "rate": "22", "postcodes": [f"90{n}" for n in range(10, 35)]},
+    ]
+    shop.staff("stage_tax_rates", batch="b", rates=rates)
+    shop.staff("switch_tax_table", batch="b", rows=30)
+
+    table = shop.staff("get_tax_table")
+
+    assert (table["unusable_count"], len(table["unusable"])) == (27, 20)
+    assert table["unusable"][:3] == ["CA-BC V6B", "GB BT1", "PT 9010"]
+    monkeypatch.delattr(check, "can_match")  # The result is kept.
+    assert shop.staff("get_tax_table") == table
+    shop.staff("remove_tax_table")
+    assert shop.staff("get_tax_table") == {"rows": 0}
+
+
+@pytest.mark.parametrize(
+    ("saved", "item", "rate"),
+    [
+        ("reduced", "reduced", "2"),
+        ("food", "reduced", "2"),
+        ("reduced", "reduced-rate", "2"),
+        ("reduced-rate", "reduced-rate", "2"),
+        ("reduced-rate", "reduced", "5.75"),
+    ],
+)
+def test_reduced_rate_covers_the_items_of_an_import(shop, saved, item, rate):
+    (standard,) = SETTINGS["tax_rates"]
+    shop.change_settings(tax_rates=[standard, standard | {"class": saved, "rate": "1"}])
+    rates = [RATES[0] | {"rate": "2", "tax_class": "reduced-rate"}]
+    shop.staff("stage_tax_rates", batch="b", rates=rates)
+    shop.staff("switch_tax_table", batch="b", rows=1)
+    shop.staff("change_item", item="mug", tax_class=item)
+    assert sell(shop, "43215")["lines"][0]["tax_rate"] == rate
 
 
 def test_rates_that_would_not_match_as_meant_are_refused(shop):
