@@ -4,8 +4,10 @@ Read in this order::
 
     redirect_table.py   reads redirects from a CSV file or a workbook
     redirect_plan.py    compares uploaded redirects with the stored ones
-    tax_rows.py         reads the rows of a WooCommerce or Avalara rate file
-    tax_plan.py         checks those rows together, and splits them into calls
+    tax_places.py       reads the country, state and postcodes of a tax rate
+    tax_rows.py         reads the rows of a file of tax rates
+    tax_notices.py      lists the effects that the owner may not expect
+    tax_plan.py         checks the rows together, and splits them into calls
     tracking_numbers.py decides whether a text is one whole tracking number
     label_marks.py      recognises voided labels and return labels
     shipment_rows.py    reads the tracking numbers in a label tool's export

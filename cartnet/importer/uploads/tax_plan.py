@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from decimal import Decimal
 from io import BytesIO
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -11,14 +12,14 @@ from msgspec.structs import replace
 
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import read_sheets
-from cartnet.importer.rows.text import shorten
+from cartnet.importer.uploads.tax_notices import list_notices
 from cartnet.importer.uploads.tax_rows import (
     RateRow,
     TaxRowError,
     column_of,
     read_rates,
 )
-from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.shop.settings.model import OTHER_COUNTRIES
 from cartnet.shop.tax_table.lookup import matching_patterns
 from cartnet.shop.tax_table.rules import (
     TAX_PLACE_CLASSES_MAX,
@@ -39,8 +40,6 @@ TAX_ERRORS_SHOWN_MAX: Final = 100
 
 _PART_RATES_MAX: Final = 36
 """This many rates fit in one request, whatever their names are."""
-
-_AREAS_CHARACTERS_MAX: Final = 1_000
 
 
 class TaxTableReport(msgspec.Struct, frozen=True):
@@ -76,7 +75,7 @@ class _RateTable:
         self.errors: dict[tuple[str, int], str] = {}
         self.postcodes: _Postcodes = defaultdict(list)
         self._count = 0
-        self._rows: list[tuple[str, RateRow]] = []
+        self.rows: list[tuple[str, RateRow]] = []
         # By country, tax class and postcode, and then by region.
         self._index: dict[tuple[str, str, str], dict[str | None, RateRow]] = {}
 
@@ -90,8 +89,10 @@ class _RateTable:
         if isinstance(row, TaxRowError):
             self.errors[sheet, row.row] = row.reason
             return
-        self._rows.append((sheet, row))
+        self.rows.append((sheet, row))
         rate = row.rate
+        if rate.country == OTHER_COUNTRIES:
+            return
         for postcode in dict.fromkeys(row.postcodes):
             key = rate.country, rate.tax_class, postcode
             first = self._index.setdefault(key, {}).setdefault(rate.region, row)
@@ -105,9 +106,9 @@ class _RateTable:
 
     def check_priorities(self) -> None:
         """Refuse the rows whose rates WooCommerce would add to those of other rows."""
-        if len({row.priority for _, row in self._rows}) < 2:
+        if len({row.priority for _, row in self.rows}) < 2:
             return
-        for sheet, row in self._rows:
+        for sheet, row in self.rows:
             stacked = (r for r in self._overlapping(row) if r.priority != row.priority)
             if other := next(stacked, None):
                 self.errors[sheet, row.row] = (
@@ -115,6 +116,24 @@ class _RateTable:
                     " Rates are not added up, so give each place its combined rate,"
                     " and all rows the same priority."
                 )
+
+    def check_local_parts(self) -> None:
+        """Refuse the rows in which Magento keeps only the local part of a US rate.
+
+        Magento adds up the rates of different tax rules, and its file lacks the rules.
+        No combined rate is less than half of the rate for the whole state.
+        """
+        for sheet, row in self.rows:
+            if row.is_magento and row.rate.country == "US" and row.postcodes != ["*"]:
+                double = 2 * Decimal(row.rate.rate)
+                wider = (r for r in self._overlapping(row) if r.postcodes == ["*"])
+                if state := next(
+                    (r for r in wider if 0 < double < Decimal(r.rate.rate)), None
+                ):
+                    self.errors[sheet, row.row] = (
+                        f"Magento probably adds this rate to that of row {state.row}."
+                        " This shop does not, so give each place its combined rate."
+                    )
 
     def _overlapping(self, row: RateRow) -> Iterator[RateRow]:
         """Yield the rows of the same class that cover any of a row's postcodes."""
@@ -138,6 +157,10 @@ def plan_upload(data: bytes, settings: Settings) -> TaxPlan | UnreadableFile:
     except UnreadableFile as error:
         return error
     if not table.postcodes and not table.errors:
+        if table.rows:
+            return UnreadableFile(
+                "it names no country: enter a code such as US in each row"
+            )
         return UnreadableFile(
             "it has no tax rates under the titles of WooCommerce (Country code, State"
             " code, Postcode / ZIP, Rate %) or Avalara (State, ZipCode,"
@@ -146,62 +169,16 @@ def plan_upload(data: bytes, settings: Settings) -> TaxPlan | UnreadableFile:
     if len({rate.tax_class for rate in table.postcodes}) > TAX_PLACE_CLASSES_MAX:
         return UnreadableFile(f"it has more than {TAX_PLACE_CLASSES_MAX} tax classes")
     table.check_priorities()
+    table.check_local_parts()
     errors = [
         TaxRowError(row, f"Sheet {name}: {reason}" if name else reason)
         for (name, row), reason in sorted(table.errors.items())[:TAX_ERRORS_SHOWN_MAX]
     ]
-    notices += _notices(list(table.postcodes), settings)
+    notices += list_notices([row for _, row in table.rows], settings)
     count = sum(map(len, table.postcodes.values()))
     report = TaxTableReport(count, False, tuple(notices), tuple(errors))
     parts = [] if errors else list(_split(table.postcodes))
     return TaxPlan(report, len(table.errors), parts)
-
-
-def _notices(rates: list[PostcodeRateArgs], settings: Settings) -> Iterator[str]:
-    """Yield the effects of a table that its owner may not expect."""
-    taxed = {(each.country, each.region) for each in settings.tax_rates}
-    countries = {country for country, _ in taxed}
-
-    def is_used(rate: PostcodeRateArgs) -> bool:
-        if rate.region is None:
-            return rate.country in countries
-        return (rate.country, rate.region) in taxed or (rate.country, None) in taxed
-
-    if unused := [rate for rate in rates if not is_used(rate)]:
-        yield (
-            f"The rates for {_list_areas(unused)} are not used. To charge them, add a"
-            " tax rate for that state or country in the settings."
-        )
-    if untaxed := [rate for rate in rates if not rate.taxes_shipping]:
-        yield (
-            f"Shipping is not taxed in all or part of {_list_areas(untaxed)}, because"
-            " the column Shipping has 0. Change it to 1 where shipping is taxable."
-        )
-    known = {STANDARD_CLASS, *(each.tax_class for each in settings.tax_rates)}
-    if unknown := ", ".join(sorted({rate.tax_class for rate in rates} - known)):
-        yield (
-            f"The settings have no rate for these tax classes: {unknown}. Add them"
-            " there, so that you can choose them for products. Until then, they get"
-            " the standard rate wherever this file has none for them."
-        )
-    areas = {(rate.country, rate.region, rate.tax_class) for rate in rates}
-    if len(rates) > len(areas) and len({rate.name for rate in rates}) == 1:
-        yield (
-            "The rates do not have different names, so the tax report cannot be split"
-            " by place. If you need that, enter each county or city in the file."
-        )
-    if not settings.postcode and any(m.pickup for m in settings.shipping_methods):
-        yield "Pickups do not use this table until you enter the shop's own postcode."
-    yield (
-        "Carts show the rates in the settings until the customer enters a postcode."
-        " Another program that sells for this shop must send the postcode with its"
-        " quotes, or its checkouts may fail with price_changed."
-    )
-
-
-def _list_areas(rates: list[PostcodeRateArgs]) -> str:
-    codes = {f"{r.country}-{r.region}" if r.region else r.country for r in rates}
-    return shorten(", ".join(sorted(codes)), _AREAS_CHARACTERS_MAX)
 
 
 def _split(postcodes: _Postcodes) -> Iterator[tuple[PostcodeRateArgs, ...]]:

@@ -1,4 +1,4 @@
-"""Reads the rows of a tax rate file in WooCommerce's or Avalara's layout."""
+"""Reads the rows of a tax rate file from WooCommerce, Avalara or Magento."""
 
 from __future__ import annotations
 
@@ -9,23 +9,24 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import msgspec
 
 from cartnet.base.arithmetic import normalise_percent
-from cartnet.base.errors import ApiError
 from cartnet.base.limits import LABEL_CHARACTERS_MAX
 from cartnet.importer.fields.cells.flags import yes_or_no
-from cartnet.importer.fields.columns.column_names import normalise_title
+from cartnet.importer.products.values.taxes import to_class_name
 from cartnet.importer.rows.text import (
     clean_cell,
     one_line,
     quoted,
     shorten,
 )
-from cartnet.shop.addresses.countries import address_form, normalise_place
-from cartnet.shop.api.field_types import Label, is_valid
-from cartnet.shop.settings.field_types import TaxClass
-from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.importer.uploads.tax_places import (
+    ZIP,
+    BadCell,
+    parse_area,
+    parse_postcodes,
+)
+from cartnet.shop.api.field_types import is_valid
+from cartnet.shop.settings.model import OTHER_COUNTRIES, STANDARD_CLASS
 from cartnet.shop.tax_table.calls import PostcodePattern, PostcodeRateArgs
-from cartnet.shop.tax_table.lookup import ZIP_DIGITS
-from cartnet.shop.tax_table.rules import TAX_TABLE_ROWS_MAX
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
@@ -50,9 +51,10 @@ _AVALARA: Final = {
     "name": "taxregionname",
     "fraction": "estimatedcombinedrate combinedrate",
 }
+_MAGENTO: Final = {"is_range": "zippostisrange", "from": "rangefrom", "to": "rangeto"}
 _COLUMNS: Final = {
     title: column
-    for column, titles in [*_WOOCOMMERCE.items(), *_AVALARA.items()]
+    for column, titles in [*_WOOCOMMERCE.items(), *_AVALARA.items(), *_MAGENTO.items()]
     for title in titles.split()
 }
 _REQUIRED: Final = (
@@ -61,19 +63,23 @@ _REQUIRED: Final = (
 )
 
 _NUMBER: Final = re.compile(r"([0-9]{1,3}|[0-9]{0,3}\.[0-9]{1,20})(E[-+]?0?[0-9])?")
-_RANGE: Final = re.compile(r"([0-9]{1,12})\.\.\.([0-9]{1,12})")
-_ZIP: Final = re.compile(r"([0-9]{3,5})([- ]?[0-9]{4})?")
 _PLAUSIBLE_PERCENT_MIN: Final = Decimal("0.3")
 _FLOAT_ERROR_MAX: Final = Decimal("0.000001")
 
 
 class RateRow(NamedTuple):
-    """A valid row. Its postcodes are in ``postcodes``, and not in ``rate``."""
+    """A valid row. Its postcodes are in ``postcodes``, and not in ``rate``.
+
+    :ivar has_empty_shipping: Whether the file has the column Shipping, and this row
+        has nothing there.
+    """
 
     row: int
     rate: PostcodeRateArgs
     postcodes: list[str]
     priority: int
+    is_magento: bool
+    has_empty_shipping: bool
 
 
 class TaxRowError(msgspec.Struct, frozen=True):
@@ -81,10 +87,6 @@ class TaxRowError(msgspec.Struct, frozen=True):
 
     row: int
     reason: str
-
-
-class _BadCell(Exception):
-    """A row cannot be used, for the reason in the message."""
 
 
 def column_of(title: str) -> str:
@@ -106,7 +108,7 @@ def read_rates(rows: Iterable[tuple[int, Row]]) -> Iterator[RateRow | TaxRowErro
         elif columns and filled:
             try:
                 yield _parse_row(number, _by_column(columns, cells))
-            except _BadCell as problem:
+            except BadCell as problem:
                 yield TaxRowError(number, str(problem))
         elif has_number and re.fullmatch("[A-Z]{2}", filled[0]):
             yield TaxRowError(number, "Put WooCommerce's or Avalara's titles first.")
@@ -127,13 +129,15 @@ def _find_columns(cells: list[str]) -> list[str]:
 def _by_column(columns: list[str], cells: list[str]) -> dict[str, str]:
     """Return a row's cells by column. A missing cell and ``*`` count as empty."""
     found = dict.fromkeys([*_WOOCOMMERCE, *columns], "")
+    if "shipping" not in columns:
+        found["shipping"] = "1"
     found |= {c: cell for c, cell in zip(columns, cells, strict=False) if cell != "*"}
     # The last cell is usually empty. So people leave it out, and a stray separator only
     # shows by moving the digit of Shipping there.
     extra = cells[len(columns) :]
     is_shifted = any(extra) or (extra and found["class"].isdigit())
     if is_shifted or len(cells) < len(columns) - 1:
-        raise _BadCell(
+        raise BadCell(
             f"The row must have {len(columns)} cells, not {len(cells)}."
             " Complete or remove it, and put quotes around cells that have commas."
         )
@@ -142,38 +146,38 @@ def _by_column(columns: list[str], cells: list[str]) -> dict[str, str]:
 
 def _parse_row(number: int, cells: Mapping[str, str]) -> RateRow:
     written = [each.strip() for each in cells["postcode"].split(";") if each.strip()]
-    country, region = _parse_area(cells["country"], cells["region"])
-    postcodes = _expand(country, written or ["*"])
-    if "*" in postcodes and (cells["city"] or "fraction" in cells):
-        raise _BadCell("Rates are not found by city. Add the place's postcodes.")
-    if "*" in postcodes and cells["region"] and not region:
-        raise _BadCell(f"Addresses in {country} have no state. Add its postcodes.")
+    if yes_or_no(cells.get("is_range") or "0"):
+        written = [f"{cells.get('from', '')}...{cells.get('to', '')}"]
+    country, region = OTHER_COUNTRIES, None
+    if written or cells["country"] or cells["region"] or cells["city"]:
+        country, region = parse_area(cells["country"], cells["region"])
+    if not written or any(each.strip(" -") == "*" for each in written):
+        if cells["city"] or "fraction" in cells:
+            raise BadCell("Rates are not found by city. Add the place's postcodes.")
+        if cells["region"] and not region:
+            raise BadCell(f"Addresses in {country} have no state. Add its postcodes.")
     taxes_shipping = yes_or_no(cells["shipping"] or "1")
     if taxes_shipping is None:
-        raise _BadCell(f"Shipping must be 0 or 1, not {quoted(cells['shipping'])}.")
+        raise BadCell(f"Shipping must be 0 or 1, not {quoted(cells['shipping'])}.")
     priority = re.fullmatch(r"([0-9]{1,9})([.,]0+)?", cells["priority"] or "1")
     if priority is None:
-        raise _BadCell(f"Priority must be a number, not {quoted(cells['priority'])}.")
+        raise BadCell(f"Priority must be a number, not {quoted(cells['priority'])}.")
+    # WooCommerce allows a list of cities, which is not the name of one place.
+    cities = [each for each in cells["city"].split(";") if each.strip()]
     rate = PostcodeRateArgs(
         country,
         _parse_rate(cells.get("fraction", cells["percent"]), "fraction" in cells),
         region=region,
         tax_class=_parse_class(cells["class"]),
         taxes_shipping=taxes_shipping,
-        name=_without_postcodes(cells["city"] or cells["name"], written),
+        name=_without_postcodes(
+            cities[0] if len(cities) == 1 else cells["name"], written
+        ),
     )
-    return RateRow(number, rate, postcodes, int(priority[1]))
-
-
-def _parse_area(country: str, region: str) -> tuple[str, str | None]:
-    if not country:
-        raise _BadCell("The country is missing. Enter its code, such as US.")
-    if not is_valid(region, Label):
-        raise _BadCell("The state is too long. Enter its code, such as OH.")
-    try:
-        return normalise_place(country, region, "The ")
-    except ApiError as error:
-        raise _BadCell(f"{error.message}.") from None
+    # This comes last, so that no bad row costs the time to expand its ranges.
+    postcodes = parse_postcodes(country, written) if written else ["*"]
+    flags = "is_range" in cells, not cells["shipping"]
+    return RateRow(number, rate, postcodes, int(priority[1]), *flags)
 
 
 def _parse_rate(cell: str, is_fraction: bool) -> str:
@@ -185,7 +189,7 @@ def _parse_rate(cell: str, is_fraction: bool) -> str:
         percent = round(exact, 4)
         # A workbook stores a cell that shows 7.25% as 0.0725.
         if 0 < exact < _PLAUSIBLE_PERCENT_MIN and not (is_fraction or has_sign):
-            raise _BadCell(
+            raise BadCell(
                 f"The rate {cell} looks like a fraction. Write"
                 f" {(exact * 100).normalize():f} as a plain number, or {cell}% as text."
             )
@@ -196,63 +200,20 @@ def _parse_rate(cell: str, is_fraction: bool) -> str:
         if is_fraction
         else "a percentage with at most 4 decimals, such as 7.25"
     )
-    raise _BadCell(f"The rate must be {expected}, not {quoted(cell)}.")
+    raise BadCell(f"The rate must be {expected}, not {quoted(cell)}.")
 
 
 def _parse_class(cell: str) -> str:
-    """Return a class under the name that a catalogue import gives it."""
-    name = cell.lower() or STANDARD_CLASS
-    if not is_valid(name, TaxClass):
-        name = normalise_title(name).replace(" ", "-")
-    if not is_valid(name, TaxClass):
-        raise _BadCell(f"The tax class {quoted(cell)} needs a short Latin name.")
+    if not (name := to_class_name(cell.lower() or STANDARD_CLASS)):
+        raise BadCell(f"The tax class {quoted(cell)} needs a short Latin name.")
     return name
-
-
-def _expand(country: str, written: list[str]) -> list[str]:
-    """Return the postcodes and prefixes of a row, with its ranges expanded."""
-    postcodes: list[str] = []
-    for text in written:
-        if (bounds := _RANGE.fullmatch(re.sub("[ -]", "", text))) is None:
-            postcodes.append(_parse_postcode(country, text))
-            continue
-        first, last = (_parse_postcode(country, each) for each in bounds.groups())
-        numbers = range(int(first), int(last) + 1)
-        if not 0 < len(numbers) <= TAX_TABLE_ROWS_MAX - len(postcodes):
-            raise _BadCell(
-                f"The range {quoted(text)} must ascend, and have at most"
-                f" {TAX_TABLE_ROWS_MAX} postcodes."
-            )
-        postcodes += [str(number).zfill(len(first)) for number in numbers]
-    return postcodes
-
-
-def _parse_postcode(country: str, text: str) -> str:
-    """Return a postcode or a prefix, with the zeros that a spreadsheet has dropped."""
-    code = re.sub(r"[ -]|\.0$", "", text).upper()
-    example = address_form(country).postcode_example or "AB1"
-    is_usable = is_valid(code, PostcodePattern)
-    if not code.endswith("*") and country == "US":
-        if found := _ZIP.fullmatch(text.removesuffix(".0")):
-            return found[1].zfill(ZIP_DIGITS)
-        is_usable = False
-    elif not code.endswith("*") and example.isdigit():
-        # A few countries have postcodes of several lengths.
-        is_usable &= code.isdigit() and -1 <= len(code) - len(example) <= 3
-        code = code.zfill(len(example))
-    if not is_usable:
-        raise _BadCell(
-            f"{quoted(text)} is not a postcode of {country}. Separate postcodes with"
-            " semicolons, end a prefix with *, and write a range as 43001...43005."
-        )
-    return code
 
 
 def _without_postcodes(name: str, written: list[str]) -> str | None:
     """Remove a row's postcodes from its name, which the ledger keeps for ever."""
     name = shorten(name, LABEL_CHARACTERS_MAX)
     for text in written if re.search("[0-9]", name) else ():
-        if found := _ZIP.fullmatch(text):
+        if found := ZIP.fullmatch(text):
             name = re.sub(rf"(?<!\d)0*{int(found[1])}([- ]?\d{{4}})?(?!\d)", "", name)
         elif is_valid(code := re.sub("[ -]", "", text).upper(), PostcodePattern):
             name = re.sub("[ -]?".join(map(re.escape, code)), "", name, flags=re.I)

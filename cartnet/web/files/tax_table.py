@@ -42,7 +42,10 @@ class TaxTableUpload:
         data = request.content.read()  # Twisted closes it if the client disconnects.
         shop = ShopClient(self._calls, self._environment.clock, request)
         settings = await shop.send(GET_SETTINGS(), first=True, waits=False)
-        plan = await read_upload(self._environment, plan_upload, data, settings)
+        # Even a tiny file is costly, because one range can have 100,000 postcodes.
+        plan = await read_upload(
+            self._environment, plan_upload, data, settings, is_costly=True
+        )
         report = plan.report
         if count := plan.error_count:
             first = report.errors[0]

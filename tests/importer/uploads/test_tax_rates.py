@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import csv
 import io
+import re
 
 import msgspec
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from cartnet.config.shop import ShopConfig
 from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.uploads import tax_rows
 from cartnet.importer.uploads.tax_plan import plan_upload
-from cartnet.shop.settings.model import settings_from_file
+from cartnet.shop.settings.model import Settings, TaxRate
 from cartnet.shop.tax_table.calls import STAGE_TAX_RATES, PostcodeRateArgs
+from cartnet.shop.tax_table.lookup import matching_patterns
 from tests.importer.files import excel
 
 WOO = (
@@ -22,12 +24,26 @@ WOO = (
     "Shipping,Tax class\n"
 )
 GERMAN = "Land;Staat;PLZ;Ort;Satz %;Name;Priorität;Gesamt;Versand;Klasse\r\n"
+MAGENTO = (
+    "Code,Country,State,Zip/Post Code,Rate,Zip/Post is Range,Range From,Range To,main\n"
+)
 AVALARA = "State,ZipCode,TaxRegionName,StateRate,EstimatedCombinedRate\n"
 
 
-def plan(file):
+def plan(file, *saved, **settings):
+    """Read a file for a shop with saved rates such as ``US/OH/standard/5.75``."""
     data = file if isinstance(file, bytes) else file.encode()
-    return plan_upload(data, settings_from_file(ShopConfig()))
+    tax_rates = tuple(
+        TaxRate(country=country, region=region or None, tax_class=name, rate=rate)
+        for country, region, name, rate in (each.split("/") for each in saved)
+    )
+    return plan_upload(data, Settings(tax_rates=tax_rates, **settings))
+
+
+def notices(file, *saved, **settings):
+    report = plan(file, *saved, **settings).report
+    assert report.errors == ()
+    return " ".join(report.notices)
 
 
 def rates(file):
@@ -70,6 +86,12 @@ def test_files_as_people_save_them(file):
         ("DE", "1067;27498", "01067 27498"),
         ("GB", "bt1 1aa;IM*", "BT11AA IM*"),
         ("PL", "00-950...00-951", "00950 00951"),
+        ("CA", "V6B; t5; H3Z 2Y7", "V6B* T5* H3Z2Y7"),
+        ("PT", "9500...9502", "9500* 9501* 9502*"),
+        ("NL", "1011;1012 AB", "1011* 1012AB"),
+        ("JP", "100;600001", "100* 0600001"),
+        ("IE", "D02", "D02*"),
+        ("RS", "11000", "11000"),
     ],
 )
 def test_postcodes(country, cell, postcodes):
@@ -147,7 +169,18 @@ def test_parts_fit_in_a_request():
 
 
 @given(
-    st.sampled_from(["US,OH,43215", "DE,,10115", "GB,,E1*", "BH,,317", "BS,,"]),
+    st.sampled_from(
+        [
+            "US,OH,43215",
+            "DE,,10115",
+            "GB,,E1*",
+            "GB,,E1",
+            "PT,,9000",
+            ",,",
+            "BH,,317",
+            "BS,,",
+        ]
+    ),
     st.dictionaries(
         st.integers(0, 9),
         st.text() | st.text("0123456789.,;*-%E …²", max_size=9),
@@ -166,8 +199,118 @@ def test_any_file_is_refused_or_can_be_staged(place, changes, junk):
 
 def test_notices_of_unknown_classes_and_unnamed_places():
     rows = "US,OH,43215,,7,Tax,1,0,1,food\nUS,OH,44114,,8,Tax,1,0,1,food"
-    notices = " ".join(plan(WOO + rows).report.notices)
-    assert "tax classes: food." in notices
-    assert "split by place" in notices
-    notices = " ".join(plan(WOO + rows.replace("Tax", "Franklin", 1)).report.notices)
-    assert "split by place" not in notices
+    assert "tax classes: food." in notices(WOO + rows)
+    assert "split by place" in notices(WOO + rows)
+    assert "split by place" not in notices(WOO + rows.replace("Tax", "Franklin", 1))
+
+
+def test_reduced_rate_is_known_under_either_name():
+    file = f"{WOO}GB,,,,5,VAT,1,0,1,reduced-rate"
+    assert "tax classes: reduced." in notices(file, "GB//standard/20")
+    for name in ("reduced", "reduced-rate"):
+        assert "tax classes" not in notices(file, "GB//standard/20", f"GB//{name}/5")
+
+
+@pytest.mark.parametrize(
+    ("part", "inside", "outside"),
+    [
+        ("BT1", "BT11AA BT19ZZ", "BT101AA BT21AA"),
+        ("bt10", "BT100AA", "BT10AA"),
+        ("E1", "E16AN", "E1W1AA E161AA"),
+        ("E1W", "E1W1AA", "E16AN"),
+        ("BT1 5", "BT15GS", "BT151AA BT14GS"),
+        ("B", "B11AA B991AA", "BT11AA"),
+    ],
+)
+def test_part_of_a_british_postcode_covers_only_its_own(part, inside, outside):
+    stored = {p for r in rates(f"{WOO}GB,,{part},,5,,1,0,1,") for p in r.postcodes}
+    for postcode in f"{inside} {outside}".split():
+        is_covered = not stored.isdisjoint(matching_patterns(postcode))
+        assert is_covered == (postcode in inside.split()), postcode
+
+
+def test_postcodes_that_no_address_has_are_listed():
+    rows = ["US,OH,432;43215;432151*", "US,TX,73960", "GB,,XX1", "PL,,950", "AE,,123"]
+    text = notices(WOO + "".join(f"{row},,7,,1,0,1,\n" for row in rows))
+    assert ": US-OH 00432, US-OH 432151*, GB XX1, PL 950, AE 123. Correct" in text
+
+
+@pytest.mark.parametrize(
+    ("area", "region"),
+    [
+        ("IN,MH", "Maharashtra"),
+        ("in,ts", "Telangana"),
+        ("JP,JP13", "東京都"),
+        ("TH,TH-81", "กระบี่"),
+        ("IE,D", "Co. Dublin"),
+        ("MX,BC", "B.C."),
+        ("MY,LBN", "Labuan"),
+        ("CN,CN11", "江苏省"),  # In ISO 3166-2, 11 was Beijing.
+    ],
+)
+def test_woocommerce_codes_of_states(area, region):
+    assert [each.region for each in rates(f"{WOO}{area},,,7,,1,0,1,")] == [region]
+
+
+def test_list_of_cities_does_not_name_a_place():
+    rows = (
+        "US,NY,14201;14150,BUFFALO; TONAWANDA,8.75,Erie,1,0,1,\nUS,NY,12207,ALBANY;,8,"
+    )
+    assert [each.name for each in rates(f"{WOO}{rows}Tax,1,0,1,")] == ["Erie", "ALBANY"]
+
+
+def test_row_for_all_other_countries_is_left_out():
+    rest = "*,*,*,*,0,None,1,0,1,\n"
+    file = f"{WOO}AT,*,*,*,20,VAT,1,0,1,\n{rest}"
+    assert [each.country for each in rates(file)] == ["AT"]
+    assert "left out: 3." in notices(file)
+    assert "names no country" in str(plan(WOO + rest))
+
+
+def test_empty_shipping_cell_gets_a_notice():
+    assert "Shipping is empty for all or part of US-NY" in notices(
+        f"{WOO}US,NY,,,4,,1,,,"
+    )
+    for file in (f"{WOO}US,NY,,,4,,1,0,1,", f"{AVALARA}NY,12207,Albany,0.04,0.08"):
+        assert "empty" not in notices(file)
+
+
+def test_country_row_that_replaces_a_saved_region_gets_a_notice():
+    saved = "ES//standard/21", "ES/TF/standard/0", "ES/M/standard/21"
+    file = f"{WOO}ES,,,,21,IVA,1,0,1,\n"
+    assert "settings have for ES-TF." in notices(file, *saved)
+    assert "whole country" not in notices(f"{file}ES,TF,,,0,,1,0,1,", *saved)
+
+
+def test_local_parts_in_magento_layout_are_refused():
+    rows = "NE,US,NE,*,5.5,,,,\nOmaha,US,NE,68102,1.5,,,,\nExempt,US,NE,68039,0,,,,"
+    (error,) = plan(MAGENTO + rows).report.errors
+    assert error.row == 3
+    assert "Magento probably adds this rate to that of row 2" in error.reason
+
+
+def test_combined_rates_in_magento_layout_are_read():
+    file = f"{MAGENTO}NE,US,NE,*,5.5,,,,\nOmaha,US,NE,*,7,1,68104,68105,"
+    found = [(each.rate, each.postcodes) for each in rates(file)]
+    assert found == [("5.5", ("*",)), ("7", ("68104", "68105"))]
+    assert "Magento may add up" in notices(file)
+
+
+def test_local_rate_below_that_of_the_state_gets_a_notice():
+    file, saved = f"{WOO}US,NE,68102,,RATE,,1,0,1,", "US/NE/standard/5.5"
+    assert "US-NE are lower" in notices(file.replace("RATE", "1.5"), saved)
+    assert "lower" not in notices(file.replace("RATE", "7"), saved)
+
+
+@pytest.mark.parametrize(
+    ("home", "states"), [("OH", ["OH"]), ("NY", []), ("TX", []), (None, ["OH, UT"])]
+)
+def test_seller_in_an_origin_based_state_is_warned(home, states):
+    rows = "OH,43215,A,0,0.08\nUT,84101,B,0,0.0775\nNY,12207,C,0,0.08"
+    text = notices(AVALARA + rows, country="US", region=home)
+    assert re.findall("ship from within (.*), your deliveries", text) == states
+
+
+def test_ranges_of_bad_rows_are_not_expanded(monkeypatch):
+    monkeypatch.delattr(tax_rows, "parse_postcodes")
+    assert plan(WOO + 50 * "US,,1000...99999,,x,,1,0,1,\n").error_count == 50

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from cartnet.base import versions
+from cartnet.importer.uploads import tax_plan
 from tests.shop.tax_table.ohio import SETTINGS
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
@@ -30,6 +31,7 @@ def send(console):
     )
 
 
+@pytest.mark.standard
 def test_only_a_good_upload_changes_the_table(send):
     file = f"{WOO}US,OH,43001...43300,,7,,1,0,1,\n".encode()
     assert send("POST", f"{PATH}?check=true", file).json["imported"] is False
@@ -44,6 +46,7 @@ def test_only_a_good_upload_changes_the_table(send):
     assert send("DELETE", PATH).json == {"rows": 0}
 
 
+@pytest.mark.standard
 def test_only_a_preview_works_during_an_upgrade(console, send):
     console.shop.inventory.version = versions.V8
     file = f"{WOO}US,OH,,,7,,1,0,1,".encode()
@@ -51,6 +54,7 @@ def test_only_a_preview_works_during_an_upgrade(console, send):
     assert send("POST", PATH, file).json["error"]["details"]["upgrading"]
 
 
+@pytest.mark.standard
 def test_notices(send):
     pickup = {"id": "pickup", "name": "Pickup", "price": 0, "pickup": True}
     settings = {**SETTINGS, "shipping_methods": [pickup], "expected_version": 0}
@@ -60,6 +64,13 @@ def test_notices(send):
     expected = ["for FR, US-MI are not", "MI, US-OH, because", "Pickups", "Carts"]
     for notice, words in zip(report["notices"], expected, strict=True):
         assert words in notice
+
+
+@pytest.mark.standard
+def test_small_file_is_not_read_in_the_server_process(send, monkeypatch):
+    monkeypatch.delattr(tax_plan, "read_rates")
+    file = f"{WOO}US,,10000...99999,,7,,1,0,1,".encode()
+    assert send("POST", f"{PATH}?check=true", file).json["rows"] == 90_000
 
 
 def test_needs_the_right_settings(send):

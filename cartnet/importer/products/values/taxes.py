@@ -37,14 +37,18 @@ def tax_fields(item: ItemRow, context: Context) -> dict[str, str]:
     }
 
 
+def to_class_name(text: str) -> str | None:
+    """Return another program's tax class as a valid name, or None if it has none."""
+    if not is_valid(text, TaxClassOrEmpty):
+        text = normalise_title(text).replace(" ", "-")
+    return text if is_valid(text, TaxClassOrEmpty) else None
+
+
 def _platform_class(row: ProductRow, product: ProductRow) -> str:
     text = row.word("tax class")
     if text == "parent":
         text = "" if product is row else product.word("tax class")
-    if not text or is_valid(text, TaxClassOrEmpty):
-        return text
-    name = normalise_title(text).replace(" ", "-")
-    if is_valid(name, TaxClassOrEmpty):
+    if (name := to_class_name(text)) is not None:
         return name
     row.note(
         f"The tax class {quoted(text)} was left out, because its name is too long or"
