@@ -73,3 +73,32 @@ def test_rates_of_one_state(browsers, shop):
     expect(report).to_contain_text("OH, CUYAHOGA COUNTY")
     file = download(page.get_by_role("button", name="Tax report (CSV)"))
     assert b"CUYAHOGA COUNTY" in file.read_bytes()
+
+
+def test_owner_hears_of_stored_postcodes_that_cannot_match(browsers, shop):
+    rates = [{"country": "GB", "rate": "5", "postcodes": ["BT1", "BT2*"]}]
+    shop.operator.call("stage_tax_rates", {"batch": "old", "rates": rates})
+    shop.operator.call("switch_tax_table", {"batch": "old", "rows": 2})
+    page = open_page(browsers, shop, "sales")
+    warning = page.get_by_text("these postcodes: GB BT1.").locator("visible=true")
+    expect(warning).to_be_visible()
+    page.get_by_role("link", name="Rates by postcode").click()
+    expect(page.get_by_text("The shop has 2 rates")).to_be_visible()
+    expect(warning).to_be_visible()
+    check_accessibility(page)
+
+    choose_files(page, {"rates.csv": b"Country,State,Postcode,Rate\nGB,,BT1,5\n"})
+    click(page, "Load 210 rates")
+    expect(page.get_by_text("The shop has 210 rates")).to_be_visible()
+    expect(warning).to_have_count(0)
+
+
+def test_form_says_that_two_taxes_are_not_supported(browsers, shop):
+    page = open_page(browsers, shop, "settings")
+    click(page, "Add tax rate")
+    country = field(section(page, "Tax").get_by_role("group").last, "Country")
+    warning = page.get_by_text("Provinces with two taxes are not supported")
+    country.select_option("CA")
+    expect(warning).to_be_visible()
+    country.select_option("US")
+    expect(warning).to_be_hidden()

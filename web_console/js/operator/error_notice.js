@@ -35,7 +35,12 @@ function errorMessage({ code, message, details }) {
   return `Part of the shop (${part}) is not responding. Try again when it is back.`;
 }
 
-/** Create a warning with a title, a text and an optional button. */
+/**
+ * Create a warning with a title, a text and an optional button.
+ * @param {string} title
+ * @param {string} text
+ * @param {HTMLElement | false | null} button
+ */
 export function warningNotice(title, text, button = null) {
   return h(
     "div",

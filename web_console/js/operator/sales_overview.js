@@ -9,6 +9,7 @@ import { errorNotice } from "./error_notice.js";
 import { listUnmatchedPayments } from "./orders/unmatched_payments.js";
 import { openWithdrawalsNotice } from "./orders/withdrawals.js";
 import { section } from "./sections.js";
+import { warnOfUnusablePostcodes } from "./settings/tax_table.js";
 
 const REFRESH_MS = 30_000;
 const PERIODS = [7, 30, 90];
@@ -48,12 +49,14 @@ export class SalesOverview {
       ),
     );
     this.seriesNotice = h("div", { hidden: true }, noSeriesNotice(account));
+    this.taxNotice = h("div", { hidden: true });
     this.element = h(
       "div",
       { class: "stack" },
       this.problem,
       this.#withdrawals.element,
       this.seriesNotice,
+      this.taxNotice,
       this.body,
     );
   }
@@ -67,6 +70,10 @@ export class SalesOverview {
     }
     this.#load();
     this.#checkSeries();
+    if (this.account.hasPermission("settings")) {
+      const link = h("a", { class: "button small", href: "#tax-table" }, "Rates by postcode");
+      warnOfUnusablePostcodes(this.taxNotice, link);
+    }
     clearInterval(this.#timer);
     this.#timer = setInterval(() => document.hidden || this.#load(), REFRESH_MS);
   }

@@ -174,7 +174,13 @@ class TaxRates extends FieldList {
       `The ${EU_NAME}'s row applies to every member state without a row of its own. ` +
         "If you owe each country's own VAT, add a row for each.",
     );
-    this.list.after(this.hint, this.euHint);
+    this.canadaNotice = warningNotice(
+      "Provinces with two taxes are not supported",
+      "British Columbia, Manitoba, Quebec and Saskatchewan add their own tax to the GST. This " +
+        "shop charges and prints only one rate, so it cannot show the two taxes separately. " +
+        "Quebec forbids printing the combined 14.975 %.",
+    );
+    this.list.after(this.hint, this.euHint, this.canadaNotice);
   }
 
   /** The fields behind each element of `value`. An empty row counts, so that it is an edit. */
@@ -225,6 +231,7 @@ class TaxRates extends FieldList {
   /** @param home the shop's own country, if it has been chosen */
   update(home) {
     this.euHint.hidden = !this.rows.some(({ value }) => value.country === EU);
+    this.canadaNotice.hidden = !this.rows.some(({ value }) => value.country === "CA");
     this.hint.hidden = this.addClassButton.hidden = this.rows.length === 0;
     const places = new Set();
     for (const row of this.rows) {

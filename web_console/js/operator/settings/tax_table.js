@@ -2,15 +2,41 @@
 // The view that previews, loads and removes the table of tax rates by postcode.
 
 import { TAX_FILE_BYTES_MAX } from "../../../generated/constants.js";
-import { api } from "../../lib/api.js";
+import { ApiError, api } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
-import { errorNotice } from "../error_notice.js";
+import { errorNotice, warningNotice } from "../error_notice.js";
 import { openFormDialog } from "../form_dialog.js";
 import { backLink } from "../sections.js";
 import { upload } from "../upload.js";
 import { UploadPreview } from "../upload_preview.js";
+
+/**
+ * Show a warning in `element` if the table has postcodes that no address has, or else hide it.
+ * @param {HTMLElement} element
+ * @param {HTMLElement | null} link
+ */
+export async function warnOfUnusablePostcodes(element, link = null) {
+  /** @type {{ unusable_count?: number, unusable?: string[] }} */
+  const table = await api("GET", "/tax-table").catch((error) => {
+    if (!(error instanceof ApiError)) throw error;
+    return {}; // The shop is still being upgraded, or the page reports an outage anyway.
+  });
+  const { unusable_count: count = 0, unusable = [] } = table;
+  const list = `${unusable.join(", ")}${count > unusable.length ? " and more" : ""}`;
+  element.hidden = count === 0;
+  setChildren(
+    element,
+    count > 0 &&
+      warningNotice(
+        `The tax rates of ${plural(count, "postcode")} are never charged`,
+        `No address has these postcodes: ${list}. Load your rate file again, and correct the ` +
+          "postcodes that its preview still lists.",
+        link,
+      ),
+  );
+}
 
 export class TaxTable {
   title = "Rates by postcode";
@@ -25,6 +51,7 @@ export class TaxTable {
       "Remove all …",
     );
     this.status = h("p", { role: "status" }, "Loading …");
+    this.unusable = h("div", { hidden: true });
     this.file = new UploadPreview({
       title: "Drop a rate file from Avalara or WooCommerce here",
       hint:
@@ -33,7 +60,7 @@ export class TaxTable {
       bytesMax: TAX_FILE_BYTES_MAX,
       check: (content) => this.#preview(content),
     });
-    this.element = h("div", { class: "stack" }, this.status, this.file.elements);
+    this.element = h("div", { class: "stack" }, this.status, this.unusable, this.file.elements);
   }
 
   draw() {}
@@ -43,6 +70,7 @@ export class TaxTable {
       ({ rows }) => this.#showCount(rows),
       (error) => setChildren(this.status, errorNotice(error, { read: true })),
     );
+    warnOfUnusablePostcodes(this.unusable);
   }
 
   /** @param {number} rows */
@@ -84,6 +112,7 @@ export class TaxTable {
   #changed(rows, message) {
     toast(message);
     this.#showCount(rows);
+    warnOfUnusablePostcodes(this.unusable);
     this.file.close();
   }
 }
