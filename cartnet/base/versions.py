@@ -214,6 +214,9 @@ APP_KEYS: Final = Capability(V9)
 PRODUCT_MEMORY: Final = Capability(V10)
 """The product index records items' earlier prices, and why variations are hidden."""
 
+APP_HOLDS: Final = Capability(V10)
+"""Apps and other programs can keep an order from being packed and shipped."""
+
 HASHED_KEY_ARGUMENTS: Final = Capability(V9)
 """Anonymising an order replaces the arguments in its idempotency keys with a hash."""
 

@@ -71,6 +71,7 @@ class ApiTokenRow(msgspec.Struct, frozen=True, gc=False):
         later fields are null.
     :ivar refusals: The app's latest refused requests, as JSON.
     :ivar ignored: The latest parts of its requests that had no effect, as JSON.
+    :ivar holds: 1 if the app may put orders on hold.
     """
 
     session: str
@@ -84,6 +85,7 @@ class ApiTokenRow(msgspec.Struct, frozen=True, gc=False):
     used_at: Annotated[int | None, Since(versions.V9)] = None
     refusals: Annotated[str | None, Since(versions.V9)] = None
     ignored: Annotated[str | None, Since(versions.V10)] = None
+    holds: Annotated[int | None, Since(versions.V10)] = None
 
 
 @stored("staff", "username", kept=True)

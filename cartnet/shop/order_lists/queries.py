@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from cartnet.base import versions
+from cartnet.replication.objects import group
 from cartnet.shop.orders import search
 from cartnet.shop.orders.rules import INDEX_MAX
-from cartnet.shop.orders.statuses import STATUS_SQL
+from cartnet.shop.orders.statuses import status_sql
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -54,7 +54,7 @@ class OrderKeys(msgspec.Struct, frozen=True):
 
 def list_keys(tables: Tables, args: OrderKeysArgs) -> OrderKeys:
     """Count the matching orders, and return the requested sort keys."""
-    where, values = _condition(args)
+    where, values = _condition(args, group.version(tables))
     counted = walked = "orders WHERE"
     since, until = args.modified_since, args.modified_until
     if (since, until) != (None, None) or args.sort == "modified_at":
@@ -84,13 +84,13 @@ def list_keys(tables: Tables, args: OrderKeysArgs) -> OrderKeys:
     return OrderKeys(total, total - left, keys[args.stride - 1 :: args.stride])
 
 
-def _condition(args: OrderKeysArgs) -> tuple[str, list[Any]]:
+def _condition(args: OrderKeysArgs, version: int) -> tuple[str, list[Any]]:
     criteria = msgspec.convert(args, search.OrderFilter, from_attributes=True)
-    conditions, values = search.sql_conditions(criteria, versions.V9)
+    conditions, values = search.sql_conditions(criteria, version)
     # Only placed orders have numbers, and the index of numbers alone can count them.
     conditions[conditions.index("placed_at IS NOT NULL")] = "number IS NOT NULL"
     for test, listed in (
-        (f"{STATUS_SQL} IN", args.statuses),
+        (f"{status_sql(version)} IN", args.statuses),
         ("number NOT IN", args.exclude),
     ):
         if listed:

@@ -9,6 +9,7 @@ Read in this order::
     rules.py              creates and reads orders in the state machine
     responses.py          builds the API's view of an order from its rows
     fulfilment.py         payment, shipping, cancellation and refund
+    app_holds.py          lets apps and other programs hold an order, and release it
     deadlines.py          reads and moves an unpaid order's deadline
     move_to_cart.py       cancels an unpaid order, and refills the cart
     corrections.py        corrects an order's contact details, and adds staff notes

@@ -40,9 +40,11 @@ from cartnet.shop.orders.commands import (
     ConfirmRefund,
     CorrectOrder,
     ExtendPayment,
+    HoldOrder,
     IssueInvoice,
     MarkOrder,
     NoteOrder,
+    ReleaseOrder,
     ShipOrder,
 )
 from cartnet.shop.orders.results import (
@@ -104,6 +106,7 @@ class FindOrders(Arguments, frozen=True):
     partial: Flag = False
     numbers: OrderNumbers = ()
     shipping_method: ShippingMethodId | None = None
+    on_hold: Annotated[Flag, Needs(versions.V10, "on_hold")] | None = None
 
 
 class FoundOrders(OrdersPage, omit_defaults=True, frozen=True):
@@ -158,6 +161,17 @@ class ShipOrderArgs(Arguments, frozen=True):
     order: Logged[OrderId]
     tracking: SingleLine | None = None
     complete: Flag = True
+    by: Trusted[SingleLine] | None = None
+
+
+class HoldOrderArgs(Arguments, frozen=True):
+    order: Logged[OrderId]
+    by: Trusted[SingleLine] | None = None
+
+
+class ReleaseOrderArgs(Arguments, frozen=True):
+    order: Logged[OrderId]
+    holder: SingleLine | None = None
     by: Trusted[SingleLine] | None = None
 
 
@@ -323,7 +337,8 @@ FIND_ORDERS: Final = Call(
     "Search all customers' orders, newest first. `text` is an order number, order"
     " id, invoice or credit note number, SKU, tracking number or payment reference, or"
     " part of a name or address. `owed_on_delivery` selects the orders that are still"
-    " to be paid on delivery."
+    " to be paid on delivery, and `on_hold` the unshipped ones that an app, a dispute"
+    " or a pending refund holds."
     " `any_refund` selects the orders for which a refund is due, and `refund` those"
     " whose whole payment is due to be refunded. With `partial`, shards that do not"
     " respond are left out, and named in `missing_shards`",
@@ -367,6 +382,33 @@ SHIP_ORDER: Final = Call(
     group="order",
     command=ShipOrder,
     shuts_out_older=True,
+)
+
+HOLD_ORDER: Final = Call(
+    "hold_order",
+    HoldOrderArgs,
+    "staff",
+    "Keep an order from being packed or shipped. Your name is added to its `held_by`",
+    PlacedOrder,
+    http="POST /orders/{id=order}/hold",
+    errors=("not_found", "conflict", "too_large"),
+    right="orders",
+    group="order",
+    command=HoldOrder,
+    shuts_out_older=True,
+)
+
+RELEASE_ORDER: Final = Call(
+    "release_order",
+    ReleaseOrderArgs,
+    "staff",
+    "Remove `holder`, or else all names, from an order's `held_by`",
+    PlacedOrder,
+    http="POST /orders/{id=order}/release",
+    errors=("not_found",),
+    right="orders",
+    group="order",
+    command=ReleaseOrder,
 )
 
 ANNOTATE_ORDER: Final = Call(
@@ -535,6 +577,8 @@ CALLS: Final = (
     FIND_ORDERS,
     MARK_ORDER,
     SHIP_ORDER,
+    HOLD_ORDER,
+    RELEASE_ORDER,
     ANNOTATE_ORDER,
     CORRECT_ORDER,
     NOTE_ORDER,

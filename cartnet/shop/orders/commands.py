@@ -70,6 +70,31 @@ class ShipOrder(KeyedCommand, frozen=True, tag="ship_order"):
     by: str | None = None
 
 
+class HoldOrder(KeyedCommand, frozen=True, tag="hold_order"):
+    """Keep an order from being packed and shipped, in the name of ``by``."""
+
+    since = versions.V10
+    call = "hold_order"
+    key_fields = ("order",)
+    locks = (Lock.ORDER,)
+
+    order: str
+    by: str | None = None
+
+
+class ReleaseOrder(KeyedCommand, frozen=True, tag="release_order"):
+    """End the hold of ``holder``, or all of an order's holds if that is null."""
+
+    since = versions.V10
+    call = "release_order"
+    key_fields = ("order", "holder")
+    locks = (Lock.ORDER,)
+
+    order: str
+    holder: str | None = None
+    by: str | None = None
+
+
 class AnnotateOrder(KeyedCommand, frozen=True, tag="annotate_order"):
     """Store another program's note and metadata, unless the order has them already."""
 

@@ -60,6 +60,7 @@ def record(
         order.tracking,
         internal_note,
         int(another_parcel),
+        order.held_by,
     )
     tables.put(replace(last, events=event.number))
     tables.add(event)

@@ -27,7 +27,7 @@ from cartnet.shop.refunds import shipping_hold
 from cartnet.shop.refunds.history import CANCELLATION
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Sequence
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.commands import (
@@ -104,8 +104,11 @@ def mark(
     if order.status is not None:
         return UNPAID if order.status == "unpaid" else CANCELLED
     delivery = None if command.delivery == "open" else command.delivery
-    if delivery not in (None, order.delivery) and shipping_hold.is_held(tables, order):
-        return shipping_hold.REFUNDING
+    if delivery not in (None, order.delivery):
+        if shipping_hold.is_held(tables, order):
+            return shipping_hold.REFUNDING
+        if order.holders:
+            return _held_by(order.holders)
     tracking = _next_tracking(tables, order, command)
     marked = replace(order, delivery=delivery, tracking=tracking)
     notes = command.note, command.internal_note
@@ -117,6 +120,14 @@ def mark(
     kind = command.delivery
     record(tables, now, marked, kind, command.by, *notes, another_parcel=is_added)
     return None
+
+
+def _held_by(holders: Sequence[str]) -> CommandRejected:
+    return stored_rejection(
+        "conflict",
+        f"This order was put on hold by {', '.join(holders)}. Release it first.",
+        {"reason": "held"},
+    )
 
 
 def _next_tracking(tables: Tables, order: OrderRow, command: MarkOrder) -> str | None:
@@ -134,10 +145,15 @@ def _next_tracking(tables: Tables, order: OrderRow, command: MarkOrder) -> str |
 def ship(
     tables: Tables, now: int, order: OrderRow, command: ShipOrder
 ) -> CommandRejected | None:
-    """Add a parcel unless it is known, and ship the order unless it is shipped."""
+    """Add a parcel unless it is known, and ship the order unless it is shipped.
+
+    The caller's own hold is no obstacle, and ends when the order is shipped.
+    """
     if order.status is not None or order.delivery == "returned":
         return UNPAID if order.status == "unpaid" else CANCELLED
-    if status_of(orders.to_response(tables, order)) == "on-hold":
+    if others := [each for each in order.holders if each != command.by]:
+        return _held_by(others)
+    if status_of(orders.to_response(tables, replace(order, held_by=None))) == "on-hold":
         return ON_HOLD
     events = history(tables, order)
     is_known = _names_parcel(command, tracking_numbers(events))
@@ -154,6 +170,7 @@ def ship(
         order,
         delivery="shipped" if ships else order.delivery,
         tracking=command.tracking if is_new else order.tracking,
+        held_by=None if ships else order.held_by,
     )
     kind, is_added = "shipped" if ships else "tracked", is_new and bool(order.tracking)
     record(tables, now, changed, kind, command.by, another_parcel=is_added)
@@ -251,7 +268,7 @@ def _cancel(
     if paid is not None:
         tables.put(replace(paid, due=1, is_refunding=0))
     delivery = "returned" if order.delivery == "shipped" else order.delivery
-    cancelled = replace(order, status="cancelled", delivery=delivery)
+    cancelled = replace(order, status="cancelled", delivery=delivery, held_by=None)
     refunds.update_due_flag(tables, cancelled)
     record(tables, now, cancelled, "cancelled", by, reason)
 

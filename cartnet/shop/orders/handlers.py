@@ -63,6 +63,8 @@ class OrderHandlers:
         dispatcher.serve(refund_calls.REFUND_ORDER, self._change_order)
         dispatcher.serve(calls.MARK_ORDER, self._change_order)
         dispatcher.serve(calls.SHIP_ORDER, self._change_order)
+        dispatcher.serve(calls.HOLD_ORDER, self._change_order)
+        dispatcher.serve(calls.RELEASE_ORDER, self._change_order)
         dispatcher.serve(calls.ANNOTATE_ORDER, self._change_order)
         dispatcher.serve(calls.CONFIRM_PAYMENT, self._change_order)
         dispatcher.serve(calls.EXTEND_PAYMENT, self._change_order)

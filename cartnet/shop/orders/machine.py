@@ -11,7 +11,13 @@ from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.machine import Part
-from cartnet.shop.orders import corrections, feed_offsets, fulfilment, invoicing
+from cartnet.shop.orders import (
+    app_holds,
+    corrections,
+    feed_offsets,
+    fulfilment,
+    invoicing,
+)
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import (
     AnnotateOrder,
@@ -22,9 +28,11 @@ from cartnet.shop.orders.commands import (
     CorrectOrder,
     ExpireOrder,
     ExtendPayment,
+    HoldOrder,
     IssueInvoice,
     MarkOrder,
     NoteOrder,
+    ReleaseOrder,
     ShipOrder,
     StoreLegacyDocuments,
 )
@@ -51,6 +59,8 @@ _KeyedStaffCommand = (
     | CorrectOrder
     | NoteOrder
     | ShipOrder
+    | HoldOrder
+    | ReleaseOrder
     | AnnotateOrder
 )
 
@@ -106,6 +116,11 @@ def _apply_staff_command_once(
                 return fulfilment.mark(tables, now, order, command)
             case ShipOrder():
                 return fulfilment.ship(tables, now, order, command)
+            case HoldOrder():
+                return app_holds.hold(tables, now, order, command)
+            case ReleaseOrder():
+                app_holds.release(tables, now, order, command)
+                return None
             case AnnotateOrder():
                 return corrections.annotate(tables, now, order, command)
             case ExtendPayment():

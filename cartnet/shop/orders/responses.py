@@ -92,6 +92,7 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
         vat_id=contact.vat_id,
         tracking_numbers=tuple(tracking_numbers) if len(tracking_numbers) > 1 else (),
         meta=None if order.meta is None else msgspec.json.decode(order.meta),
+        held_by=order.holders,
     )
     if (breakdown := decode_breakdown(order.breakdown)) is not None:
         response = _with_breakdown(response, breakdown)

@@ -19,6 +19,9 @@ from cartnet.shop.settings.model import PaymentMethod, Seller
 NOTED: Final = "noted"
 """The kind of change that only adds a staff note. Customers never see it."""
 
+HELD: Final = "held"
+RELEASED: Final = "released"
+
 
 class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
     """A line of an order. Name and price are null until stock has been allocated.
@@ -49,7 +52,8 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
         note. Changes that Stripe reports are ``clearing``, ``payment_failed``,
         ``dispute_open``, ``dispute_won`` and ``dispute_lost``. Version 9 adds
         ``refunding``, ``refunding_ended``, ``refund_not_owed``, and ``tracked`` for a
-        new tracking number alone.
+        new tracking number alone. Version 10 adds ``held`` and ``released``, which
+        customers never see.
     :ivar by: The user who made the change; null if the order expired. Customers see
         ``staff`` for all staff and API tokens.
     :ivar note: Text that the customer sees.
@@ -126,6 +130,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar tracking_numbers: The tracking numbers of all parcels, oldest first, if there
         are several. The field ``tracking`` holds the newest.
     :ivar meta: Other programs' metadata, each value as JSON text. Only staff see it.
+    :ivar held_by: The apps, API tokens and staff that have put it on hold. It cannot be
+        packed or shipped until all are released. Only staff see them.
     """
 
     id: str
@@ -169,6 +175,7 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     refunding: bool = False
     tax_place: str | None = None
     meta: dict[str, str] | None = None
+    held_by: tuple[str, ...] = ()
 
     def currency_or(self, default: Currency) -> Currency:
         """Return the order's currency, or ``default`` if it has none recorded."""

@@ -189,6 +189,7 @@ def order_at_event(tables: Tables, event: OrderEventRow) -> Order:
         status=event.status,
         delivery=event.delivery,
         tracking=event.tracking,
+        held_by=event.held_by,
     )
     return to_response(tables, order, event.number)
 

@@ -15,7 +15,7 @@ from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.orders.responses import prefetch
 from cartnet.shop.orders.results import Order, Orders
 from cartnet.shop.orders.tables import OrderRow
-from cartnet.shop.refunds.shipping_hold import not_held_condition
+from cartnet.shop.refunds.shipping_hold import held_orders
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -49,6 +49,7 @@ class OrderFilter(msgspec.Struct, frozen=True):
     before: str | None = None
     numbers: tuple[int, ...] = ()
     shipping_method: str | None = None
+    on_hold: bool | None = None
 
 
 HAS_REFUND_DUE: Final = (
@@ -65,6 +66,10 @@ _IS_OWED_ON_DELIVERY: Final = (
     """ AND breakdown LIKE '%"payment_method":{"id":"on_delivery"%'"""
     " AND NOT EXISTS"
     " (SELECT 1 FROM payments WHERE payments.log_index = orders.log_index)"
+)
+
+_IS_UNSHIPPED: Final = (
+    "COALESCE(status, '') <> 'cancelled' AND COALESCE(delivery, 'packed') = 'packed'"
 )
 
 _DOCUMENT_NUMBER: Final = re.compile(r"[a-z0-9#/._-]*[0-9]")
@@ -153,9 +158,12 @@ def sql_conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list
         case str(delivery):
             conditions.append("delivery = ?")
             values.append(delivery)
-    if (criteria.status, criteria.delivery) == ("placed", "open"):
+    is_to_pack = (criteria.status, criteria.delivery) == ("placed", "open")
+    if is_to_pack and not criteria.on_hold:
         # This search lists the orders to pack, so leave out those on hold.
-        conditions.append(not_held_condition(version))
+        conditions.append(f"log_index NOT IN ({held_orders(version)})")
+    if criteria.on_hold:
+        conditions += [_IS_UNSHIPPED, f"log_index IN ({held_orders(version)})"]
     if criteria.user is not None:
         conditions.append("username = ?")
         values.append(criteria.user)

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, Literal
 
+from cartnet.base import versions
+
 if TYPE_CHECKING:
     from cartnet.shop.orders.results import Order
 
@@ -14,7 +16,7 @@ Status = Literal[
     "pending", "on-hold", "processing", "completed", "cancelled", "refunded"
 ]
 
-STATUS_SQL: Final = """CASE
+_STATUS_SQL: Final = """CASE
 WHEN status = 'cancelled' OR delivery = 'returned' THEN CASE
   WHEN total > 0 AND (
     total <= (SELECT SUM(amount) FROM refunds AS r WHERE order_index = orders.log_index
@@ -22,6 +24,7 @@ WHEN status = 'cancelled' OR delivery = 'returned' THEN CASE
     OR status = 'cancelled' AND refunds = 0 AND EXISTS (
       SELECT 1 FROM payments AS p WHERE p.log_index = orders.log_index AND due = 0))
   THEN 'refunded' ELSE 'cancelled' END
+{held}
 WHEN status = 'unpaid' THEN CASE
   WHEN breakdown LIKE '%"payment_method":{"id":"bank_transfer"%' OR EXISTS (
     SELECT 1 FROM payment_sessions AS s
@@ -39,12 +42,21 @@ WHEN total > 0
 THEN 'on-hold' ELSE 'processing' END"""
 
 
+def status_sql(version: int) -> str:
+    """Return the SQL expression for an order's status, in a format version's tables."""
+    can_be_held = versions.APP_HOLDS.is_available(version)
+    held = "WHEN held_by IS NOT NULL THEN 'on-hold'" if can_be_held else ""
+    return _STATUS_SQL.replace("{held}", held)
+
+
 def status_of(order: Order) -> Status:
     """Return an order's status. State machines use it to decide what may be shipped."""
     total, method = order.total or 0, order.payment_method
     if order.status == "cancelled" or order.delivery == "returned":
         paid = [r for r in order.refunds if r.status == "done" and not r.not_owed]
         return "refunded" if 0 < total <= sum(r.amount for r in paid) else "cancelled"
+    if order.held_by:
+        return "on-hold"
     if order.status == "unpaid":
         is_transfer = method is not None and method.id == "bank_transfer"
         return "on-hold" if is_transfer or order.clearing else "pending"

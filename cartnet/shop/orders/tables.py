@@ -29,6 +29,10 @@ class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
         "orders_of_user ON orders (username, log_index)",
         "orders_pending ON orders (log_index) WHERE placed_at IS NULL",
         ("orders_by_number ON orders (number) WHERE number IS NOT NULL", Since(9)),
+        (
+            "orders_held ON orders (log_index) WHERE held_by IS NOT NULL",
+            Since(versions.V10),
+        ),
         "orders_by_time ON orders (placed_at)",
         "orders_to_pack ON orders (placed_at)"
         " WHERE delivery IS NULL AND status IS NULL",
@@ -66,6 +70,8 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
         issued. While this is null, the order gets no invoices or credit notes.
     :ivar documents: The number of its rows in the table of documents.
     :ivar meta: Other programs' metadata as JSON, or null.
+    :ivar held_by: The names of those who keep it from being shipped, one on each line,
+        or null.
     """
 
     log_index: int
@@ -97,7 +103,12 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     invoice_at: Annotated[str | None, Since(8)] = None
     documents: Annotated[int, Since(8)] = 0
     meta: Annotated[str | None, Since(versions.V9)] = None
+    held_by: Annotated[str | None, Since(versions.V10)] = None
     lines: tuple[OrderLineRow, ...] = ()
+
+    @property
+    def holders(self) -> tuple[str, ...]:
+        return tuple(self.held_by.split("\n")) if self.held_by else ()
 
 
 @stored("last_order", "id", always=True, kept=True)
@@ -144,6 +155,7 @@ class OrderEventRow(msgspec.Struct, frozen=True, gc=False):
     tracking: str | None
     internal_note: Annotated[str | None, Since(7)] = None
     another_parcel: Annotated[int, Since(8)] = 0
+    held_by: Annotated[str | None, Since(versions.V10)] = None
 
 
 @stored("holds", "log_index", kept=lambda hold: hold is not None)

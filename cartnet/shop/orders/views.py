@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.shop.orders.results import NOTED
+from cartnet.shop.orders.results import HELD, NOTED, RELEASED
 from cartnet.shop.refunds.disputes import remove_disputes
 from cartnet.shop.refunds.rules import STRIPE
 from cartnet.shop.sessions.users import GUEST_PREFIX, OPERATOR
@@ -23,20 +23,22 @@ STAFF: Final = "staff"
 
 
 def for_customer(order: Order) -> Order:
-    """Remove staff's names and notes, disputes, and the reasons for failed refunds."""
+    """Remove staff's names, notes and holds, disputes, and why refunds failed."""
     if not order.changes:
         return order
     order = remove_disputes(order)
     changes = [
         replace(change, by=_hide_staff(change.by, order.user), internal_note=None)
         for change in order.changes or ()
-        if change.what != NOTED
+        if change.what not in (NOTED, HELD, RELEASED)
     ]
     refunds = [
         replace(refund, failure=None, disputed=False, waiting_reason=None)
         for refund in order.refunds
     ]
-    return replace(order, changes=tuple(changes), refunds=tuple(refunds), meta=None)
+    return replace(
+        order, changes=tuple(changes), refunds=tuple(refunds), meta=None, held_by=()
+    )
 
 
 def _hide_staff(by: str | None, customer: str | None) -> str | None:

@@ -15,7 +15,7 @@ from cartnet.shop.orders.responses import stored_currency
 from cartnet.shop.orders.search import HAS_REFUND_DUE
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.overview.results import OrderCounts, SalesPart, Subtotal
-from cartnet.shop.refunds.shipping_hold import not_held_condition
+from cartnet.shop.refunds.shipping_hold import held_orders
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -62,7 +62,7 @@ def count_orders(tables: Tables) -> OrderCounts:
         )
         return int(tables.cursor.fetchone()[0])
 
-    to_pack = f"{_TO_PACK} AND {not_held_condition(group.version(tables))}"
+    to_pack = f"{_TO_PACK} AND log_index NOT IN ({held_orders(group.version(tables))})"
     return OrderCounts(count(to_pack), count(_UNPAID), count(_REFUND_DUE))
 
 

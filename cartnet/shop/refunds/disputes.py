@@ -38,10 +38,8 @@ The ``note`` of such an event holds the dispute's id.
 BY_ORDER: Final = "order_index = ? ORDER BY at, dispute"
 """The SQL condition that selects all disputes of one order."""
 
-IS_UNDISPUTED: Final = (
-    "log_index NOT IN (SELECT order_index FROM disputes WHERE status <> 'won')"
-)
-"""The SQL condition that selects the orders without an open or lost dispute."""
+DISPUTED_ORDERS: Final = "SELECT order_index FROM disputes WHERE status <> 'won'"
+"""The SQL query for the orders that have an open or lost dispute."""
 
 
 def rows_of(tables: Tables, order_index: int) -> list[DisputeRow]:

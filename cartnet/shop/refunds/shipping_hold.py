@@ -14,7 +14,7 @@ from cartnet.base import versions
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.events import record
 from cartnet.shop.orders.tables import PaymentRow
-from cartnet.shop.refunds.disputes import IS_UNDISPUTED
+from cartnet.shop.refunds.disputes import DISPUTED_ORDERS
 from cartnet.shop.refunds.rules import STRIPE
 
 if TYPE_CHECKING:
@@ -24,9 +24,8 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.results import Change
     from cartnet.shop.orders.tables import OrderRow
 
-_IS_NOT_REFUNDING: Final = (
-    "log_index NOT IN (SELECT log_index FROM payments WHERE is_refunding = 1)"
-)
+_REFUNDING_ORDERS: Final = "SELECT log_index FROM payments WHERE is_refunding = 1"
+_ORDERS_HELD_BY_APPS: Final = "SELECT log_index FROM orders WHERE held_by IS NOT NULL"
 
 REFUNDING: Final = stored_rejection(
     "conflict",
@@ -37,11 +36,14 @@ REFUNDING: Final = stored_rejection(
 _EVENT_KINDS: Final = ("refunding", "refunding_ended", "cancelled")
 
 
-def not_held_condition(version: int) -> str:
-    """Return the SQL condition for the orders that no refund or dispute holds."""
-    if not versions.SHIPPING_HOLDS.is_available(version):
-        return IS_UNDISPUTED
-    return f"{IS_UNDISPUTED} AND {_IS_NOT_REFUNDING}"
+def held_orders(version: int) -> str:
+    """Return the SQL query for the orders that a dispute, a refund or an app holds."""
+    queries = [DISPUTED_ORDERS]
+    if versions.SHIPPING_HOLDS.is_available(version):
+        queries.append(_REFUNDING_ORDERS)
+    if versions.APP_HOLDS.is_available(version):
+        queries.append(_ORDERS_HELD_BY_APPS)
+    return " UNION ALL ".join(queries)
 
 
 def update(tables: Tables, now: int, order: OrderRow, *, is_refunding: bool) -> None:

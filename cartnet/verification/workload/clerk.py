@@ -1,4 +1,4 @@
-"""A workload client that corrects orders, and adds notes and parcels to them."""
+"""A workload client that corrects and holds orders, and adds notes and parcels."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ class Clerk(WorkloadClient):
 
     async def _random_operation(self, order: dict[str, Any]) -> None:
         random, number = self.random, next(self._numbers)
-        match random.randrange(4):
+        match random.randrange(5):
             case 0 if order["status"] == "placed":
                 args = {"delivery": "shipped", "another_parcel": True}
                 for tracking in random.sample(TRACKING_NUMBERS, 2):
@@ -74,6 +74,11 @@ class Clerk(WorkloadClient):
                 field = random.choice(("address", "billing_address"))
                 correction = {field: {**address, **random.choice(ADDRESSES)}}
                 await self._send("correct_order", order, **correction)
+            case 3:
+                own = {"order": order["id"]}
+                await self.call(NAME, "hold_order", own, key=self.new_key())
+                await self._send("mark_order", order, delivery="packed")
+                await self.call(NAME, "release_order", own, key=self.new_key())
             case _:
                 await self._correct_concurrently(order, number)
 

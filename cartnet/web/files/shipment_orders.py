@@ -70,6 +70,7 @@ def reason_not_to_ship(order: Order) -> str | None:
     for applies, reason in (
         (order.delivery == "returned", "The order has been returned."),
         (order.status != "placed", f"The order is {order.status}."),
+        (order.held_by, f"The order was put on hold by {', '.join(order.held_by)}."),
         (status_of(order) == "on-hold", "The payment is disputed, refunded or a test."),
         (not order.unrefunded_units(), "All of the order's items are refunded."),
         (method and method.pickup, "The customer collects the order."),

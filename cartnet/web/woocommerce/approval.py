@@ -37,6 +37,7 @@ class _Approved(msgspec.Struct, frozen=True):
     # Browsers and Python disagree about the host of a URL with a backslash or a user.
     callback_url: Annotated[str, msgspec.Meta(pattern=r"\Ahttps://[^/\\@\s]+(/|\Z)")]
     payments: bool = False
+    holds: bool = False
 
 
 async def redirect_to_page(request: HttpRequest, _: Mapping[str, str]) -> bytes:
@@ -72,7 +73,12 @@ class AppApproval:
         if not self._environment.outside.is_open:
             raise ApiError("conflict", "A rehearsal cannot send a key to an app.")
         shop = ShopClient(self._calls, self._environment.clock, request)
-        create = CREATE_APP_KEY(name=app.name, scope=app.scope, payments=app.payments)
+        create = CREATE_APP_KEY(
+            name=app.name,
+            scope=app.scope,
+            payments=app.payments,
+            holds=app.holds or None,
+        )
         key = await shop.send_once(create, first=True)
         payload = {
             "key_id": int(self._environment.wall()),

@@ -34,9 +34,17 @@ def random_changes(random, order, total):
         staff(RefundOrder, amount=random.choice([1, total])),
         UpdateDispute(order, "du", total, random.choice(["open", "won", "lost"])),
         UpdateShippingHold(order, True),
+        commands.HoldOrder(None, None, order, "fraud"),
+        staff(commands.ReleaseOrder),
     ]
     paid = [pay] if random.random() < 0.8 else []
-    return [*start[: random.randrange(4)], *paid, *random.sample(later, len(later))]
+    held = [commands.HoldOrder(None, None, order, "erp")] * (random.random() < 0.2)
+    return [
+        *start[: random.randrange(4)],
+        *held,
+        *paid,
+        *random.sample(later, len(later)),
+    ]
 
 
 def checked_status(tables, order_id):

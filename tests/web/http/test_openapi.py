@@ -83,6 +83,7 @@ BODIES: dict[str, Any] = {
     "mark_order": {"delivery": "packed"},
     "confirm_payment": {"amount": 1, "reference": "r1"},
     "create_app_key": {"name": "erp", "scope": "read"},
+    "change_app": {"holds": False},
     "create_token": {"name": "parcels", "rights": ["orders"]},
     "put_staff": {"rights": ["orders"]},
     "stage_items": {"part": 0, "items": [{"item": "A", "price": 1}]},

@@ -76,6 +76,7 @@ def manage_staff(call: Client, shop: Bookshop) -> None:
     call("list_tokens")
     call("remove_token", name="parcels")
     call("create_app_key", name="erp", scope="read")
+    call("change_app", name="erp", holds=True)
     call("list_apps")
 
 
@@ -193,6 +194,8 @@ def fulfil_order(call: Client, shop: Bookshop) -> None:
     call("annotate_order", id=order, internal_note="Called.")
     call("issue_invoice", id=order)
     call("confirm_payment", id=order, amount=placed["total"], reference="r1")
+    call("hold_order", id=order)
+    call("release_order", id=order)
     call("export_shipments")
     call("mark_order", id=order, delivery="packed")
     parcels = f"Order,Tracking number\n{placed['number']},JD0001\n"

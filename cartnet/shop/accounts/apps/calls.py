@@ -26,9 +26,15 @@ class CreateAppKeyArgs(Arguments, frozen=True):
     name: Logged[TokenName]
     scope: Logged[_Scope]
     payments: Logged[Flag] = False
+    holds: Annotated[Flag, Needs(versions.V10, "holds")] | None = None
     token: Trusted[Hash] | None = None
     app_key: Trusted[Hash] | None = None
     salt: Trusted[Hash] | None = None
+
+
+class ChangeAppArgs(Arguments, frozen=True):
+    name: Logged[TokenName]
+    holds: Flag
 
 
 class FindAppKeysArgs(Arguments, frozen=True):
@@ -59,6 +65,19 @@ CREATE_APP_KEY: Final = Call(
     group="session",
     command=machine.CreateAppKey,
     shuts_out_older=lambda _: 0,  # The inventory demands it after checking the caller.
+)
+
+CHANGE_APP: Final = Call(
+    "change_app",
+    ChangeAppArgs,
+    "operator",
+    "Allow an app to put orders on hold, or forbid it. Its existing holds remain",
+    machine.Apps,
+    http="PATCH /apps/{name}",
+    errors=("not_found", "conflict"),
+    group="session",
+    command=machine.ChangeApp,
+    shuts_out_older=lambda _: 0,
 )
 
 LIST_APPS: Final = Call(
@@ -93,4 +112,4 @@ RECORD_APP_USE: Final = Call(
     ),
 )
 
-CALLS: Final = (CREATE_APP_KEY, LIST_APPS, FIND_APP_KEYS, RECORD_APP_USE)
+CALLS: Final = (CREATE_APP_KEY, CHANGE_APP, LIST_APPS, FIND_APP_KEYS, RECORD_APP_USE)

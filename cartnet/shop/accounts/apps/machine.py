@@ -26,12 +26,18 @@ APP_REFUSALS_MAX: Final = 20
 
 _NEVER: Final = 253_402_300_799  # The end of the year 9999.
 
-# On this rejection, the balancer shuts out older processes and repeats the call.
+# On these rejections, the balancer shuts out older processes and repeats the call.
 _OLDER_PROCESSES: Final = CommandRejected(
     "conflict",
     "An app key needs cartnet 0.8.0 on every host. Finish the upgrade first.",
     {NEEDS_VERSION: versions.V9},
 )
+_PROCESSES_WITHOUT_HOLDS: Final = CommandRejected(
+    "conflict",
+    "Holding orders needs cartnet 0.9.0 on every host. Finish the upgrade first.",
+    {NEEDS_VERSION: versions.V10},
+)
+_UNKNOWN: Final = CommandRejected("not_found", "There is no app with this name.")
 
 Scope = Literal["read", "write", "read_write"]
 
@@ -49,7 +55,10 @@ class AppRefusal(msgspec.Struct, frozen=True):
 
 
 class App(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A connected app. ``refusals`` and ``ignored`` are listed oldest first."""
+    """A connected app. ``refusals`` and ``ignored`` are listed oldest first.
+
+    :ivar holds: Whether it may put orders on hold.
+    """
 
     name: str
     scope: Scope
@@ -58,6 +67,7 @@ class App(msgspec.Struct, frozen=True, omit_defaults=True):
     used_at: int | None
     refusals: tuple[AppRefusal, ...]
     ignored: tuple[AppRefusal, ...] = ()
+    holds: bool = False
 
 
 class Apps(msgspec.Struct, frozen=True):
@@ -85,6 +95,18 @@ class CreateAppKey(KeyedCommand, frozen=True, tag="create_app_key"):
     token: str
     app_key: str
     salt: str
+    holds: Annotated[bool | None, Since(versions.V10)] = None
+
+
+class ChangeApp(KeyedCommand, frozen=True, tag="change_app"):
+    """Allow an app to put orders on hold, or forbid it."""
+
+    since = versions.V10
+    call = "change_app"
+    locks = (Lock.OPERATOR_ACCOUNT,)
+
+    name: str
+    holds: bool
 
 
 class RecordAppUse(Command, frozen=True, tag="record_app_use"):
@@ -121,9 +143,8 @@ def _describe(row: ApiTokenRow) -> App:
         for text in (row.refusals, row.ignored)
     )
     scope, payments = cast("Scope", row.scope), "payments" in row.rights.split()
-    return App(
-        row.name, scope, payments, row.created_at, row.used_at, refusals, ignored
-    )
+    times = row.created_at, row.used_at
+    return App(row.name, scope, payments, *times, refusals, ignored, bool(row.holds))
 
 
 def _create(
@@ -133,11 +154,32 @@ def _create(
         return rejection
     if not versions.APP_KEYS.is_available(group.minimum_version(tables)):
         return _OLDER_PROCESSES
+    if command.holds and _has_processes_without_holds(tables):
+        return _PROCESSES_WITHOUT_HOLDS
     rights = "catalogue orders payments" if command.payments else "catalogue orders"
     key = command.app_key, command.salt, command.scope
     row = ApiTokenRow(command.token, command.name, rights, now, _NEVER, *key)
+    if command.holds:
+        row = msgspec.structs.replace(row, holds=1)
     with watch_token(tables, index, now, command.name):
         return staff_rules.add_token(tables, row) or NoResult()
+
+
+def _change(tables: Tables, index: int, now: int, command: ChangeApp) -> CommandResult:
+    if rejection := staff_rules.reject_unless_operator(tables, command.session, now):
+        return rejection
+    rows = tables.select(ApiTokenRow, "name = ? AND app_key IS NOT NULL", command.name)
+    if not rows:
+        return _UNKNOWN
+    if command.holds and _has_processes_without_holds(tables):
+        return _PROCESSES_WITHOUT_HOLDS
+    tables.put(msgspec.structs.replace(rows[0], holds=1 if command.holds else None))
+    return list_apps(tables)
+
+
+def _has_processes_without_holds(tables: Tables) -> bool:
+    """Return whether a process may still run that would ignore the status on-hold."""
+    return not versions.APP_HOLDS.is_available(group.minimum_version(tables))
 
 
 def _record_use(
@@ -157,4 +199,4 @@ def _record_use(
     return NoResult()
 
 
-INVENTORY: Final = Part((), (_create, _record_use))
+INVENTORY: Final = Part((), (_create, _change, _record_use))

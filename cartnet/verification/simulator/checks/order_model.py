@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.shop.orders.corrections import STAFF_NOTES_MAX
+from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -82,6 +83,7 @@ class OrderModel:
     :ivar has_refunds: whether the shard stores refunds for the order.
     :ivar pays_on_delivery: whether the customer chose to pay on delivery.
     :ivar is_clearing: whether a payment that takes days is under way.
+    :ivar holders: those who keep the order from being packed and shipped.
     """
 
     user: str
@@ -101,6 +103,7 @@ class OrderModel:
     has_refunds: bool = False
     pays_on_delivery: bool = False
     is_clearing: bool = False
+    holders: list[str] = field(default_factory=list)
 
     @property
     def tracking(self) -> str | None:
@@ -202,6 +205,8 @@ class ShardOrdersModel:
                 return False
         handlers: dict[str, Callable[..., None]] = {
             "mark_order": self._mark,
+            "hold_order": self._hold,
+            "release_order": self._release,
             "correct_order": self._correct,
             "note_order": self._add_note,
             "cancel_order": self._cancel_if_allowed,
@@ -258,12 +263,31 @@ class ShardOrdersModel:
         if order.status != "placed":
             return
         delivery = None if command["delivery"] == "open" else command["delivery"]
+        if order.holders and delivery not in (None, order.delivery):
+            return
         parcels, note = _parcels_after(order.parcels, command), command.get("note")
         same = (delivery, parcels) == (order.delivery, order.parcels)
         if (same and note is None) or order.changes >= ORDER_CHANGES_MAX:
             return
         order.delivery, order.parcels = delivery, parcels
         self._record(command["order"], date, command["delivery"], by, note)
+
+    def _hold(
+        self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
+    ) -> None:
+        is_open = order.status != "cancelled" and order.delivery in (None, "packed")
+        if is_open and by not in order.holders and order.changes < APP_CHANGES_MAX:
+            order.holders.append(by)
+            self._record(command["order"], date, "held", by, None)
+
+    def _release(
+        self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
+    ) -> None:
+        ended = [each for each in order.holders if command.get("holder", each) == each]
+        if ended:
+            order.holders = [each for each in order.holders if each not in ended]
+            note = None if ended == [by] else ", ".join(ended)
+            self._record(command["order"], date, "released", by, note)
 
     def _correct(
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
@@ -309,7 +333,7 @@ class ShardOrdersModel:
         *,
         restock: bool,
     ) -> None:
-        order.status = "cancelled"
+        order.status, order.holders = "cancelled", []
         order.held_until = 0 if restock else None
         order.should_restock = restock
         if order.delivery == "shipped":

@@ -28,3 +28,10 @@ export function paymentsField() {
     hint: "The app can mark orders as paid, and cancel paid orders, which can refund them.",
   });
 }
+
+export function holdsField(checked = false) {
+  return new CheckboxField("holds", "Allow holding orders", {
+    checked,
+    hint: "The app can keep an order from being packed, for example to check it for fraud.",
+  });
+}

@@ -5,7 +5,7 @@ import { ApiError, api } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { parseUrl } from "../../lib/input.js";
 import { errorNotice } from "../error_notice.js";
-import { findFreeName, paymentsField, SCOPES } from "./app_fields.js";
+import { findFreeName, holdsField, paymentsField, SCOPES } from "./app_fields.js";
 
 const TIMEOUT_MS = 120_000;
 
@@ -30,14 +30,15 @@ export class AppApproval {
       setChildren(this.element, h("p", {}, advice, h("a", { href: "#apps" }, "Apps"), " instead."));
       return;
     }
-    const payments = paymentsField();
+    const [payments, holds] = [paymentsField(), holdsField()];
     const leave = (/** @type {string} */ success) => {
       back.searchParams.set("success", success);
       back.searchParams.set("user_id", user_id);
       location.replace(back);
     };
     const approve = async (/** @type {{ currentTarget: HTMLElement }} */ event) => {
-      const body = { scope, user_id, callback_url: callback.href, payments: payments.value };
+      const options = { payments: payments.value, holds: holds.value };
+      const body = { scope, user_id, callback_url: callback.href, ...options };
       if (!this.#isBusy && (await this.#sendKey(title, body, event.currentTarget))) leave("1");
     };
     const deny = () => this.#isBusy || leave("0");
@@ -48,7 +49,7 @@ export class AppApproval {
       h("p", {}, "The app calls itself “", h("bdi", {}, title.slice(0, 60)), "”."),
       h("p", {}, `Approve it only if you started this connection and trust ${callback.host}.`),
       h("p", {}, `${access}, and see your customers’ names and addresses.`),
-      scope !== "read" && payments.element,
+      scope !== "read" && [payments.element, holds.element],
       this.#problem,
       h(
         "div",

@@ -10,12 +10,12 @@ import { SelectField } from "../fields.js";
 import { openFormDialog, TextField } from "../form_dialog.js";
 import { Poller } from "../poller.js";
 import { section, table } from "../sections.js";
-import { findFreeName, paymentsField, SCOPES } from "./app_fields.js";
+import { findFreeName, holdsField, paymentsField, SCOPES } from "./app_fields.js";
 
 /**
  * @typedef {{ at: number, request: string, message: string }} Refusal
  * @typedef {{ name: string, scope: string, payments: boolean, used_at: number | null,
- *   refusals: Refusal[], ignored?: Refusal[] }} App
+ *   holds?: boolean, refusals: Refusal[], ignored?: Refusal[] }} App
  */
 
 /** The Apps view. */
@@ -81,19 +81,15 @@ export class Apps {
     this.problem.replaceChildren();
     if (JSON.stringify(apps) === this.#shown) return; // Redrawing would lose the focus.
     this.#shown = JSON.stringify(apps);
-    const rows = apps.map(({ name, scope, payments, used_at: usedAt }) => [
+    const rows = apps.map(({ name, scope, payments, holds, used_at: usedAt }) => [
       wrapped(name),
-      `${SCOPES[scope]}${payments ? ", with payments" : ""}`,
+      `${SCOPES[scope]}${payments ? ", with payments" : ""}${holds ? ", holds orders" : ""}`,
       usedAt === null ? "Never" : this.shop.formatDateTime(usedAt),
       h(
-        "button",
-        {
-          type: "button",
-          class: "button small",
-          "aria-label": `Disconnect ${name}`,
-          onclick: () => this.#disconnect(name),
-        },
-        "Disconnect …",
+        "div",
+        { class: "row-s" },
+        scope !== "read" && rowButton("Change", name, () => this.#change(name, holds)),
+        rowButton("Disconnect", name, () => this.#disconnect(name)),
       ),
     ]);
     showTable(this.list, "Apps", ["Name", "Access", "Last used", ""], rows);
@@ -128,11 +124,12 @@ export class Apps {
         new TextField("title", "App name", { missing: "Enter the app’s name." }),
         new SelectField("scope", "Access to orders and products", Object.entries(SCOPES)),
         paymentsField(),
+        holdsField(),
       ],
       confirmLabel: "Create key",
-      send: async ({ title, scope, payments }, { key, isRetry }) => {
+      send: async ({ title, scope, payments, holds }, { key, isRetry }) => {
         if (!isRetry || !name) name = await findFreeName(title);
-        return api("POST", "/apps", { body: { name, scope, payments }, key });
+        return api("POST", "/apps", { body: { name, scope, payments, ...(holds && { holds }) }, key });
       },
       done: (key) => this.#showKey(key),
     });
@@ -163,11 +160,26 @@ export class Apps {
     dialog.addEventListener("cancel", (/** @type {Event} */ event) => event.preventDefault());
   }
 
+  /** @type {(name: string, allowed?: boolean) => void} */
+  #change(name, allowed) {
+    openFormDialog({
+      title: `Change ${name}`,
+      fields: [holdsField(allowed)],
+      confirmLabel: "Save",
+      send: (body, { key }) => api("PATCH", `/apps/${encodeURIComponent(name)}`, { body, key }),
+      done: () => {
+        this.connect.focus();
+        this.poller.start();
+      },
+    });
+  }
+
   /** @param {string} name */
   #disconnect(name) {
     openFormDialog({
       title: `Disconnect ${name}?`,
-      description: "Its key stops working at once, and its webhooks are removed.",
+      description: "Its key stops working at once, and its webhooks are removed. " +
+        "Orders that it holds stay on hold until you release them.",
       confirmLabel: "Disconnect",
       danger: true,
       send: (_, { key }) => api("DELETE", `/tokens/${encodeURIComponent(name)}`, { key }),
@@ -177,6 +189,12 @@ export class Apps {
       },
     });
   }
+}
+
+/** @type {(verb: string, name: string, onclick: () => void) => HTMLElement} */
+function rowButton(verb, name, onclick) {
+  const label = { "aria-label": `${verb} ${name}` };
+  return h("button", { type: "button", class: "button small", ...label, onclick }, `${verb} …`);
 }
 
 /** @param {string} text */

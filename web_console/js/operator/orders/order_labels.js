@@ -9,6 +9,7 @@ export const FILTERS = {
   "to-pack": ["To pack", { status: "placed", delivery: "open" }],
   packed: ["Packed", { status: "placed", delivery: "packed" }],
   shipped: ["Shipped", { status: "placed", delivery: "shipped" }],
+  "on-hold": ["On hold", { on_hold: true }],
   unpaid: ["Unpaid", { status: "unpaid" }],
   owed: ["Pays on delivery", { owed_on_delivery: true }],
   "pay-back": ["Refund due", { any_refund: true }],
@@ -39,9 +40,14 @@ function statusLabel(order) {
   if (status === "cancelled") {
     return [delivery === "returned" ? "Returned" : "Cancelled", ""];
   }
-  if (order.refunding || (delivery === "open" && isDisputed(order))) return ["On hold", "warn"];
+  if (isBlocked(order) || (delivery === "open" && isDisputed(order))) return ["On hold", "warn"];
   const [label, tone] = DELIVERY_LABELS[delivery];
   return [(isPickup(order) && PICKUP_LABELS[delivery]) || label, tone];
+}
+
+/** Return whether the shop refuses to pack or ship an order. */
+export function isBlocked({ refunding, held_by: holders }) {
+  return Boolean(refunding || holders);
 }
 
 /** Return whether the customer's bank has taken back an order's payment, or may do so. */
@@ -76,6 +82,7 @@ export function statusBadges(order) {
   const [label, tone] = statusLabel(order);
   return [
     h("span", { class: `badge ${tone}` }, label),
+    order.held_by && order.status === "unpaid" ? h("span", { class: "badge warn" }, "On hold") : null,
     order.payment?.test ? h("span", { class: "badge warn" }, "Test payment") : null,
     awaitsPaymentOnDelivery(order) ? h("span", { class: "badge warn" }, "Pays on delivery") : null,
     disputeBadge(order),
@@ -239,6 +246,8 @@ export const CHANGE_LABELS = {
   dispute_open: "Payment disputed",
   dispute_won: "Dispute won",
   dispute_lost: "Dispute lost",
+  held: "Put on hold",
+  released: "Hold released",
   tracked: "Tracking number added",
   corrected: "Details corrected",
   extended: "Payment deadline extended",

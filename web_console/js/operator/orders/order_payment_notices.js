@@ -1,4 +1,4 @@
-// The notices on an order's page about disputes, and about payments and refunds that take days.
+// The notices on an order's page about holds, disputes, and payments and refunds that take days.
 
 import { formatMoney } from "../../lib/format.js";
 import { warningNotice } from "../error_notice.js";
@@ -8,11 +8,22 @@ import { mayNotBeOwed } from "./order_labels.js";
 export function paymentNotices(order, shop) {
   const disputes = (order.disputes ?? []).filter(({ status }) => status !== "won");
   return [
+    holdNotice(order),
     delayNotice(order),
     refundingNotice(order),
     notOwedNotice(order),
     disputes.map((each) => disputeNotice(order, each, shop)),
   ];
+}
+
+function holdNotice({ held_by: holders }) {
+  return (
+    holders &&
+    warningNotice(
+      `Put on hold by ${holders.join(", ")}`,
+      "The order cannot be packed or shipped until each hold is released, by its app or by you.",
+    )
+  );
 }
 
 function refundingNotice({ refunding }) {

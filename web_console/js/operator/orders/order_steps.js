@@ -15,6 +15,7 @@ import {
   awaitsPaymentOnDelivery,
   hadServerError,
   handOverWarnings,
+  isBlocked,
   isDisputed,
   isPickup,
   isToBePaid,
@@ -44,13 +45,14 @@ export function mainSteps(order, account) {
   const owed = refunds.find((refund) => isToBePaid(order, refund) && !mayNotBeOwed(order, refund));
   if (owed || (owesRefund(order) && refunds.length === 0)) steps.push(confirmRefundStep(owed));
   if (status === "unpaid" && !order.clearing) steps.push(CONFIRM_PAYMENT);
-  const mayShip = status === "placed" && !order.refunding;
+  const mayShip = status === "placed" && !isBlocked(order);
   if (mayShip && delivery === "open") steps.push(pack, handOver);
   if (mayShip && delivery === "packed") steps.push(handOver, UNPACK);
   if (awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
   const urgent = bindSteps(steps, order, account);
   if (urgent.length > 0 && !isDisputed(order)) urgent[0].className = "primary";
   const others = [
+    ...(order.held_by ?? []).map(releaseStep),
     status === "placed" && delivery === "shipped" && !isPickup(order) && TRACKING,
     PRINT,
     status !== "cancelled" && (delivery === "shipped" ? RETURN : CANCEL),
@@ -187,6 +189,19 @@ const RETURN = [
       outcome: "marked as returned",
     }),
 ];
+
+/** Create the step that ends one hold, so that a hold that was added meanwhile remains. */
+function releaseStep(holder) {
+  const release = (order, done) =>
+    openFormDialog({
+      title: `Release the hold of ${isolateText(holder)}?`,
+      description: "First check in that app why it holds the order.",
+      confirmLabel: "Release",
+      send: (_, options) => updateOrder(order, "release", { holder }, options),
+      done: onSuccess(order, "updated", done),
+    });
+  return [`release-${holder}`, `Release the hold of ${holder} …`, "", release];
+}
 
 /** Create a step that needs no confirmation, because it can be undone. */
 function markStep(delivery, outcome) {

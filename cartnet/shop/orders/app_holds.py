@@ -1,0 +1,58 @@
+"""Lets apps and other programs keep an order from being packed and shipped.
+
+Each holder has a hold of its own. It outlasts the holder's key and the order's payment,
+and ends when it is released, the holder ships the order, or the order is cancelled.
+Releasing never affects the hold of a dispute, a refund or a test payment.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.orders.events import record
+from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX, CANCELLED, CHANGED_TOO_OFTEN
+from cartnet.shop.orders.results import HELD, RELEASED
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.commands import CommandRejected
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.commands import HoldOrder, ReleaseOrder
+    from cartnet.shop.orders.tables import OrderRow
+
+TOO_LATE: Final = stored_rejection(
+    "conflict", "This order has been shipped, so it cannot be put on hold."
+)
+
+
+def hold(
+    tables: Tables, now: int, order: OrderRow, command: HoldOrder
+) -> CommandRejected | None:
+    """Add a holder to an unshipped order, which may still be unpaid."""
+    assert command.by is not None, "only staff can send this command"
+    if order.status == "cancelled":
+        return CANCELLED
+    if order.delivery in ("shipped", "returned"):
+        return TOO_LATE
+    if command.by in order.holders:
+        return None
+    if order.changes >= APP_CHANGES_MAX:
+        return CHANGED_TOO_OFTEN
+    held = replace(order, held_by="\n".join([*order.holders, command.by]))
+    record(tables, now, held, HELD, command.by)
+    return None
+
+
+def release(tables: Tables, now: int, order: OrderRow, command: ReleaseOrder) -> None:
+    """Remove holders. The event's note names them, unless a holder removes itself.
+
+    The limit on changes does not apply, or an order could stay on hold for ever.
+    """
+    ended = [each for each in order.holders if command.holder in (None, each)]
+    if ended:
+        left = "\n".join([each for each in order.holders if each not in ended])
+        note = None if ended == [command.by] else ", ".join(ended)
+        released = replace(order, held_by=left or None)
+        record(tables, now, released, RELEASED, command.by, note)
