@@ -217,6 +217,12 @@ PRODUCT_MEMORY: Final = Capability(V10)
 APP_HOLDS: Final = Capability(V10)
 """Apps and other programs can keep an order from being packed and shipped."""
 
+WEBHOOK_SUCCESSORS: Final = Capability(V10)
+"""A new webhook gets the events that waited for an earlier one with its address."""
+
+LINE_TAX_CLASSES: Final = Capability(V10)
+"""An order records the tax class of each line."""
+
 HASHED_KEY_ARGUMENTS: Final = Capability(V9)
 """Anonymising an order replaces the arguments in its idempotency keys with a hash."""
 

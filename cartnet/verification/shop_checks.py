@@ -9,8 +9,7 @@ from dataclasses import dataclass, replace
 from itertools import groupby, pairwise
 from typing import TYPE_CHECKING, Any
 
-from msgspec import structs
-
+from cartnet.base import versions
 from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX
 from cartnet.ops.output import count
 from cartnet.replication.objects.group import group_id
@@ -229,24 +228,23 @@ def _check_pair(
             problems.append(
                 f"{name} is pending, but its allocation has different lines"
             )
-    elif order != allocation and order != _before_books(allocation):
+    elif order != allocation and order not in _in_earlier_formats(allocation):
         difference = "different lines"
         if order.lines == allocation.lines:
             difference = "a different total, time, number, shipping, tax or breakdown"
         problems.append(f"{name} is placed, but its allocation has {difference}")
 
 
-def _before_books(allocation: _OrderRecord) -> _OrderRecord:
-    """Return an allocation without the fields that format version 8 added.
-
-    A shard on an earlier format version stores its orders without them.
-    """
+def _in_earlier_formats(allocation: _OrderRecord) -> list[_OrderRecord]:
+    """Return an allocation as the shards of earlier format versions store it."""
     *terms, encoded = allocation.terms
     breakdown = decode_breakdown(encoded) if isinstance(encoded, str) else None
     if breakdown is None:
-        return allocation
-    older = structs.replace(breakdown, invoice_at=None, country=None, region=None)
-    return replace(allocation, terms=(*terms, encode_breakdown(older)))
+        return []
+    return [
+        replace(allocation, terms=(*terms, encode_breakdown(breakdown.in_format(each))))
+        for each in versions.RELEASES
+    ]
 
 
 def _check_carts(shard: ReplayedGroup, section: ReportSection) -> None:

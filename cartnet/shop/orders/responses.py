@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from itertools import repeat
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -115,9 +116,10 @@ def _pay_by(tables: Tables, order: OrderRow) -> int | None:
 
 
 def _with_breakdown(order: Order, breakdown: Breakdown) -> Order:
+    classes = breakdown.tax_classes or repeat(None)
     return replace(
         order,
-        lines=tuple(map(_with_charge, order.lines, breakdown.lines)),
+        lines=tuple(map(_with_charge, order.lines, breakdown.lines, classes)),
         discount=breakdown.discount,
         discount_code=breakdown.discount_code,
         shipping_method=breakdown.shipping_method,
@@ -129,10 +131,16 @@ def _with_breakdown(order: Order, breakdown: Breakdown) -> Order:
     )
 
 
-def _with_charge(line: ShownLine, charge: Charge) -> ShownLine:
+def _with_charge(line: ShownLine, charge: Charge, tax_class: str | None) -> ShownLine:
     is_plain = charge.amount == (line.price or 0) * line.quantity
     total = None if is_plain else charge.amount
-    return replace(line, discount=charge.discount, tax_rate=charge.rate, total=total)
+    return replace(
+        line,
+        discount=charge.discount,
+        tax_rate=charge.rate,
+        total=total,
+        tax_class=tax_class,
+    )
 
 
 def _with_money(tables: Tables, row: OrderRow, order: Order) -> Order:

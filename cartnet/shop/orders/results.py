@@ -29,6 +29,8 @@ class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar discount: The line's share of the order's discount.
     :ivar total: The amount paid for the line, after the discount and with tax. It is
         null if that is simply the price times the quantity.
+    :ivar tax_class: The item's tax class at the checkout. It is null for ``standard``,
+        and in orders from before release 0.9.0.
     """
 
     item: str
@@ -38,6 +40,7 @@ class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
     discount: int = 0
     tax_rate: str | None = None
     total: int | None = None
+    tax_class: str | None = None
 
 
 class Change(msgspec.Struct, frozen=True, omit_defaults=True):

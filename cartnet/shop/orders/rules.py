@@ -294,10 +294,10 @@ def place(
         (line.item, line.quantity) for line in allocated.lines
     ], "the allocated lines match the ordered lines (S8)"
     breakdown = allocated.breakdown
-    if breakdown is not None and not versions.BOOKS.is_available(group.version(tables)):
+    if breakdown is not None:
         # Drop the newer fields, as a replica of an older release does, so that all
         # replicas store the same row.
-        breakdown = replace(breakdown, invoice_at=None, country=None, region=None)
+        breakdown = breakdown.in_format(group.version(tables))
     if breakdown is not None and breakdown.seller is not None:
         # Saved settings replace the terms in the shard's configuration file.
         payment_seconds = breakdown.payment_seconds

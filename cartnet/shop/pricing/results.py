@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Annotated
 
 import msgspec
+from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
@@ -79,6 +80,8 @@ class Breakdown(msgspec.Struct, frozen=True, omit_defaults=True):
         region is null unless the country has regional rates. Both are null if the shop
         keeps no books yet.
     :ivar tax_place: The name of the place whose rates the tax table supplied, if any.
+    :ivar tax_classes: The tax class of each line, with null for ``standard``. It is
+        empty if all lines have that class, and before format version 10.
     """
 
     lines: tuple[Charge, ...]
@@ -96,10 +99,20 @@ class Breakdown(msgspec.Struct, frozen=True, omit_defaults=True):
     country: str | None = None
     region: str | None = None
     tax_place: Annotated[str | None, Since(versions.V9)] = None
+    tax_classes: Annotated[tuple[str | None, ...], Since(versions.V10)] = ()
 
     @property
     def discount(self) -> int:
         return sum([line.discount for line in self.lines])
+
+    def in_format(self, version: int) -> Breakdown:
+        """Drop the fields that a shard of an earlier format version does not store."""
+        known = self
+        if self.tax_classes and not versions.LINE_TAX_CLASSES.is_available(version):
+            known = replace(known, tax_classes=())
+        if not versions.BOOKS.is_available(version):
+            known = replace(known, invoice_at=None, country=None, region=None)
+        return known
 
 
 class QuotedLine(msgspec.Struct, frozen=True):

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.limits import INTEGER_MAX
 from cartnet.config.shop import format_tax_rate
 from cartnet.replication.objects import group
@@ -110,6 +111,9 @@ def price_order(
         method,
         tax_place=prices.rates.tax_place,
     )
+    classes = tuple([item.tax_class for item, _ in lines])
+    if any(classes) and versions.LINE_TAX_CLASSES.is_available(group.version(tables)):
+        breakdown = replace(breakdown, tax_classes=classes)
     if settings.version:
         breakdown = replace(
             breakdown,

@@ -9,6 +9,7 @@ Read in this order::
     commands.py    the commands that change them
     results.py     webhooks as the API returns them
     machine.py     reads and changes webhooks in the state machine
+    succession.py  passes waiting events to a new webhook with the same address
     handlers.py    checks a webhook's URL, and generates its secret
     job.py         starts and stops the deliveries
     subscriber.py  signs and posts an event, in our format or in WooCommerce's

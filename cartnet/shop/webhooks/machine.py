@@ -20,6 +20,7 @@ from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.feed_offsets import last_offset
 from cartnet.shop.product_ids.machine import highest_lost_id
 from cartnet.shop.sessions.users import OPERATOR
+from cartnet.shop.webhooks import succession
 from cartnet.shop.webhooks.commands import PutWebhook, RemoveWebhook
 from cartnet.shop.webhooks.results import Webhook, Webhooks
 from cartnet.shop.webhooks.tables import WebhookListRow, WebhookRow
@@ -135,12 +136,26 @@ def _store(
     fields = ("url", "name", "topic", "secret")
     changes = {name: getattr(command, name) or getattr(row, name) for name in fields}
     paused = row.paused if command.paused is None else int(command.paused)
-    tables.put(replace(row, **changes, paused=paused, modified_at=at))
+    row = replace(row, **changes, paused=paused, modified_at=at, has_successor=0)
+    places = _places(tables)
+    place = next((places[each] for each in places if each.id == row.id), None)
+    if place is None:
+        place = succession.take_over(tables, now, row, places)
+    tables.put(row)
     # This also resumes a suspended webhook.
-    name = subscriber_name(row.id)
-    progress = tables.get(SubscriberRow, name)
-    tables.put(SubscriberRow(name, progress.place if progress else last_offset(tables)))
+    start = last_offset(tables) if place is None else place
+    tables.put(SubscriberRow(subscriber_name(row.id), start))
     return None
+
+
+def _places(tables: Tables) -> dict[WebhookRow, int]:
+    """Return each webhook's offset in the order feed, even if it has lost its owner."""
+    places = {}
+    for webhook in map(int, _listed(tables).ids.split()):
+        row = tables.get(WebhookRow, webhook)
+        if row and (progress := tables.get(SubscriberRow, subscriber_name(webhook))):
+            places[row] = progress.place
+    return places
 
 
 def _add_id(tables: Tables, index: int) -> int:
@@ -161,9 +176,13 @@ def _remove(
             return UNKNOWN
         ids.remove(webhook)
         tables.put(replace(_listed(tables), ids=" ".join(map(str, ids))))
-        if row := tables.get(WebhookRow, webhook):
+        row = tables.get(WebhookRow, webhook)
+        progress = tables.get(SubscriberRow, subscriber_name(webhook))
+        if row and progress and find(tables, webhook) is None:
+            succession.keep_bookmark(tables, now, row, progress.place)
+        if row:
             tables.remove(row)
-        if progress := tables.get(SubscriberRow, subscriber_name(webhook)):
+        if progress:
             tables.remove(progress)
         return None
 

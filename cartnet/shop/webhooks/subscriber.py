@@ -13,7 +13,8 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.notifications.errors import Undelivered
 from cartnet.shop.notifications.private_networks import PublicOnlyReactor
 from cartnet.shop.notifications.webhook import deliver, signature_headers
-from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.results import NOTED, Order
+from cartnet.shop.orders.statuses import status_of
 from cartnet.shop.webhooks.machine import find, subscriber_name
 
 if TYPE_CHECKING:
@@ -42,7 +43,7 @@ class StoredSubscriber:
             body = msgspec.json.encode(event)
             key = b64decode(row.secret.removeprefix("whsec_"))
             headers = signature_headers(key, event.cursor, wall(), body)
-        elif (order := _decode_order(event.order)) and _topic_of(order) == row.topic:
+        elif (order := _decode_order(event.order)) and row.topic in _topics_of(order):
             assert context.encode_for_app is not None, "the server supplies it"
             body = await context.encode_for_app(context, order)
             headers = self._woocommerce_headers(row.topic, event.cursor, body)
@@ -74,11 +75,14 @@ class StoredSubscriber:
         return {f"X-WC-Webhook-{name}": value for name, value in values.items()}
 
 
-def _topic_of(order: Order) -> str | None:
-    """Return the WooCommerce topic of an order's latest event, if it has one."""
+def _topics_of(order: Order) -> tuple[str, ...]:
+    """Return the WooCommerce topics of an order's latest event."""
     if order.number is None:
-        return None
-    if not order.changes:
-        return "order.created"
-    # A workflow that adds a note to each updated order would never end.
-    return None if order.changes[-1].what == "noted" else "order.updated"
+        return ()
+    if order.changes:
+        # A workflow that adds a note to each updated order would never end.
+        return () if order.changes[-1].what == NOTED else ("order.updated",)
+    if status_of(order) == "processing":
+        # WooCommerce creates every order as pending, so apps wait for this update.
+        return ("order.created", "order.updated")
+    return ("order.created",)

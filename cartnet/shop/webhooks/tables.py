@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 import msgspec
 
-from cartnet.replication.objects.layout import stored
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since, stored
 
 
 @stored("webhooks", "id", kept=True)
@@ -14,6 +17,7 @@ class WebhookRow(msgspec.Struct, frozen=True, gc=False):
     :ivar owner: The name of the staff member, API token or app that added it.
     :ivar token: The key of the owner's ``ApiTokenRow``, if the owner has one.
     :ivar ends_at: When that token expires. Its row may be deleted after that.
+    :ivar has_successor: 1 if a later webhook has taken over its waiting events.
     """
 
     id: int
@@ -27,6 +31,7 @@ class WebhookRow(msgspec.Struct, frozen=True, gc=False):
     topic: str | None = None
     paused: int = 0
     ends_at: int | None = None
+    has_successor: Annotated[int, Since(versions.V10)] = 0
 
     def is_expired(self, now: int) -> bool:
         return self.ends_at is not None and self.ends_at <= now
@@ -34,8 +39,13 @@ class WebhookRow(msgspec.Struct, frozen=True, gc=False):
 
 @stored("webhook_list", "id", kept=True, caches_absence=True)
 class WebhookListRow(msgspec.Struct, frozen=True, gc=False):
-    """The ids of all webhooks, separated by spaces, so that polls need no search."""
+    """The ids of all webhooks, separated by spaces, so that polls need no search.
+
+    :ivar bookmarks: The progress of webhooks that were removed with their owners, as
+        JSON. See :mod:`cartnet.shop.webhooks.succession`.
+    """
 
     id: int = 1
     last_id: int = 0
     ids: str = ""
+    bookmarks: Annotated[str | None, Since(versions.V10)] = None

@@ -8,8 +8,11 @@ Read in this order::
     approval.py         ``/wc-auth``, where an app asks the owner for a key
     orders.py           lists, reads and updates orders
     order_body.py       presents orders and refunds
+    order_status.py     holds, releases, ships or cancels an order
+    order_meta.py       reads and writes an order's ``meta_data``
     amounts.py          presents their lines, without tax
-    notes.py            an order's notes, and the tracking numbers in them
+    notes.py            lists, reads and adds an order's notes
+    note_parcels.py     finds the tracking numbers in a note
     products.py         lists, reads and updates products
     product_body.py     presents items, groups and categories
     product_reader.py   reads them from the product index

@@ -7,12 +7,15 @@ from __future__ import annotations
 
 from collections import Counter
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from zlib import crc32
 
-from cartnet.base.arithmetic import parse_percent, percent_of
+from cartnet.base.arithmetic import normalise_percent, parse_percent, percent_of
 from cartnet.base.currencies import format_amount
 from cartnet.base.i18n import _
 from cartnet.shop.documents.pdf.net_amounts import gross_and_net_parts
 from cartnet.shop.orders.invoicing import draft
+from cartnet.shop.pricing.tax import home_of
+from cartnet.shop.settings.model import STANDARD_CLASS
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -21,6 +24,8 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.results import Order
     from cartnet.shop.product_ids.calls import ProductIds
     from cartnet.shop.refunds.results import Refund
+    from cartnet.shop.settings.model import Settings
+    from cartnet.web.woocommerce.wire import Site
 
 _IDS_PER_PARENT: Final = 1000
 
@@ -35,6 +40,30 @@ def rate_id(rate: str | None) -> int:
     return 0 if rate is None else parse_percent(rate) + 1
 
 
+def _instance_id(method: str) -> int:
+    """Return a positive 31-bit number that depends only on a shipping method's id."""
+    return crc32(method.encode()) % (2**31 - 1) + 1
+
+
+def _tax_classes(order: Order, settings: Settings) -> dict[str, str]:
+    """Return the class of each line by SKU, unless it is the standard class.
+
+    A line that records none gets the only class that has its rate in the order's
+    country. That covers earlier orders, and items that have a rate of their own.
+    """
+    country = order.address.country if order.address else order.country
+    if country is None or (order.shipping_method and order.shipping_method.pickup):
+        country = home_of(settings)[0]
+    by_rate: dict[str | None, str] = {}
+    for each in () if order.tax_place else settings.tax_rates:
+        if each.country == country:
+            rate = normalise_percent(each.rate)
+            is_unique = by_rate.get(rate, each.tax_class) == each.tax_class
+            by_rate[rate] = each.tax_class if is_unique else STANDARD_CLASS
+    names = {ln.item: ln.tax_class or by_rate.get(ln.tax_rate) for ln in order.lines}
+    return {sku: name for sku, name in names.items() if name and name != STANDARD_CLASS}
+
+
 class _Part(NamedTuple):
     """A product, or the shipping or a fee at one tax rate. ``line`` excludes tax."""
 
@@ -46,10 +75,9 @@ class _Part(NamedTuple):
 class Amounts:
     """Builds the lines of an order or, with negative amounts, of one of its refunds."""
 
-    def __init__(
-        self, order: Order, decimals: int, refund: Refund | None = None
-    ) -> None:
-        self._order, self._decimals = order, decimals
+    def __init__(self, order: Order, site: Site, refund: Refund | None = None) -> None:
+        self._order, self._decimals = order, order.currency_or(site.currency).decimals
+        self._tax_classes = _tax_classes(order, site.settings)
         self._sign = -1 if refund else 1
         self._tax_by_rate: Counter[str | None] = Counter()
         self._products: list[_Part] = []
@@ -125,7 +153,7 @@ class Amounts:
             "product_id": found.product if found else 0,
             "variation_id": found.variation if found else 0,
             "quantity": self._sign * line.quantity,
-            "tax_class": "",
+            "tax_class": self._tax_classes.get(line.item, ""),
             **self._money(subtotal=line.total + line.discount),
             **self._money(subtotal_tax=part.tax + part.discount_tax),
             **self._sums([part]),
@@ -152,7 +180,7 @@ class Amounts:
         return {
             "method_title": method.name if method else _("Shipping"),
             "method_id": "local_pickup" if method and method.pickup else "flat_rate",
-            "instance_id": "",
+            "instance_id": str(_instance_id(method.id)) if method else "",
             "tax_status": "taxable" if sums["taxes"] else "none",
             **sums,
         }

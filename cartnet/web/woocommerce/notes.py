@@ -1,4 +1,4 @@
-"""Lists and adds an order's notes, in which label tools report tracking numbers."""
+"""Reads and adds an order's notes, in which label tools report tracking numbers."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.api.field_types import NOTE_CHARACTERS_MAX
 from cartnet.shop.orders.calls import ANNOTATE_ORDER, SHIP_ORDER
 from cartnet.web.woocommerce.amounts import part_id
+from cartnet.web.woocommerce.note_parcels import find_mentions
 from cartnet.web.woocommerce.orders import find_order
 from cartnet.web.woocommerce.wire import Page, Route, WooError, dates, invalid, links
 
@@ -19,26 +20,13 @@ if TYPE_CHECKING:
 
 _READ_CHARACTERS_MAX: Final = 4000  # html.unescape fails on longer runs of digits.
 
-_NUMBER_LENGTHS: Final = range(8, 36)
 _TAG_OR_CONTROL: Final = re.compile(r"</?[A-Za-z][^<>]*>|[\x00-\x1f\x7f-\x9f]")
-_KEYWORDS: Final = re.compile(r"tracking number", re.IGNORECASE)
-_URL_OR_DATE: Final = re.compile(r"https?://\S+|(?<![\w-])\d{4}-\d\d-\d\d(?![\d-])")
-_TOKEN: Final = re.compile(r"[A-Za-z0-9]+(?:[.-][0-9][A-Za-z0-9]*|-[A-Za-z0-9]+)*")
 
 
 def plain_text(note: str) -> str:
     """Turn a note's HTML into one line of text."""
     text = html.unescape(note[:_READ_CHARACTERS_MAX])
     return " ".join(_TAG_OR_CONTROL.sub(" ", text).split())
-
-
-def tracking_numbers(text: str) -> list[str]:
-    """Return the first likely token after each mention of a tracking number."""
-    numbers = []
-    for part in _KEYWORDS.split(_URL_OR_DATE.sub(" ", text))[1:]:
-        tokens = [each for each in _TOKEN.findall(part) if len(each) in _NUMBER_LENGTHS]
-        numbers += [each for each in tokens if any(map(str.isdigit, each))][:1]
-    return numbers
 
 
 def _bodies(order: Order, site: Site) -> list[dict[str, Any]]:
@@ -69,21 +57,43 @@ async def _list(request: AppRequest) -> Page:
     return Page(bodies, len(bodies))  # WooCommerce itself does not page notes.
 
 
+async def _get(request: AppRequest) -> dict[str, Any]:
+    for body in _bodies(await find_order(request), request.site):
+        if body["id"] == request.path["note"]:
+            return body
+    code = "woocommerce_rest_invalid_id"
+    raise WooError(404, code, "This order has no note with this id.")
+
+
+async def _add_parcels(request: AppRequest, order: Order, text: str) -> None:
+    for number, is_parcel in find_mentions(text):
+        if number is None:
+            request.ignore("A note mentions a tracking number, but none was found.")
+        elif not is_parcel:
+            request.ignore(
+                "A note's tracking number belongs to a return or a voided label, so no"
+                " parcel was added. If the order has that number, remove it there."
+            )
+        else:
+            call = SHIP_ORDER(order=order.id, tracking=number, complete=False)
+            try:
+                await request.send(call)
+            except ApiError as error:
+                if error.code != "conflict":
+                    raise
+                request.refused.append(WooError.of(error))  # The note is still kept.
+
+
 async def _add(request: AppRequest) -> dict[str, Any]:
     sent = request.body.get("note")
     if not isinstance(sent, str) or not (text := plain_text(sent)):
         raise invalid("note must contain some text.")
     order = await find_order(request)
-    for number in tracking_numbers(text):
-        try:
-            await request.send(
-                SHIP_ORDER(order=order.id, tracking=number, complete=False)
-            )
-        except ApiError as error:
-            if error.code != "conflict":
-                raise
-            request.refused.append(WooError.of(error))  # The note is still kept.
-    note = text[:NOTE_CHARACTERS_MAX]
+    await _add_parcels(request, order, text)
+    known = ("note", "added_by_user")  # The author is always the app.
+    request.ignore_other_fields("notes", {"customer_note": False}, known)
+    if (note := text[:NOTE_CHARACTERS_MAX]) != text:
+        request.ignore(f"A note was cut to {NOTE_CHARACTERS_MAX} characters.")
     order = await request.send(ANNOTATE_ORDER(order=order.id, internal_note=note))
     bodies = _bodies(order, request.site)
     return next(each for each in bodies if html.unescape(each["note"]) == note)
@@ -91,5 +101,6 @@ async def _add(request: AppRequest) -> dict[str, Any]:
 
 ROUTES: Final = (
     Route("GET", "orders/{id}/notes", _list),
+    Route("GET", "orders/{id}/notes/{note}", _get),
     Route("POST", "orders/{id}/notes", _add),
 )

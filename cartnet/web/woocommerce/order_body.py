@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
-import msgspec
 from babel.numbers import get_currency_symbol
 
 from cartnet.base.contact import Contact
@@ -13,6 +12,7 @@ from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.documents.pdf.content import payment_method_name
 from cartnet.shop.orders.statuses import status_of
 from cartnet.web.woocommerce.amounts import Amounts, part_id
+from cartnet.web.woocommerce.order_meta import meta_data
 from cartnet.web.woocommerce.wire import WOOCOMMERCE_VERSION, dates, links
 
 if TYPE_CHECKING:
@@ -48,7 +48,7 @@ def order_body(
     """Describe an order that has a number. ``ids`` has its items' ids by SKU."""
     number, method, status = order.number or 0, order.payment_method, status_of(order)
     code, decimals = order.currency_or(site.currency)
-    amounts, contact = Amounts(order, decimals), order.contact or Contact()
+    amounts, contact = Amounts(order, site), order.contact or Contact()
     billing = _address(order, order.billing_address or order.address)
     modified_at = max([order.placed_at or 0, *(c.at for c in order.changes or ())])
     is_sent = order.delivery in ("shipped", "returned")
@@ -72,7 +72,7 @@ def order_body(
         "transaction_id": order.payment.reference if order.payment else "",
         "needs_payment": status == "pending",
         "customer_note": contact.note or "",
-        "meta_data": _meta_data(order),
+        "meta_data": meta_data(order),
         **amounts.lines(number, ids),
         "refunds": [
             {
@@ -96,7 +96,7 @@ def refund_body(
         part_id(number, position),
         order.currency_or(site.currency).decimals,
     )
-    lines = Amounts(order, decimals, refund).lines(own_id, ids)
+    lines = Amounts(order, site, refund).lines(own_id, ids)
     sold = {line.item: part_id(number, at) for at, line in enumerate(order.lines)}
     for line in lines["line_items"]:
         entry = {"key": "_refunded_item_id", "value": str(sold[line["sku"]])}
@@ -146,19 +146,3 @@ def _address(order: Order, address: PostalAddress | None) -> dict[str, str]:
         "country": address.country,
         "phone": contact.phone or "",
     }
-
-
-def _meta_data(order: Order) -> list[dict[str, Any]]:
-    invoices = [d.number for d in order.documents or () if d.kind == "invoice"]
-    values = {
-        "tracking_numbers": ", ".join(order.tracking_numbers) or order.tracking,
-        "vat_id": order.vat_id,
-        "invoice_number": invoices[-1] if invoices else None,
-    }
-    for key, text in (order.meta or {}).items():
-        values[key] = values.get(key) or msgspec.json.decode(text)
-    return [
-        {"id": part_id(order.number or 0, at), "key": key, "value": value}
-        for at, (key, value) in enumerate(values.items())
-        if value is not None
-    ]

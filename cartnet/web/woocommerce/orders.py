@@ -1,4 +1,4 @@
-"""Lists, reads and updates orders, and lists their refunds.
+"""Lists, reads and updates orders, and reads their refunds.
 
 Clients send no idempotency keys, so every write uses a call that is safe to repeat.
 """
@@ -8,14 +8,15 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, get_args
 
-import msgspec
-
 from cartnet.base.errors import ApiError
 from cartnet.shop.order_lists.calls import PAGE_ORDERS, Sort
 from cartnet.shop.orders import calls
 from cartnet.shop.orders.statuses import Status
 from cartnet.shop.product_ids.calls import GET_PRODUCT_IDS, ProductIds
+from cartnet.web.woocommerce.amounts import part_id
 from cartnet.web.woocommerce.order_body import order_body, refund_body
+from cartnet.web.woocommerce.order_meta import changed_meta
+from cartnet.web.woocommerce.order_status import set_status
 from cartnet.web.woocommerce.wire import (
     Page,
     Route,
@@ -27,6 +28,8 @@ from cartnet.web.woocommerce.wire import (
 )
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from cartnet.shop.orders.results import Order
     from cartnet.web.woocommerce.wire import AppRequest
 
@@ -38,16 +41,18 @@ _SORTS: Final[dict[str, Sort]] = {
     "modified": "modified_at",
 }
 _UNUSED_STATUSES: Final = ("failed", "trash", "checkout-draft", "auto-draft")
-_OWN_META_KEYS: Final = ("tracking_numbers", "vat_id", "invoice_number")
 _FIXED_FIELDS: Final = (
     *("billing", "shipping", "customer_id", "customer_note", "currency"),
     *("line_items", "shipping_lines", "fee_lines", "coupon_lines"),
 )
+_UNSUPPORTED_FIELDS: Final = {
+    *("parent_id", "created_via", "date_created", "date_created_gmt"),
+    *("payment_method", "payment_method_title", "transaction_id"),
+}
+"""The other fields that describe an order, and that an app may expect to change."""
 
-
-class _MetaEntry(msgspec.Struct):
-    key: str
-    value: Any = None
+_ONCE_EMPTY_FIELDS: Final = ("tax_class", "instance_id")
+"""The fields of lines that are empty in the copies that apps made of release 0.8.0."""
 
 
 async def find_order(request: AppRequest) -> Order:
@@ -136,50 +141,55 @@ async def _update(request: AppRequest) -> dict[str, Any]:
     for field in _FIXED_FIELDS:
         if not _is_unchanged(body.get(field), shown[field]):
             raise invalid(f"Apps cannot change an order's {field}.")
-    status = str(body.get("status") or shown["status"]).removeprefix("wc-")
-    if status not in get_args(Status) or status == "refunded" != shown["status"]:
-        raise invalid("Apps can only change a status to completed or cancelled.")
-    meta = _changed_meta(order, body.get("meta_data") or [])
+    status, meta = (
+        _requested_status(body, shown["status"]),
+        changed_meta(request, order),
+    )
+    pays = to_flag("set_paid", body.get("set_paid") or False) and order.payment is None
+    if pays and not request.app.payments:
+        raise ApiError("forbidden", 'set_paid needs a key with "Allow payments".')
+    if pays and "cancelled" in (order.status, status):
+        # The payment would count as late, and promise the customer a refund.
+        raise ApiError(
+            "conflict", "Record a cancelled order's payment on the operator's page."
+        )
+    known = {*shown, "set_paid"} - _UNSUPPORTED_FIELDS
+    request.ignore_other_fields(
+        "orders", shown, known | ({"transaction_id"} if pays else set())
+    )
 
-    if to_flag("set_paid", body.get("set_paid") or False) and order.payment is None:
-        if not request.app.payments:
-            raise ApiError("forbidden", 'set_paid needs a key with "Allow payments".')
-        if "cancelled" in (order.status, status):
-            # The payment would count as late, and promise the customer a refund.
-            raise ApiError(
-                "conflict", "Record a cancelled order's payment on the operator's page."
-            )
+    if status == "on-hold":  # Before the payment lets anyone pack the order.
+        order = await set_status(request, order, status)
+    if pays:
         reference = str(body.get("transaction_id") or "set_paid")
         order = await request.send(
             calls.CONFIRM_PAYMENT(
                 order=order.id, amount=order.total or 0, reference=reference
             )
         )
-    if status != shown["status"]:
-        order = await _set_status(request, order, status)
+    if status not in (None, "on-hold"):
+        order = await set_status(request, order, status)
     if meta:
         order = await request.send(calls.ANNOTATE_ORDER(order=order.id, meta=meta))
     return order_body(order, ids, request.site)
 
 
-async def _set_status(request: AppRequest, order: Order, status: str) -> Order:
-    """Ship or cancel. Other statuses would record a payment, or move the order back."""
-    if status == "completed":
-        return await request.send(calls.SHIP_ORDER(order=order.id))
-    if status == "cancelled":
-        return await request.send(
-            calls.CANCEL_ORDER(
-                order=order.id,
-                unless=("shipped",) if request.app.payments else ("shipped", "paid"),
-            )
-        )
-    return order
+def _requested_status(body: Mapping[str, Any], current: str) -> str | None:
+    """Return the written status, unless a copy of the order merely repeats it."""
+    if not body.get("status"):
+        return None
+    status = str(body["status"]).removeprefix("wc-")
+    if status not in get_args(Status) or status == "refunded" != current:
+        raise invalid("status must be on-hold, processing, completed or cancelled.")
+    is_copy = "date_modified" in body or "date_modified_gmt" in body
+    return None if is_copy and status == current else status
 
 
 def _is_unchanged(sent: object, shown: object) -> bool:
     """Return whether a client has only written back some of what it has read."""
     if isinstance(sent, dict) and isinstance(shown, dict):
-        return all(_is_unchanged(sent.get(key), shown[key]) for key in shown)
+        keys = [key for key in shown if sent.get(key) or key not in _ONCE_EMPTY_FIELDS]
+        return all(_is_unchanged(sent.get(key), shown[key]) for key in keys)
     if isinstance(sent, list) and isinstance(shown, list):
         by_id = {str(each.get("id")): each for each in shown}
         return all(
@@ -193,19 +203,6 @@ def _is_unchanged(sent: object, shown: object) -> bool:
         return False
 
 
-def _changed_meta(order: Order, sent: object) -> tuple[tuple[str, str], ...]:
-    try:
-        entries = msgspec.convert(sent, list[_MetaEntry])
-    except msgspec.ValidationError:
-        raise invalid("meta_data must list objects with a key and a value.") from None
-    texts = {each.key: msgspec.json.encode(each.value).decode() for each in entries}
-    return tuple(
-        (key, text)
-        for key, text in texts.items()
-        if key not in _OWN_META_KEYS and text != (order.meta or {}).get(key, "null")
-    )
-
-
 async def _list_refunds(request: AppRequest) -> Page:
     order, query = await find_order(request), request.query
     ids = await _product_ids(request, order) if order.refunds else {}
@@ -216,6 +213,17 @@ async def _list_refunds(request: AppRequest) -> Page:
         if since <= refund.at and (until is None or refund.at < until)
     ]
     return query.page(bodies if query.text("order") == "asc" else bodies[::-1])
+
+
+async def _get_refund(request: AppRequest) -> dict[str, Any]:
+    order = await find_order(request)
+    position = request.path["refund"] - part_id(order.number or 0, 0)
+    if not 0 <= position < len(order.refunds):
+        code = "woocommerce_rest_invalid_order_refund_id"
+        raise WooError(404, code, "This order has no refund with this id.")
+    return refund_body(
+        order, position, await _product_ids(request, order), request.site
+    )
 
 
 _PARENTS: Final = ("parent", "parent_exclude")
@@ -231,4 +239,5 @@ ROUTES: Final = (
         _list_refunds,
         ("search", "include", "exclude", *_PARENTS),
     ),
+    Route("GET", "orders/{id}/refunds/{refund}", _get_refund),
 )

@@ -21,6 +21,10 @@ if TYPE_CHECKING:
     from cartnet.web.woocommerce.wire import AppRequest, Page
 
 _STATUSES: Final = ("active", "paused", "disabled")
+_KNOWN_FIELDS: Final = (
+    *("name", "status", "topic", "delivery_url", "secret", "resource", "event"),
+    *("date_created", "date_created_gmt", "date_modified", "date_modified_gmt"),
+)
 _SORT_FIELDS: Final = {"date": "id", "id": "id", "title": "name"}
 
 
@@ -77,6 +81,7 @@ async def _put(request: AppRequest) -> dict[str, Any]:
         raise invalid("A webhook needs a topic and a delivery_url.")
     if fields["status"] not in _STATUSES:
         raise invalid(f"status must be one of: {', '.join(_STATUSES)}.")
+    request.ignore_other_fields("webhooks", {"api_version": "wp_api_v3"}, _KNOWN_FIELDS)
     keeps_status = "id" in request.path and not request.body.get("status")
     call = PUT_WEBHOOK(
         webhook=request.path.get("id"),

@@ -130,10 +130,11 @@ class Receiver(HTTPServer):
         self.url = f"http://127.0.0.1:{self.server_port}/"
         self.deliveries: list[tuple[Any, bytes]] = []
 
-    def wait_for(self, number: int) -> tuple[Any, bytes]:
-        """Return the first delivery about the order with this number."""
+    def wait_for(self, number: int, **fields: object) -> tuple[Any, bytes]:
+        """Return the first delivery about the order with this number and fields."""
+        wanted = {"id": number, **fields}.items()
         return eventually(
-            lambda: [d for d in self.deliveries if json.loads(d[1])["id"] == number],
+            lambda: [d for d in self.deliveries if wanted <= json.loads(d[1]).items()],
             f"the webhook hears of order {number}",
         )[0]
 

@@ -63,7 +63,7 @@ def test_triggers(shop: AppShop, receiver: Receiver, event: str, status: str) ->
     order = shop.buy()
     shop.call("mark_order", {"order": order["id"], "delivery": "shipped"})
 
-    _, body = receiver.wait_for(order["number"])
+    _, body = receiver.wait_for(order["number"], status=status)
 
     [output] = run(shop, trigger, "run", payload={"body": json.loads(body)})
     assert output["status"] == status

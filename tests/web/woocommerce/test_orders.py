@@ -5,46 +5,14 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
-from cartnet.shop.api.field_types import Note, SingleLine, is_valid
 from cartnet.shop.orders import rules
-from cartnet.web.woocommerce.notes import plain_text, tracking_numbers
-from tests.shop.books.bookshop import ADDRESS, GERMANY
-from tests.web.woocommerce.app_fixture import AppTestCase
+from tests.web.woocommerce.orders_fixture import OrdersTestCase
 
 pytestmark = pytest.mark.standard
 
 
-class OrderTests(AppTestCase):
-    """Order 1 awaits a transfer, 2 is paid, and 3 is shipped."""
-
-    def setUp(self):
-        super().setUp()
-        self.call("change_settings", expected_version=0, **GERMANY)
-        self.put("mug")
-        self.bank = self.create_key("bank", payments=True)
-        shop = self.console.shop
-        login = {"username": "ada", "password": "correct horse"}
-        for call in "create_account", "login":
-            answer = self.successResultOf(shop.send(shop.shard.leader, call, login))
-        session = answer["session"]
-        for _ in range(3):
-            for call, args in (
-                ("add_to_cart", {"item": "mug", "quantity": 1}),
-                ("checkout", {"address": ADDRESS}),
-            ):
-                sent = shop.send(shop.shard.leader, call, args, session=session)
-                self.successResultOf(sent)
-        self.write(2, self.bank, set_paid=True)
-        self.write(3, self.bank, set_paid="true", status="completed")
-
-    def write(self, number, key=None, /, **body):
-        """Update an order, and return its status, or else the HTTP status."""
-        response = self.wc("PUT", f"orders/{number}", body, key)
-        return response.json.get("status", response.status)
-
+class OrderTests(OrdersTestCase):
     def listed(self, query):
         response = self.wc("GET", f"orders?{query}")
         return (
@@ -52,10 +20,6 @@ class OrderTests(AppTestCase):
             if response.status == 200
             else response.status
         )
-
-    def kinds(self, number):
-        (order,) = self.staff("GET", f"/orders/search?numbers={number}").json["orders"]
-        return [change["what"] for change in order["changes"]]
 
     def test_filters(self):
         for query, expected in {
@@ -155,32 +119,75 @@ class OrderTests(AppTestCase):
             self.assertEqual(self.wc("GET", f"{path}?offset=100").json, [])
             self.assertEqual(self.kinds(number), kinds)
 
+    def test_single_notes_and_refunds(self):
+        note = self.wc("POST", "orders/2/notes", {"note": "Wrap it."}).json
+        self.write(2, self.bank, status="cancelled")
+        (refund,) = self.wc("GET", "orders/2/refunds").json
+        for kind, entry in ("notes", note), ("refunds", refund):
+            self.assertEqual(
+                self.wc("GET", f"orders/2/{kind}/{entry['id']}").json, entry
+            )
+            for number, other in (3, entry["id"]), (2, entry["id"] + 1), (2, 0):
+                response = self.wc("GET", f"orders/{number}/{kind}/{other}")
+                self.assertEqual(response.status, 404)
 
-@pytest.mark.parametrize(
-    ("note", "numbers"),
-    [
-        ("Sent on 20260105 with tracking number 1Z999AA101.", ["1Z999AA101"]),
-        ('Tracking&nbsp;Number:<a href="/t/11111111">22222222</a><br>By', ["22222222"]),
-        ("tracking number (International): 99.00.123456.1", ["99.00.123456.1"]),
-        (
-            "tracking number AB-123456, tracking number 12345678",
-            ["AB-123456", "12345678"],
-        ),
-        ("The tracking number follows on 2026-01-05: https://a.test/12345678", []),
-        (f"tracking number 1234567 {'1' * 36}", []),
-        ("Invoice 12345678", []),
-        ("&#" + "1" * 5000, []),
-    ],
-    ids=range(8),
-)
-def test_tracking_numbers(note, numbers):
-    assert tracking_numbers(plain_text(note)) == numbers
+    def test_meta_data_by_id(self):
+        def put(*entries):
+            written = self.wc("PUT", "orders/1", {"meta_data": entries}).json
+            return {e["id"]: (e["key"], e["value"]) for e in written["meta_data"]}
 
+        a, b, c = put(*({"key": key, "value": 1} for key in "abc"))
+        self.assertEqual(put({"id": a, "value": None}), {b: ("b", 1), c: ("c", 1)})
+        self.assertEqual(put({"id": str(b), "value": 2}), {b: ("b", 2), c: ("c", 1)})
+        renamed = put({"id": b, "key": "d", "value": 3})
+        self.assertEqual(list(renamed.values()), [("c", 1), ("d", 3)])
+        self.assertEqual(put({"id": c, "key": "d", "value": 3}), renamed)
+        self.assertEqual(self.write(1, meta_data=[{"id": a, "value": 1}]), 400)
 
-@given(
-    st.lists(st.text() | st.sampled_from(["tracking number", "<a", ">", "&#", "12345"]))
-)
-def test_any_note_gives_valid_arguments(parts):
-    text = plain_text("".join(parts))
-    assert not text or is_valid(text[:500], Note)
-    assert all(is_valid(number, SingleLine) for number in tracking_numbers(text))
+    def test_lines_name_their_tax_class_and_shipping_method(self):
+        self.put("book", tax_class="reduced")
+        self.put("voucher", tax_class="exempt")
+        self.buy("mug", "book", "voucher", shipping_method="pickup")
+        self.put("book", tax_class="changed")
+        first, second, last = (self.wc("GET", f"orders/{n}").json for n in (1, 2, 4))
+        classes = [line["tax_class"] for line in last["line_items"]]
+        self.assertEqual(classes, ["", "reduced", "exempt"])
+        ids = [
+            int(o["shipping_lines"][0]["instance_id"]) for o in (first, second, last)
+        ]
+        self.assertTrue(0 < ids[0] == ids[1] != ids[2])
+
+        for line in last["line_items"]:
+            line["tax_class"] = ""
+        last["shipping_lines"][0]["instance_id"] = ""
+        self.assertEqual(self.write(4, **last), "on-hold")
+
+    def test_line_without_a_class_gets_that_of_its_rate(self):
+        self.put("book", tax="7")
+        self.buy("book")
+        (line,) = self.wc("GET", "orders/4").json["line_items"]
+        self.assertEqual(line["tax_class"], "reduced")
+
+    def test_ignored_parts_are_listed(self):
+        copy = self.wc("GET", "orders/2").json
+        self.console.clock.advance(5)
+        self.write(2, **copy | {"status": "completed"})
+        self.write(2, **copy | {"status": "completed"})
+        self.wc("POST", "orders/2/notes", {"note": "Hello", "customer_note": False})
+        hook = {"topic": "order.created", "delivery_url": "http://localhost:1/"}
+        self.wc("PUT", "webhooks/1", self.wc("POST", "webhooks", hook).json)
+        self.assertEqual(self.ignored(), "")
+
+        vat_id = {"key": "vat_id", "value": "DE1"}
+        self.write(2, status="processing", payment_method="cod", meta_data=[vat_id])
+        self.write(1, transaction_id="t1", tracking_code="A")
+        for note in "x" * 501, "Return label, tracking number RR123456785DE":
+            self.wc("POST", "orders/2/notes", {"note": note, "customer_note": True})
+        self.wc("POST", "webhooks", hook | {"api_version": "legacy_v3"})
+        listed = self.ignored()
+        for part in (
+            *("processing", "payment_method", "vat_id", "transaction_id", "cut to 500"),
+            *("tracking_code", "customer_note", "a return", "api_version"),
+        ):
+            self.assertIn(part, listed)
+        self.assertNotIn("tracking", self.stored(2))

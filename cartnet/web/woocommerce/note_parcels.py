@@ -1,0 +1,106 @@
+"""Finds the tracking numbers in a note, and tells parcels from other labels.
+
+A wrong number is mailed to the customer, so a doubtful one is reported and left out.
+"""
+
+from __future__ import annotations
+
+import re
+from itertools import pairwise
+from typing import Final, NamedTuple
+
+from cartnet.importer.uploads.tracking_numbers import find_fault
+
+_NUMBER_LENGTHS: Final = range(8, 36)
+_GROUPED_LENGTH_MIN: Final = 10
+
+_KEYWORDS: Final = re.compile(r"(?i)tracking number")
+_URL_OR_DATE: Final = re.compile(r"https?://\S+|(?<![\w-])\d{4}-\d\d-\d\d(?![\d-])")
+_CONTENTS: Final = re.compile(r"(?i)^.*? [x×] ?\d+\)? (?=shipped via )")  # noqa: RUF001
+"""The list of products at the start of a note. Their names can contain any word."""
+
+_CANDIDATE: Final = re.compile(
+    r"""
+    (?<![A-Za-z0-9])(?P<grouped>
+        [A-Z]{2}(?:\ ?[0-9]){9}\ ?[A-Z]{2}\b  # A postal number: RR 123 456 785 DE
+      | 1Z(?:\ ?[A-Z0-9]){16}\b               # UPS: 1Z 999 AA1 01 2345 6784
+      | (?:J?JD\ )?(?=[A-Z]*[0-9])[A-Z0-9]{1,7}
+        (?:\ (?=[A-Z]*[0-9])[A-Z0-9]{1,9}\b
+            (?![-/:.,][0-9]|\ (?i:x|kg|g|lbs?|oz|(?:item|parcel|package|day)s?)\b)
+        )+
+    )
+    | [A-Za-z0-9]+(?:[.-][0-9][A-Za-z0-9]*|-[A-Za-z0-9]+)*
+    """,
+    re.VERBOSE,
+)
+_OTHER_NUMBER: Final = re.compile(
+    r"(?i)(\b(ticket|case|claim|order|invoice|customer|account|rma|phone|tel|call)"
+    r"( (number|no|nr|id|us|at|on|is))*[ .:#]*|\+)$"
+)
+"""The words before a number that identifies something else."""
+
+_CLAUSE_END: Final = re.compile(r"[,;.!?|](?= |$)|$")
+_SENTENCE_END: Final = re.compile(r"[a-z]{3}[.!?] ")
+_VOIDED: Final = r"void(ed|ing)?|cancell?(ed|ation)|refund(ed)?|deleted|invalid"
+_NO_PARCEL: Final = re.compile(
+    rf"(?i)\b({_VOIDED}|return(?! label (is )?(included|enclosed))|returned"
+    r"|returns(?= (label|tracking))|retoure\w*|rma"
+    r"|(ticket|case|claim|issue)(?= *$))\b"
+)
+_PARCEL: Final = re.compile(
+    r"(?i)\b(replacement|outbound|new(?= *$| (\w+ )?(label|parcel|shipment)))\b"
+    r"|[.;!] [^.;!]*\b(shipped|d[ei]spatched)\b"
+)
+_VOIDED_LATER: Final = re.compile(
+    rf"(?i)[,;.!] (({_VOIDED})\b\W*$|(the |this )?(label|shipment|it)"
+    rf" (was |is |has been )?({_VOIDED})\b)"
+)
+
+
+class Mention(NamedTuple):
+    """The number that follows the words "tracking number".
+
+    :ivar number: The number without spaces, or None if none follows.
+    :ivar is_parcel: False for a return label or a voided label.
+    """
+
+    number: str | None
+    is_parcel: bool
+
+
+def find_mentions(text: str) -> list[Mention]:
+    """Judge each mention of a tracking number by the words around it."""
+    text = _CONTENTS.sub("", _URL_OR_DATE.sub(" ", text))
+    before, *parts = _KEYWORDS.split(text)
+    mentions = []
+    for part, following in pairwise([*parts, None]):
+        number, end = _first_number(part)
+        clause_end = _CLAUSE_END.search(part, end)
+        assert clause_end is not None, "the end of the text matches"
+        # Without punctuation, the words between two numbers introduce the second.
+        cut = clause_end.start() if clause_end[0] or following is None else end
+        own, rest = part[:cut], part[cut:]
+        is_void = bool(_NO_PARCEL.search(own + ".") or _VOIDED_LATER.match(rest))
+        mentions.append(Mention(number, not is_void and _introduces_parcel(before)))
+        before = _VOIDED_LATER.sub("", rest) if is_void else rest
+    return mentions
+
+
+def _introduces_parcel(words: str) -> bool:
+    """Return false after "Return label", but true after "Label voided. New"."""
+    doubts = list(_NO_PARCEL.finditer(words))
+    return not doubts or _PARCEL.search(words, doubts[-1].end()) is not None
+
+
+def _first_number(text: str) -> tuple[str | None, int]:
+    """Return the first likely tracking number in a sentence, and where it ends."""
+    for found in _CANDIDATE.finditer(text):
+        gap, number = text[: found.start()], found[0].replace(" ", "")
+        if _SENTENCE_END.search(gap):
+            break
+        is_short = found["grouped"] and len(number) < _GROUPED_LENGTH_MIN
+        if len(number) not in _NUMBER_LENGTHS or is_short or find_fault(number):
+            continue
+        if not _OTHER_NUMBER.search(gap[-40:]):
+            return number, found.end()
+    return None, 0

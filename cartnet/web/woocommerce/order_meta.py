@@ -1,0 +1,81 @@
+"""An order's ``meta_data``: the shop's own entries, and those that apps write."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from cartnet.web.woocommerce.amounts import part_id
+from cartnet.web.woocommerce.wire import invalid
+
+if TYPE_CHECKING:
+    from cartnet.shop.orders.results import Order
+    from cartnet.web.woocommerce.wire import AppRequest
+
+_NULL: Final = "null"
+_GAP: Final = " null"
+"""JSON for null that does not remove its key, so that later entries keep their ids."""
+
+
+class _Entry(msgspec.Struct):
+    id: Any = None
+    key: str | None = None
+    value: Any = None
+
+
+def meta_data(order: Order) -> list[dict[str, Any]]:
+    """Describe an order's entries. An entry's id follows from its position."""
+    values = _own_values(order)
+    for key, text in (order.meta or {}).items():
+        values[key] = values.get(key) or msgspec.json.decode(text)
+    return [
+        {"id": part_id(order.number or 0, at), "key": key, "value": value}
+        for at, (key, value) in enumerate(values.items())
+        if value is not None
+    ]
+
+
+def _own_values(order: Order) -> dict[str, Any]:
+    invoices = [d.number for d in order.documents or () if d.kind == "invoice"]
+    return {
+        "tracking_numbers": ", ".join(order.tracking_numbers) or order.tracking,
+        "vat_id": order.vat_id,
+        "invoice_number": invoices[-1] if invoices else None,
+    }
+
+
+def changed_meta(request: AppRequest, order: Order) -> tuple[tuple[str, str], ...]:
+    """Return the pairs of key and JSON text that a request would change."""
+    own, stored = _own_values(order), order.meta or {}
+    changes = {}
+    for key, value in _written_values(request, order).items():
+        text = msgspec.json.encode(value).decode()
+        if key in own:
+            if value != own[key]:
+                request.ignore(f"The shop sets {key} in meta_data, so it was ignored.")
+        elif text != stored.get(key, _NULL).strip():
+            changes[key] = text
+    followed = list(stored | changes)[:-1]
+    return tuple(
+        (key, _GAP if text == _NULL and key in followed else text)
+        for key, text in changes.items()
+    )
+
+
+def _written_values(request: AppRequest, order: Order) -> dict[str, Any]:
+    """Return the values by key. An entry is named by its key, its id, or both."""
+    try:
+        entries = msgspec.convert(request.body.get("meta_data") or [], list[_Entry])
+    except msgspec.ValidationError:
+        raise invalid("meta_data must list objects with a key and a value.") from None
+    keys = {str(each["id"]): each["key"] for each in meta_data(order)}
+    values: dict[str, Any] = {}
+    for entry in entries:
+        known = keys.get(str(entry.id))
+        if (key := entry.key or known) is None:
+            raise invalid("An entry of meta_data needs a key, or an existing id.")
+        if known is not None and key not in keys.values():
+            values[known] = None  # The entry is renamed.
+        values[key] = entry.value
+    return values
