@@ -50,6 +50,8 @@ class _Page(msgspec.Struct):
     next: str | None
 
 
+_NEWER_FILTERS: Final = {"owed_on_delivery", "numbers", "shipping_method", "on_hold"}
+
 _PAGE: Final = msgspec.json.Decoder(_Page)
 _SORT_FIELDS: Final = msgspec.json.Decoder(_SortFields)
 
@@ -241,7 +243,7 @@ async def _find_in(shard: Client, filters: dict[str, Any], deadline: float) -> _
             await send_raw(shard.call, search, resend=True, deadline=deadline)
         )
     except ApiError as error:
-        newer = filters.keys() & {"owed_on_delivery", "numbers", "shipping_method"}
+        newer = filters.keys() & _NEWER_FILTERS
         if error.code == "bad_request" and newer:
             raise still_upgrading(
                 shard.group.name, f"omit {min(newer)} until the upgrade has finished"

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 ORDERS_PER_EXPORT_PAGE: Final = 250
 """The number of orders that an export holds in memory at once."""
 
-_FLAGS: Final = ("refund", "any_refund", "owed_on_delivery")
+_FLAGS: Final = ("refund", "any_refund", "owed_on_delivery", "on_hold")
 FILTERS: Final = ("status", "delivery", "user", "text", *_FLAGS)
 """The query parameters that are passed on to ``find_orders`` as filters."""
 

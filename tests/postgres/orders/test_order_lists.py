@@ -12,7 +12,12 @@ from twisted.internet.defer import gatherResults
 from cartnet.shop.order_lists import queries
 from cartnet.shop.order_lists.calls import OrderKeysArgs, Sort
 from cartnet.shop.orders import search
-from cartnet.shop.orders.commands import AnnotateOrder, ConfirmPayment, ShipOrder
+from cartnet.shop.orders.commands import (
+    AnnotateOrder,
+    ConfirmPayment,
+    HoldOrder,
+    ShipOrder,
+)
 from cartnet.shop.pricing.results import Choice
 from tests.postgres.two_processes import (
     GERMAN_SHOP,
@@ -68,3 +73,26 @@ class OrderListTests(TwoProcessTestCase):
         criteria = search.OrderFilter(shipping_method="de")
         (found,) = (await self.shard.read(lambda t: search.find(t, criteria))).orders
         self.assertEqual([c.what for c in found.changes], ["paid", "noted", "shipped"])
+
+    async def test_hold_and_shipment_race_and_one_wins(self):
+        first, second = (each.groups["s1"] for each in self.processes)
+        for order in await self.place(6):
+            own = None, None, order.id
+            await first.propose(ConfirmPayment(*own, order.total, "bank", "app"))
+            await gatherResults(
+                [
+                    first.propose(HoldOrder(*own, "fraud")),
+                    second.propose(ShipOrder(*own, by="labels")),
+                    second.propose(HoldOrder(*own, "erp")),
+                ]
+            )
+
+        def find(**criteria):
+            wanted = search.OrderFilter(**criteria)
+            return self.shard.read(lambda t: search.find(t, wanted).orders)
+
+        held, shipped = await find(on_hold=True), await find(delivery="shipped")
+        self.assertEqual(len(held) + len(shipped), 6)
+        self.assertTrue(all(sorted(o.held_by) == ["erp", "fraud"] for o in held))
+        self.assertFalse(any(o.held_by for o in shipped))
+        self.assertEqual(await find(status="placed", delivery="open"), ())

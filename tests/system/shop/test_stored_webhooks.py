@@ -91,6 +91,9 @@ def test_deliveries(cluster, endpoint, request, is_postgresql):
         endpoint.wait("/created", 2)
         eventually(lambda: len(receivers(shop)) == 3, "the token's webhook is removed")
         assert len(endpoint.received["/own"]) == 4
+        put("/own", shop.staff("create_token", name="new", rights=["orders"])["token"])
+        *_, (_, missed) = endpoint.wait("/own", 5)
+        assert json.loads(missed)["order"]["number"] == order["number"] + 1
 
 
 def test_private_address_is_refused_until_it_is_allowed(cluster, endpoint):

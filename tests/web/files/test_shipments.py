@@ -319,3 +319,11 @@ def test_several_pages_of_orders(shop):
     assert [r["Order"] for r in shop.download(f"orders={','.join(numbers)}")] == numbers
     assert shop.upload("\n".join(f"{n},A{n}" for n in numbers)).json["orders"] == 110
     assert shop.download() == []
+
+
+def test_order_on_hold_gets_no_label_and_no_parcel(shop):
+    shop.ask("POST", f"{shop.buy()}/hold", {})
+    assert shop.download() == shop.download("orders=1") == []
+    assert outcomes(shop.upload("1,RR123456785DE\n")) == [
+        "The order was put on hold by operator."
+    ]

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import msgspec
+
 from tests.shop.books.bookshop import ADDRESS, GERMANY
 from tests.web.woocommerce.app_fixture import AppTestCase
 
@@ -11,7 +13,8 @@ class OrdersTestCase(AppTestCase):
 
     def setUp(self):
         super().setUp()
-        self.call("change_settings", expected_version=0, **GERMANY)
+        saved = self.call("change_settings", expected_version=0, **GERMANY)
+        self.console.settings.advance(msgspec.Raw(msgspec.json.encode(saved)))
         self.put("mug")
         self.bank = self.create_key("bank", payments=True)
         shop = self.console.shop

@@ -14,7 +14,7 @@ OWN, OTHER = "00340434161094015902", "RR123456785DE"
 PARCELS = (
     f"dhl Paket label with tracking number {OWN} has been created",
     f"Despatched via Post 48.<br>Your tracking number is {OWN}. Returns are free.",
-    f"Void Tee (V-1) x 1, Return Ticket x 2 shipped via DHL with tracking number {OWN}.",
+    f"Void Tee x 1, Return Ticket x 2 shipped via DHL with tracking number {OWN}.",
     f"Here is your tracking number. {OWN}",
     f"Tracking number {OWN} (return label enclosed)",
     f"Tracking number {OWN}, return tracking number {OTHER}",
