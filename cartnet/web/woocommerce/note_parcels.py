@@ -6,7 +6,6 @@ A wrong number is mailed to the customer, so a doubtful one is reported and left
 from __future__ import annotations
 
 import re
-from itertools import pairwise
 from typing import Final, NamedTuple
 
 from cartnet.importer.uploads.tracking_numbers import find_fault
@@ -73,12 +72,12 @@ def find_mentions(text: str) -> list[Mention]:
     text = _CONTENTS.sub("", _URL_OR_DATE.sub(" ", text))
     before, *parts = _KEYWORDS.split(text)
     mentions = []
-    for part, following in pairwise([*parts, None]):
+    for count, part in enumerate(parts, 1):
         number, end = _first_number(part)
         clause_end = _CLAUSE_END.search(part, end)
         assert clause_end is not None, "the end of the text matches"
         # Without punctuation, the words between two numbers introduce the second.
-        cut = clause_end.start() if clause_end[0] or following is None else end
+        cut = clause_end.start() if clause_end[0] or count == len(parts) else end
         own, rest = part[:cut], part[cut:]
         is_void = bool(_NO_PARCEL.search(own + ".") or _VOIDED_LATER.match(rest))
         mentions.append(Mention(number, not is_void and _introduces_parcel(before)))

@@ -28,8 +28,11 @@ async def set_status(request: AppRequest, order: Order, status: str) -> Order:
             await _note_blocked_attempt(request, order, "ship")
             return await request.send(calls.SHIP_ORDER(order=order.id))
         case "cancelled" if status_of(order) != status:
-            unless = ("shipped",) if request.app.payments else ("shipped", "paid")
-            return await request.send(calls.CANCEL_ORDER(order=order.id, unless=unless))
+            cancel = calls.CANCEL_ORDER(
+                order=order.id,
+                unless=("shipped",) if request.app.payments else ("shipped", "paid"),
+            )
+            return await request.send(cancel)
     return order
 
 

@@ -129,6 +129,11 @@ def test_older_processes_are_shut_out_first(shop, call):
     assert minimum() == versions.V10
 
 
+def test_first_key_may_hold_orders(shop):
+    shop.staff("create_app_key", name="checker", scope="write", holds=True)
+    assert shop.staff("list_apps")["apps"][0]["holds"]
+
+
 def test_refused_during_an_upgrade():
     shop = Bookshop(version=versions.V9)
     own, key = shop.pay(shop.buy())["id"], {"name": "erp", "scope": "write"}

@@ -152,10 +152,11 @@ def _create(
 ) -> CommandResult:
     if rejection := staff_rules.reject_unless_operator(tables, command.session, now):
         return rejection
-    if not versions.APP_KEYS.is_available(group.minimum_version(tables)):
-        return _OLDER_PROCESSES
+    # The higher demand comes first, because the balancer repeats the call only once.
     if command.holds and _has_processes_without_holds(tables):
         return _PROCESSES_WITHOUT_HOLDS
+    if not versions.APP_KEYS.is_available(group.minimum_version(tables)):
+        return _OLDER_PROCESSES
     rights = "catalogue orders payments" if command.payments else "catalogue orders"
     key = command.app_key, command.salt, command.scope
     row = ApiTokenRow(command.token, command.name, rights, now, _NEVER, *key)

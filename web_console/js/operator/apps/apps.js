@@ -129,7 +129,10 @@ export class Apps {
       confirmLabel: "Create key",
       send: async ({ title, scope, payments, holds }, { key, isRetry }) => {
         if (!isRetry || !name) name = await findFreeName(title);
-        return api("POST", "/apps", { body: { name, scope, payments, ...(holds && { holds }) }, key });
+        return api("POST", "/apps", {
+          body: { name, scope, payments, ...(holds && { holds }) },
+          key,
+        });
       },
       done: (key) => this.#showKey(key),
     });
@@ -178,7 +181,8 @@ export class Apps {
   #disconnect(name) {
     openFormDialog({
       title: `Disconnect ${name}?`,
-      description: "Its key stops working at once, and its webhooks are removed. " +
+      description:
+        "Its key stops working at once, and its webhooks are removed. " +
         "Orders that it holds stay on hold until you release them.",
       confirmLabel: "Disconnect",
       danger: true,

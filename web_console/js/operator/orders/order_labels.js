@@ -82,7 +82,9 @@ export function statusBadges(order) {
   const [label, tone] = statusLabel(order);
   return [
     h("span", { class: `badge ${tone}` }, label),
-    order.held_by && order.status === "unpaid" ? h("span", { class: "badge warn" }, "On hold") : null,
+    order.held_by && order.status === "unpaid"
+      ? h("span", { class: "badge warn" }, "On hold")
+      : null,
     order.payment?.test ? h("span", { class: "badge warn" }, "Test payment") : null,
     awaitsPaymentOnDelivery(order) ? h("span", { class: "badge warn" }, "Pays on delivery") : null,
     disputeBadge(order),

@@ -1,0 +1,55 @@
+"""The owner allows an app to hold orders, and staff release its holds."""
+
+from playwright.sync_api import expect
+
+from tests.browser.browsers import violations
+from tests.browser.german_shop import confirm
+from tests.browser.operator_page import dialog, open_page
+from tests.browser.order_pages import click_action, order_row
+from tests.browser.settings_page import click
+
+
+def test_allow_holding_orders(browsers, shop):
+    page = open_page(browsers, shop, "apps")
+    click(page, "Connect an app …")
+    page.get_by_label("App name").fill("Checker")
+    page.get_by_label("Allow holding orders").check()
+    click(page, "Create key")
+    click(dialog(page, "New key"), "Done")
+    apps = page.get_by_role("table", name="Apps")
+    expect(apps).to_contain_text("holds orders")
+
+    click(page, "Change Checker")
+    expect(page.get_by_label("Allow holding orders")).to_be_checked()
+    page.get_by_label("Allow holding orders").uncheck()
+    confirm(dialog(page, "Change Checker"), "Save")
+    expect(apps).not_to_contain_text("holds orders")
+    shop.operator.call("remove_token", {"name": "Checker"})
+
+
+def test_release_each_hold(browsers, shop):
+    shop.operator.call("put_item", {"item": "H", "name": "H", "price": 9, "stock": 9})
+    guest = browsers.page().context.request
+    assert guest.post("/api/v1/session/guest", data={}).ok
+    assert guest.post("/api/v1/cart/items", data={"item": "H", "quantity": 1}).ok
+    contact = {"name": "Ann", "email": "ann@example.org", "address": "Weg 1"}
+    order = guest.post("/api/v1/checkout", data={"contact": contact}).json()
+    for name in "fraud-check", "erp":
+        token = shop.operator.call("create_token", {"name": name, "rights": ["orders"]})
+        headers = {"Authorization": f"Bearer {token['token']}"}
+        path = f"/api/v1/orders/{order['id']}/hold"
+        assert browsers.page().request.post(path, data={}, headers=headers).ok
+
+    page = open_page(browsers, shop, "orders")
+    expect(page.locator("#view")).to_contain_text("No orders to pack.")
+    page.get_by_role("link", name="On hold").click()
+    expect(order_row(page, order)).to_contain_text("On hold")
+    page.locator(f'a[href$="/{order["id"]}"]').click()
+    pack = page.get_by_role("button", name="Mark as packed")
+    for name, holders in ("fraud-check", "fraud-check, erp"), ("erp", "erp"):
+        expect(page.locator("#payment-notices")).to_contain_text(f"hold by {holders}")
+        expect(pack).to_have_count(0)
+        assert violations(page) == []
+        click_action(page, f"Release the hold of {name}")
+        confirm(dialog(page, "Release the hold"), "Release")
+    expect(pack).to_be_visible()
