@@ -21,6 +21,7 @@ from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
     BeginImport,
+    ChangeItem,
     CommitImport,
     ContinueImport,
     StagedItem,
@@ -88,6 +89,21 @@ class ImportJobTests(TestCase):
             seen = await inventory.read(appearance)
             self.assertEqual(seen, scenario.twin.read(appearance))
         self.assertTrue(scenario.committed)
+
+    async def test_edit_of_an_expected_price_cancels_the_job(self) -> None:
+        shop = await self.shop()
+        inventory = shop.groups["it"]
+        items = (StagedItem("A", price=110, expected_price=100),)
+        await inventory.propose(BeginImport(None, None, "b"))
+        await inventory.propose(AddImportItems(None, None, "b", 0, items))
+
+        await inventory.propose(ChangeItem(None, None, "A", None, 300, None))
+
+        refusal = await inventory.propose(CommitImport(None, None, "b", 1))
+        self.assertIn("price of A", refusal.message)
+        await self.merge(shop)
+        item = await inventory.read(partial(catalogue.find, item="A"))
+        self.assertEqual(item.price, 300)
 
     async def test_commit_raises_the_revision_and_merging_does_not(self) -> None:
         shop = await self.shop()
