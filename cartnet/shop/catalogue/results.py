@@ -80,6 +80,25 @@ class DescribedItem(Item, frozen=True, omit_defaults=True):
     description_markdown: str | None = None
 
 
+class SalePeriod(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A time during which dated sales keep an item's price at ``price`` or below.
+
+    :ivar ends_at: The time at which the price rises again, if that is known.
+    :ivar prior_price: The item's prior price at ``price``, if the shop shows those.
+    """
+
+    price: int
+    starts_at: int
+    ends_at: int | None = None
+    prior_price: int | None = None
+
+
+class ScannedItem(DescribedItem, frozen=True, omit_defaults=True):
+    """An item of ``scan_items``, with the period of its running or next sale."""
+
+    sale_period: SalePeriod | None = None
+
+
 class DescribedItems(msgspec.Struct, frozen=True, omit_defaults=True):
     """A page of items with their descriptions, sorted by id.
 

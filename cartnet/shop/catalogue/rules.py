@@ -23,7 +23,9 @@ from cartnet.shop.catalogue.results import (
     DescribedItems,
     Inventory,
     Item,
+    ScannedItem,
 )
+from cartnet.shop.catalogue.sale_periods import SalePeriods
 from cartnet.shop.catalogue.tables import DescriptionRow, ImportedItemRow, ItemRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
@@ -179,10 +181,11 @@ def list_page(
     The items have their stored prices, so they can be exported and written back.
 
     :param after: The id of the last item on the previous page.
-    :param as_shown: Whether to return what customers see instead: reduced prices, and
-        no hidden items. Any page may then be empty.
+    :param as_shown: Whether to return what customers see instead: reduced prices with
+        their periods, and no hidden items. Any page may then be empty.
     """
     sales = sale_prices.schedule(tables) if as_shown else None
+    periods = SalePeriods(tables) if as_shown else None
     has_extra = after is None and view.has_extra_categories(tables)
     listed: list[DescribedItem] = []
     length = 0
@@ -192,6 +195,8 @@ def list_page(
             if as_shown and row.hidden:
                 continue
             item = _described(to_response(row, sales), descriptions.get(row.item))
+            if periods and (period := periods.find(row)):
+                item = ScannedItem(**asdict(item), sale_period=period)
             length += len(_encode(item)) + 1
             if length > length_max:
                 return DescribedItems(tuple(listed), listed[-1].id, has_extra)

@@ -21,6 +21,7 @@ from cartnet.shop.catalogue.calls import SCAN_ITEMS
 from cartnet.web.feeds import google
 from cartnet.web.files.shop_client import EXPORT_TIMEOUT_SECONDS
 from cartnet.web.pages.catalogue import DisplayItem, DisplayItems
+from cartnet.web.pages.identifiers import to_id
 from cartnet.web.pages.item_page import VARIANTS_BY_OPTION_MAX, inherit
 
 if TYPE_CHECKING:
@@ -62,8 +63,8 @@ class FeedReport(msgspec.Struct):
     """The address of the product feed, and the problems of its items.
 
     :ivar problems: Google refuses items with ``no_picture``, ``picture_format``,
-        ``no_price`` or ``same_id``, and may limit those with ``bad_gtin`` or
-        ``no_brand``.
+        ``no_price`` or ``same_id``, and may limit those with ``bad_gtin``,
+        ``no_gtin`` or ``no_brand``.
     """
 
     url: str
@@ -124,7 +125,7 @@ async def _load(
         deadline = None if after is None else clock.seconds() + EXPORT_TIMEOUT_SECONDS
         page = await send(inventory.call, call, resend=True, deadline=deadline)
         rows = [
-            (item.group, google.to_id(item.id).lower(), msgspec.json.encode(item))
+            (item.group, to_id(item.id).lower(), msgspec.json.encode(item))
             for item in page.items
         ]
         database.executemany("INSERT INTO items VALUES (?, ?, ?)", rows)

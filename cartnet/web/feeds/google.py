@@ -6,7 +6,7 @@ The specification is at https://support.google.com/merchants/answer/7052112.
 from __future__ import annotations
 
 import re
-from hashlib import sha256
+from datetime import UTC, datetime
 from html import escape
 from typing import TYPE_CHECKING, Final, Literal, TypeAlias
 from urllib.parse import quote
@@ -14,6 +14,7 @@ from urllib.parse import quote
 from cartnet.base.categories import category_levels
 from cartnet.base.currencies import format_amount
 from cartnet.shop.catalogue import net_content
+from cartnet.web.pages.identifiers import public_gtin, to_id
 from cartnet.web.pages.structured_data import variant_properties
 from cartnet.web.pages.urls import item_url, picture_url
 
@@ -24,15 +25,28 @@ if TYPE_CHECKING:
     from cartnet.web.pages.catalogue import DisplayItem
 
 Reason: TypeAlias = Literal[
-    "no_picture", "picture_format", "no_price", "same_id", "bad_gtin", "no_brand"
+    "no_picture",
+    "picture_format",
+    "no_price",
+    "same_id",
+    "bad_gtin",
+    "no_gtin",
+    "no_brand",
 ]
 
 DECLARATION: Final = b'<?xml version="1.0" encoding="UTF-8"?>\n'
 FOOTER: Final = b"</channel></rss>\n"
 
-_ID_LENGTH: Final = 50
+_OPTION_LENGTH: Final = 250
 _EXTRA_PICTURES: Final = 10
-_LENGTHS: Final = {"title": 150, "description": 5000, "g:brand": 70}
+_LENGTHS: Final = {
+    "title": 150,
+    "g:item_group_title": 150,
+    "description": 5000,
+    "g:brand": 70,
+}
+_OPEN_SALE_SECONDS: Final = 365 * 24 * 3600
+_LAST_TIME: Final = int(datetime(9999, 12, 31, 23, 59, tzinfo=UTC).timestamp())
 _LONG_COLOUR: Final = re.compile("([^/]{40})[^/]+")  # Slashes separate colours.
 
 # Google's name for each unit, and the unit to which the unit price refers.
@@ -45,8 +59,6 @@ _UNITS: Final = {
 }
 _THOUSANDTHS: Final = {"kg": "g", "l": "ml"}
 
-# GS1 reserves these prefixes for use inside one company, and for coupons.
-_RESERVED_GTINS: Final = ("02", "04", "05", "2", "98", "99")
 _REFUSED_PICTURE: Final = re.compile(r"[^?#]*\.(avif|heic|svg)($|[?#])", re.IGNORECASE)
 _NOT_XML: Final = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
 
@@ -69,8 +81,9 @@ def format_entry(item: DisplayItem, shop: Settings, url: str) -> bytes:
         quote(picture_url(each, url), safe="%/:?#[]@!$&'()*+;=")
         for each in _accepted_pictures(item)
     ]
-    gtin, properties = _accepted_gtin(item), variant_properties(item)
+    gtin, properties = public_gtin(item), variant_properties(item)
     properties["color"] = _LONG_COLOUR.sub(r"\1", properties.get("color", ""))
+    sale_price, sale_dates = _sale(item)
     values = [
         ("g:id", to_id(item.id)),
         ("title", item.full_name),
@@ -80,17 +93,20 @@ def format_entry(item: DisplayItem, shop: Settings, url: str) -> bytes:
         *(("g:additional_image_link", each) for each in pictures[:_EXTRA_PICTURES]),
         ("g:availability", "in_stock" if item.stock else "out_of_stock"),
         ("g:price", money(item.former_price or item.price)),
-        ("g:sale_price", money(item.price) if item.former_price else None),
+        ("g:sale_price", None if sale_price is None else money(sale_price)),
+        ("g:sale_price_effective_date", sale_dates),
         *_unit_pricing(item),
         ("g:product_type", " > ".join(category_levels(item.category or ""))),
         ("g:brand", item.brand),
         ("g:gtin", gtin),
-        ("g:identifier_exists", None if gtin or item.brand else "no"),
+        # A brand counts only with a manufacturer's part number, which items lack.
+        ("g:identifier_exists", None if gtin else "no"),
         ("g:item_group_id", item.group and to_id(item.group)),
+        ("g:item_group_title", item.group and item.heading),
         *((f"g:{name}", value) for name, value in properties.items()),
         ("g:shipping_weight", f"{item.weight_grams} g" if item.weight_grams else None),
     ]
-    return f"<item>{_elements(values)}</item>\n".encode()
+    return f"<item>{_elements(values)}{_variant_options(item)}</item>\n".encode()
 
 
 def find_problems(item: DisplayItem) -> Iterator[Reason]:
@@ -99,29 +115,51 @@ def find_problems(item: DisplayItem) -> Iterator[Reason]:
         yield "picture_format" if item.gallery else "no_picture"
     if not item.price:
         yield "no_price"
-    if item.gtin and not _accepted_gtin(item):
+    if item.gtin and not public_gtin(item):
         yield "bad_gtin"
     if not item.brand:
         yield "no_brand"
+    elif not item.gtin:
+        yield "no_gtin"
 
 
-def to_id(name: str) -> str:
-    """Return an item's or a group's id, ending in a hash if Google cannot take it."""
-    plain = " ".join("".join(filter(str.isprintable, name)).split())
-    if plain == name and len(name) <= _ID_LENGTH:
-        return name
-    suffix = f"-{sha256(name.encode()).hexdigest()[:16]}"
-    return plain[: _ID_LENGTH - len(suffix)] + suffix
+def _sale(item: DisplayItem) -> tuple[int | None, str | None]:
+    """Return the sale price and its dates: the present or else the next ones."""
+    period = item.sale_period
+    if item.former_price:
+        if period is None or period.price != item.price or period.ends_at is None:
+            return item.price, None
+        return item.price, _format_dates(period.starts_at, period.ends_at)
+    if period is None or period.price >= item.price:
+        return None, None
+    # Google will strike through today's price, so the page must not state a lower one.
+    if period.prior_price is not None and period.prior_price < item.price:
+        return None, None
+    ends_at = period.ends_at or period.starts_at + _OPEN_SALE_SECONDS
+    dates = _format_dates(period.starts_at + 59, ends_at)  # Never announce it early.
+    return (period.price, dates) if dates else (None, None)
+
+
+def _format_dates(starts_at: int, ends_at: int) -> str | None:
+    """Format a period in whole minutes, rounded down. Return None if none is left."""
+    start, end = (
+        f"{datetime.fromtimestamp(min(time, _LAST_TIME), UTC):%Y-%m-%dT%H:%MZ}"
+        for time in (starts_at, ends_at)
+    )
+    return f"{start}/{end}" if start < end else None
+
+
+def _variant_options(item: DisplayItem) -> str:
+    """Format all options, including those for which Google has no attribute."""
+    if not item.group:
+        return ""
+    options = item.options or {"Variant": (item.option or item.name)[:_OPTION_LENGTH]}
+    pairs = (_elements([("g:name", n), ("g:value", v)]) for n, v in options.items())
+    return "".join(f"<g:variant_option>{pair}</g:variant_option>" for pair in pairs)
 
 
 def _accepted_pictures(item: DisplayItem) -> list[str]:
     return [each for each in item.gallery if not _REFUSED_PICTURE.match(each)]
-
-
-def _accepted_gtin(item: DisplayItem) -> str | None:
-    gtin = item.valid_gtin or ""
-    ean = gtin if len(gtin) == 8 else gtin.zfill(14)[1:]
-    return None if ean.startswith(_RESERVED_GTINS) else item.valid_gtin
 
 
 def _unit_pricing(item: DisplayItem) -> Iterator[tuple[str, str]]:

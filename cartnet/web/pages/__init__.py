@@ -20,6 +20,7 @@ Read in this order::
     listings.py          the home, category and search pages
     variants.py          the links that choose a variant
     related_products.py  more products of an item's category
+    identifiers.py       the ids and barcodes that Google is given
     structured_data.py   schema.org data for search engines
     item_page.py         the page of an item
     content_page.py      one of the shop's own pages, such as its terms

@@ -18,6 +18,7 @@ from cartnet.shop.assembly.shop_info import GET_SHOP
 from cartnet.shop.catalogue import gtin
 from cartnet.shop.catalogue.calls import GET_ITEM, GET_ITEMS
 from cartnet.shop.catalogue.page_revision import PageCaller
+from cartnet.shop.catalogue.results import SalePeriod
 from cartnet.shop.search.calls import FIND_ITEMS, LIST_CATEGORIES
 from cartnet.shop.search.results import Product
 from cartnet.web.pages.lease import Response
@@ -74,6 +75,7 @@ class DisplayItem(Product, frozen=True):
     options: dict[str, str] = msgspec.field(default_factory=dict)
     pictures: tuple[str, ...] = ()
     variants: int = 1
+    sale_period: SalePeriod | None = None  # Only the product feed reads it.
 
     @property
     def heading(self) -> str:

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from cartnet.base.currencies import format_amount
 from cartnet.shop.catalogue import net_content
+from cartnet.web.pages.identifiers import public_gtin, to_id, to_sku
 from cartnet.web.pages.unit_prices import UNITS
 from cartnet.web.pages.urls import item_url, picture_url
 
@@ -94,7 +95,7 @@ def product_data(
             **shared,
             "@type": "ProductGroup",
             "name": item.heading,
-            "productGroupID": item.group,
+            "productGroupID": item.group and to_id(item.group),
             "variesBy": [
                 f"{_SCHEMA}/{_PROPERTIES[name.lower()]}"
                 if name.lower() in _PROPERTIES
@@ -116,12 +117,12 @@ def _product(
     item: DisplayItem, pictures: Sequence[str], shop: Settings, base_url: str
 ) -> dict[str, Any]:
     url = base_url + item_url(item.id)
-    gtin = item.valid_gtin or ""
+    gtin = public_gtin(item) or ""
     return _without_empty(
         {
             "@type": "Product",
             "name": item.full_name,
-            "sku": item.id,
+            "sku": to_sku(item.id),
             f"gtin{len(gtin)}": gtin,
             "url": url,
             "image": [picture_url(each, base_url) for each in pictures],
@@ -147,11 +148,12 @@ def _offer(item: DisplayItem, shop: Settings, url: str) -> dict[str, Any]:
         **price(item.price),
         "availability": f"{_SCHEMA}/{'InStock' if item.stock else 'OutOfStock'}",
     }
-    # Never a list: programs that read the pages of 0.7.0 expect one object.
+    # Never a list: programs that read the pages of 0.7.0 expect one object. A struck
+    # price takes that place, and gets no quantity, which belongs to the price to pay.
     details: dict[str, Any] = {}
     if item.former_price:
         details["priceType"] = f"{_SCHEMA}/StrikethroughPrice"
-    if item.net_content:
+    elif item.net_content:
         details["referenceQuantity"] = _reference_quantity(item.net_content)
     if details:
         offer["priceSpecification"] = {

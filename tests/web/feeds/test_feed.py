@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import io
-from http.client import HTTPResponse, IncompleteRead
-from types import SimpleNamespace
+from http.client import IncompleteRead
 
 import pytest
 from twisted.internet.defer import Deferred
@@ -13,19 +11,12 @@ from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.catalogue import calls
 from cartnet.web.feeds import build, routes
-from tests.web.feeds.reader import parse
+from tests.web.feeds.reader import parse, receive
 from tests.web.pages.shop_fixture import PICTURES, PagesTestCase
 
 pytestmark = pytest.mark.standard
 
 URL = "https://shop.example"
-
-
-def receive(wire):
-    received = io.BytesIO(wire.transport.value())
-    response = HTTPResponse(SimpleNamespace(makefile=lambda _: received))
-    response.begin()
-    return response
 
 
 class FeedTests(PagesTestCase):
@@ -94,16 +85,16 @@ class FeedTests(PagesTestCase):
         offer = self.page("/items/oil%2F1").structured_data["Product"]["offers"]
         former = offer["priceSpecification"]
         self.assertEqual((former["price"], offer["price"]), ("12.50", "10.00"))
-        litre = {"@type": "QuantitativeValue", "value": "1", "unitCode": "LTR"}
-        content = litre | {"value": "0.375", "valueReference": litre}
-        self.assertEqual(former["referenceQuantity"], content)
+        self.assertNotIn("referenceQuantity", former)
 
     def test_unit_price_without_a_reduction(self):
-        self.put("tea", net_content="250 g")
+        self.put("tea", net_content="0.375 l")
         offer = self.page("/items/tea").structured_data["Product"]["offers"]
         unit = offer["priceSpecification"]
         self.assertEqual((unit["price"], unit.get("priceType")), ("12.50", None))
-        self.assertEqual(unit["referenceQuantity"]["value"], "250")
+        litre = {"@type": "QuantitativeValue", "value": "1", "unitCode": "LTR"}
+        content = litre | {"value": "0.375", "valueReference": litre}
+        self.assertEqual(unit["referenceQuantity"], content)
 
     def test_reserved_barcodes_are_no_identifiers(self):
         reserved = ["500000000005", "20000004", "400000000008", "12000000000005"]
@@ -116,6 +107,33 @@ class FeedTests(PagesTestCase):
         }
         expected = {gtin: (gtin, None) for gtin in public}
         self.assertEqual(found, expected | dict.fromkeys(reserved, (None, "no")))
+        for gtin, (sent, _) in found.items():
+            product = self.page(f"/items/{gtin}").structured_data["Product"]
+            self.assertEqual(product.get(f"gtin{len(gtin)}"), sent)
+
+    def test_a_brand_alone_is_no_identifier(self):
+        self.put("soap", brand="Mill", picture=PICTURES[0])
+        self.assertEqual(self.feed()["soap"]["g:identifier_exists"], "no")
+        self.assertEqual(list(self.report().json["problems"]), ["no_gtin"])
+
+    def test_every_option_tells_variants_apart(self):
+        for item, scent in (("a", "Fig & <Oak>"), ("b", "Rose")):
+            self.put(item, group="Candle", options={"Scent": scent, "Size": "S"})
+        self.put("c", group="Soap", option="Lime")
+        self.put("d", "Plain soap", group="Soap")
+        self.put("e")
+        found = {
+            item: (entry.get("g:item_group_title"), entry.get("g:variant_option"))
+            for item, entry in self.feed().items()
+        }
+        expected = {
+            "a": ("Candle", {"Scent": "Fig & <Oak>", "Size": "S"}),
+            "b": ("Candle", {"Scent": "Rose", "Size": "S"}),
+            "c": ("Soap", {"Variant": "Lime"}),
+            "d": ("Soap", {"Variant": "Plain soap"}),
+            "e": (None, None),
+        }
+        self.assertEqual(found, expected)
 
     def test_each_colour_has_its_own_length_limit(self):
         self.put("a", group="Shirt", options={"Colour": f"{'r' * 41}/blue"})
@@ -159,6 +177,17 @@ class FeedTests(PagesTestCase):
         feed = self.feed()
         self.assertEqual([len(each) for each in feed], [50, 50, 50])
         self.assertEqual(len(feed["x" * 50]["g:item_group_id"]), 50)
+        group = self.page(f"/items/{'x' * 50}").structured_data["ProductGroup"]
+        self.assertEqual({each["sku"] for each in group["hasVariant"]}, set(feed))
+        self.assertEqual(group["productGroupID"], feed["x" * 50]["g:item_group_id"])
+
+    def test_only_the_feed_keeps_the_spaces_of_an_id(self):
+        """Google would take an item with another id in the feed for a new one."""
+        self.put("L 1")
+        self.assertEqual(list(self.feed()), ["L 1"])
+        self.assertEqual(
+            self.page("/items/L%201").structured_data["Product"]["sku"], "L_1"
+        )
 
     def test_report_is_current_and_only_for_staff(self):
         self.assertEqual(self.feed(), {})
@@ -178,6 +207,7 @@ class FeedTests(PagesTestCase):
                 "no_price": (1, "free"),
                 "same_id": (2, "TEA", "tea"),
                 "bad_gtin": (1, "tea"),
+                "no_gtin": (1, "TEA"),
                 "no_brand": (3, "avif", "bare"),
             },
         )

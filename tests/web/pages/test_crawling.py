@@ -7,6 +7,7 @@ from urllib.robotparser import RobotFileParser
 import pytest
 
 from cartnet.config.shop import ShopConfig
+from cartnet.web.pages.identifiers import to_sku
 from tests.web.pages.documents import Document, crawl, sitemap_urls
 from tests.web.pages.shop_fixture import ORIGIN, PICTURES, PROXY, PagesTestCase
 
@@ -68,9 +69,10 @@ class CrawlTests(PagesTestCase):
                 *page.texts("div[@id='description']"),
                 *page.texts("ol/li")[1:],
                 *(page.meta[name] for name in ("og:title", "og:description")),
-                *(group["name"], group["description"], group["hasVariant"][0]["sku"]),
+                *(group["name"], group["description"]),
             ]
             self.assertEqual(set(shown), {text})
+            self.assertEqual(group["hasVariant"][0]["sku"], to_sku(text))
         for page in pages.values():
             self.assertEqual(page.texts("img"), [])
             self.assertEqual(len(page.texts("script")), 3 + len(page.structured_data))

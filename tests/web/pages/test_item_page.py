@@ -68,7 +68,7 @@ class ItemTests(PagesTestCase):
                 "@context": SCHEMA,
                 "@type": "Product",
                 "name": "Lamp",
-                "sku": "L 1/2",
+                "sku": "L_1/2",
                 "url": url,
                 "description": "Brass.\n\nTwo\nlines.",
                 "category": "Light > Desk",

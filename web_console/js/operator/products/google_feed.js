@@ -17,6 +17,10 @@ const PROBLEMS = {
   no_price: ["Refused: no price", "Google does not list free products."],
   same_id: ["Refused: same SKU", "Google ignores upper and lower case. Use SKUs that differ more."],
   bad_gtin: ["May be shown less: invalid barcode", "Enter the manufacturer's barcode number."],
+  no_gtin: [
+    "Sent as having no barcode",
+    "That is right for goods that have none. Otherwise enter it, or Google may show them less.",
+  ],
   no_brand: ["May be shown less: no brand", "Enter the brand, or your own name if you make them."],
 };
 
