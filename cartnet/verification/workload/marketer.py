@@ -88,6 +88,9 @@ class Marketer(Owner):
         prices = {name: item.get(name) for name in ("price", "compare_at_price")}
         if self.random.random() < 0.3:
             prices["regular_price"] = self.random.choice(PRICES)
+        if self.random.random() < 0.3:
+            # During a sale this is not the stored price, so the change is refused.
+            prices["expected_price"] = item["price"]
         if self.random.random() < 0.5:
             await self._write("change_item", item=item["id"], **prices)
         else:

@@ -32,6 +32,7 @@ def shop(request, tmp_path):
 def test_feed_and_downloads(chromium, shop):
     shop.put_item("POT", "<b>Pot</b>", 1000)
     call = shop.operator.call
+    call("change_item", {"item": "A", "brand": "Mill"})
     call("put_sale", {"sale": "half", "percent": "50"})
     guest = call("create_guest", session=None)["session"]
     call("add_to_cart", {"item": "POT", "quantity": 1}, session=guest)
@@ -42,6 +43,8 @@ def test_feed_and_downloads(chromium, shop):
         page.get_by_role("link", name="Google").click()
         refused = page.get_by_role("table", name="Refused: no picture")
         expect(refused.get_by_role("link", name="<b>Pot</b>")).to_be_visible()
+        unidentified = page.get_by_role("table", name="Sent as having no barcode")
+        expect(unidentified.get_by_role("link")).to_have_text(["Item A"])
         check_accessibility(page)
         feed = parse(page.request.get("/feeds/google.xml").body())
         assert feed["POT"]["g:sale_price"] == "5.00 EUR"

@@ -309,6 +309,10 @@ class InventoryModel(LogModel):
 
     def _edit(self, changes: list[dict[str, Any]]) -> bool:
         """Change items atomically. Return False if the catalogue may not grow so."""
+        for each in changes:
+            price = self.table[each["item"]][0] if each["item"] in self.table else None
+            if each.get("expected_price", price) != price:
+                return True
         changes = [self.offers.resolve(each, self.date) for each in changes]
         table = imported(self.table, changes)
         if may_grow := self._may_grow_to(table):
