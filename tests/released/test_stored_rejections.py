@@ -198,6 +198,7 @@ def test_logs_provoke_every_stored_rejection():
 
 
 def test_every_rewording_applies_to_a_stored_message():
-    newer = Declined("region_missing").to_rejection().message
-    reworded = {each for each in {*stored_messages(), newer} if reword(each) != each}
+    reasons = ("region_missing", "payment_method_unavailable")
+    newer = [Declined(reason).to_rejection().message for reason in reasons]
+    reworded = {each for each in {*stored_messages(), *newer} if reword(each) != each}
     assert len(reworded) == len(_REWORDINGS)

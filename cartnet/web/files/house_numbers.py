@@ -23,7 +23,7 @@ _NUMBER_LAST: Final = re.compile(
 )
 
 _DIGITS_IN_NAMES: Final = (
-    r"\d+(st|nd|rd|th)\b",  # 5th Avenue
+    r"\d+(st|nd|rd|th)",  # 5th Avenue
     r"^\d+(\.|e|de|ste)(?=[ -]?[^\W\d]{3})",  # 2e Wittenburgstraat
     r"(?<=[a-z] )(1[89]\d\d-)?1[89]\d\d(?=,? \d)",  # Plein 1945 12
     r"\b(route|highway|hwy|county road|state road) \d+",

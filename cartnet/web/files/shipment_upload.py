@@ -30,8 +30,8 @@ if TYPE_CHECKING:
 
 COLUMN_PARAMETERS: Final = ("order_column", "tracking_column")
 
-SHIPPED_ORDERS_COMPARED: Final = 500
-"""The newest shipped orders, whose tracking numbers a file may not give to others."""
+COMPARED_ORDERS_MAX: Final = 500
+"""The most shipped orders whose tracking numbers are compared with a file's."""
 
 _ORDERS_AT_ONCE: Final = 20
 
@@ -95,7 +95,7 @@ async def _find_shared(
         for parcel in (each for each in rows if not each.reason):
             claims[normalise_tracking(parcel.tracking)][name] = parcel
     holders: dict[str, dict[str, Recipient]] = defaultdict(dict)
-    for order in await shipment_orders.newest_shipped(shop, SHIPPED_ORDERS_COMPARED):
+    for order in await shipment_orders.newest_shipped(shop, COMPARED_ORDERS_MAX):
         for number in claims.keys() & _numbers(order):
             holders[number][order.id] = Recipient.of(order)
     doubtful = [n for n, rows in claims.items() if len(rows) > 1 or n in holders]
