@@ -75,8 +75,9 @@ class OrderListTests(TwoProcessTestCase):
         self.assertEqual([c.what for c in found.changes], ["paid", "noted", "shipped"])
 
     async def test_hold_and_shipment_race_and_one_wins(self):
+        orders = await self.place(6)
         first, second = (each.groups["s1"] for each in self.processes)
-        for order in await self.place(6):
+        for order in orders:
             own = None, None, order.id
             await first.propose(ConfirmPayment(*own, order.total, "bank", "app"))
             await gatherResults(
