@@ -72,12 +72,33 @@ def _ignored_weights() -> dict[Difference, str]:
     return dict.fromkeys(differences, "the release ignores weights=kg for a list")
 
 
+def _empty_instance_ids() -> dict[Difference, str]:
+    """Return the differences from a release whose shipping lines name no method."""
+    app = "-H 'Authorization: Basic {app}' -H 'X-Forwarded-Proto: https'"
+    write = f"{app} -H 'Content-Type: application/json' -d"
+    orders = "/wp-json/wc/v3/orders"
+    query = "status=on-hold&modified_after=2020-01-01T00:00:00Z&orderby=id&order=asc"
+    paid = '{"set_paid": true, "meta_data": [{"key": "label", "value": "7"}]}'
+    batch = '{"update": [{"id": 2, "status": "completed"}]}'
+    places = {
+        f'until "invoice_number" curl {orders}/2 {app}': "body",
+        f"curl '{orders}?{query}' {app}": "body.0",
+        f"curl -X PUT {orders}/2 {write} '{paid}'": "body",
+        f"curl -X POST {orders}/batch {write} '{batch}'": "body.update.0",
+    }
+    differences = (
+        Difference(request, f"{at}.shipping_lines.0.instance_id", "", "1519021198")
+        for request, at in places.items()
+    )
+    return dict.fromkeys(differences, "apps cannot tell the shipping methods apart")
+
+
 CORRECTED: Final[Mapping[str, Mapping[Difference, str]]] = {
     FIRST: {},
     BEFORE_V7: _BUGS_OF_0_5_0,
     BEFORE_V8: _ignored_weights(),
     BEFORE_V9: _ignored_weights(),
-    LATEST: {},
+    LATEST: _empty_instance_ids(),
 }
 """Each release's allowed differences, as the failing test prints them, and why it was
 wrong. The test also fails if a listed difference no longer occurs.

@@ -22,9 +22,9 @@ _CANDIDATE: Final = re.compile(
     r"""
     (?<![A-Za-z0-9])(?P<grouped>
         [A-Z]{2}(?:\ ?[0-9]){9}\ ?[A-Z]{2}\b  # A postal number: RR 123 456 785 DE
-      | 1Z(?:\ ?[A-Z0-9]){16}\b               # UPS: 1Z 999 AA1 01 2345 6784
+      | 1Z(?:\ ?[A-Z0-9]){8}(?:\ ?[0-9]){8}\b  # UPS: 1Z 999 AA1 01 2345 6784
       | (?:J?JD\ )?(?=[A-Z]*[0-9])[A-Z0-9]{1,7}
-        (?:\ (?=[A-Z]*[0-9])[A-Z0-9]{1,9}\b
+        (?:\ (?=[A-Z]*[0-9])[A-Z0-9]{1,7}\b
             (?![-/:.,][0-9]|\ (?i:x|kg|g|lbs?|oz|(?:item|parcel|package|day)s?)\b)
         )+
     )
@@ -38,6 +38,7 @@ _OTHER_NUMBER: Final = re.compile(
 )
 """The words before a number that identifies something else."""
 
+_SEPARATOR: Final = re.compile(r" ?[,;/&] ?|,? and ")
 _CLAUSE_END: Final = re.compile(r"[,;.!?|](?= |$)|$")
 _SENTENCE_END: Final = re.compile(r"[a-z]{3}[.!?] ")
 _VOIDED: Final = r"void(ed|ing)?|cancell?(ed|ation)|refund(ed)?|deleted|invalid"
@@ -57,13 +58,13 @@ _VOIDED_LATER: Final = re.compile(
 
 
 class Mention(NamedTuple):
-    """The number that follows the words "tracking number".
+    """The numbers that follow the words "tracking number".
 
-    :ivar number: The number without spaces, or None if none follows.
+    :ivar numbers: The numbers without spaces. There may be none.
     :ivar is_parcel: False for a return label or a voided label.
     """
 
-    number: str | None
+    numbers: list[str]
     is_parcel: bool
 
 
@@ -73,14 +74,14 @@ def find_mentions(text: str) -> list[Mention]:
     before, *parts = _KEYWORDS.split(text)
     mentions = []
     for count, part in enumerate(parts, 1):
-        number, end = _first_number(part)
+        numbers, end = _first_numbers(part)
         clause_end = _CLAUSE_END.search(part, end)
         assert clause_end is not None, "the end of the text matches"
         # Without punctuation, the words between two numbers introduce the second.
         cut = clause_end.start() if clause_end[0] or count == len(parts) else end
         own, rest = part[:cut], part[cut:]
         is_void = bool(_NO_PARCEL.search(own + ".") or _VOIDED_LATER.match(rest))
-        mentions.append(Mention(number, not is_void and _introduces_parcel(before)))
+        mentions.append(Mention(numbers, not is_void and _introduces_parcel(before)))
         before = _VOIDED_LATER.sub("", rest) if is_void else rest
     return mentions
 
@@ -91,15 +92,22 @@ def _introduces_parcel(words: str) -> bool:
     return not doubts or _PARCEL.search(words, doubts[-1].end()) is not None
 
 
-def _first_number(text: str) -> tuple[str | None, int]:
-    """Return the first likely tracking number in a sentence, and where it ends."""
-    for found in _CANDIDATE.finditer(text):
-        gap, number = text[: found.start()], found[0].replace(" ", "")
-        if _SENTENCE_END.search(gap):
-            break
+def _first_numbers(text: str) -> tuple[list[str], int]:
+    """Return a sentence's first number or list of like numbers, and where that ends."""
+    numbers: list[str] = []
+    end = 0
+    stop = _SENTENCE_END.search(text)
+    for found in _CANDIDATE.finditer(text, 0, stop.end() if stop else len(text)):
+        start, number = found.start(), found[0].replace(" ", "")
         is_short = found["grouped"] and len(number) < _GROUPED_LENGTH_MIN
         if len(number) not in _NUMBER_LENGTHS or is_short or find_fault(number):
             continue
-        if not _OTHER_NUMBER.search(gap[-40:]):
-            return number, found.end()
-    return None, 0
+        if numbers:
+            is_listed = _SEPARATOR.fullmatch(text, end, start)
+            if not is_listed or len(number) != len(numbers[0]):
+                break
+        elif _OTHER_NUMBER.search(text[max(0, start - 40) : start]):
+            continue
+        numbers.append(number)
+        end = found.end()
+    return numbers, end

@@ -66,22 +66,26 @@ async def _get(request: AppRequest) -> dict[str, Any]:
 
 
 async def _add_parcels(request: AppRequest, order: Order, text: str) -> None:
-    for number, is_parcel in find_mentions(text):
-        if number is None:
+    parcels = []
+    for numbers, is_parcel in find_mentions(text):
+        if not numbers:
             request.ignore("A note mentions a tracking number, but none was found.")
-        elif not is_parcel:
+        elif is_parcel:
+            parcels += numbers
+        else:
             request.ignore(
                 "A note's tracking number belongs to a return or a voided label, so no"
                 " parcel was added. If the order has that number, remove it there."
             )
-        else:
-            call = SHIP_ORDER(order=order.id, tracking=number, complete=False)
-            try:
-                await request.send(call)
-            except ApiError as error:
-                if error.code != "conflict":
-                    raise
-                request.refused.append(WooError.of(error))  # The note is still kept.
+    for number in parcels:
+        try:
+            await request.send(
+                SHIP_ORDER(order=order.id, tracking=number, complete=False)
+            )
+        except ApiError as error:
+            if error.code != "conflict":
+                raise
+            request.refused.append(WooError.of(error))  # The note is still kept.
 
 
 async def _add(request: AppRequest) -> dict[str, Any]:

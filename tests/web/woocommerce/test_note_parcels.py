@@ -58,7 +58,7 @@ GROUPED = (
 
 
 def tracking_numbers(text):
-    return [n for n, is_parcel in find_mentions(text) if n and is_parcel]
+    return [n for each in find_mentions(text) if each.is_parcel for n in each.numbers]
 
 
 @pytest.mark.parametrize(
@@ -74,6 +74,13 @@ def tracking_numbers(text):
         ("The tracking number follows on 2026-01-05: https://a.test/12345678", []),
         (f"tracking number 1234567 {'1' * 36}", []),
         ("Invoice 12345678", []),
+        ("Tracking number (Post 48) 48 123456789", ["123456789"]),
+        ("tracking number 1Z999AA101 SHIPPED X", ["1Z999AA101"]),
+        (
+            "Tracking numbers: 11111111 and 22222222, 333333333",
+            ["11111111", "22222222"],
+        ),
+        ("Tracking number 11111111, order 22222222", ["11111111"]),
         ("&#" + "1" * 5000, []),
         *[(note, ["00340434161094015902"]) for note in PARCELS],
         *[(note, []) for note in NO_PARCELS],
