@@ -14,6 +14,7 @@ from cartnet.shop.pictures.links import LINK
 from cartnet.shop.pictures.names import NAME
 from cartnet.shop.product_ids.calls import GET_CATEGORY_PATHS
 from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.shop.settings.tax_classes import shop_class
 from cartnet.web.woocommerce.wire import AppRequest, invalid, is_changed, to_integer
 
 DETAILS: Final = ("tax_class", "categories", "images", "image")
@@ -58,8 +59,8 @@ def _tax_class(
     if name == "parent":
         request.ignore("The tax_class parent was ignored. Variations keep their own.")
         return {}
-    if name == "reduced-rate" and name not in classes:
-        name = "reduced"  # As in an import.
+    if isinstance(name, str):
+        name = shop_class(name, classes)
     if name == (current["tax_class"] or STANDARD_CLASS):
         return {}
     if name not in classes:
