@@ -18,15 +18,16 @@ _LITERAL: Final = (
 )
 _DECLARATION: Final = re.compile(
     rf"""{_LITERAL}
-    | (?<![\w(-]) (?P<variable> --[\w-]++ \s*+ : (?: {_LITERAL} | [^;{{}}] )*+ )
+    | (?<![\w\x80-\xff(-])
+      (?P<variable> --[\w\x80-\xff-]++ \s*+ : (?: {_LITERAL} | [^;{{}}] )*+ )
     | (?<![\w(-]) color-scheme \s*:\s* (?:only\s+)? (?P<scheme>light|dark) (?:\s+only)?
       (?P<priority> \s*!\s*important )? (?=\s*[;}}])""",
-    re.VERBOSE | re.IGNORECASE,
+    re.ASCII | re.IGNORECASE | re.VERBOSE,
 )
 _COLOUR: Final = r"(?: [^(),] | \( (?: [^()] | \( [^()]*+ \) )*+ \) )++"
 _PAIR: Final = re.compile(
     rf"{_LITERAL} | \b light-dark\( (?P<light>{_COLOUR}) , (?P<dark>{_COLOUR}) \)",
-    re.VERBOSE | re.IGNORECASE,
+    re.ASCII | re.IGNORECASE | re.VERBOSE,
 )
 
 
